@@ -9,21 +9,24 @@ import os
 import sys
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
+from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core import errors, event_loop, signals
 from confman_tui.core.clock import now
-from confman_tui.core.errors import ExitReason, Reason
+from confman_tui.core.errors import Reason
+from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.streams import write_result
+from confman_tui.history.finding import Finding
+from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
 from confman_tui.presentation.building.comparisons import experiment_page
-from confman_tui.presentation.building.run_pages import drill_page, session_pages
 from confman_tui.presentation.printed_summary import CommandOutput
-from confman_tui.presentation.renderers.plain_text import render_text
-from confman_tui.presentation.tables.terminal import terminal_of
+from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_text import sample_text
+from confman_tui.results.own_findings import INTERRUPTION
 from confman_tui.session.cleanup import leftover_data_text
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.event_printer import PLAIN_PROGRESS_INTERVAL_S as PLAIN_PROGRESS_INTERVAL_S
@@ -37,7 +40,6 @@ from confman_tui.session.events import (
     Level,
     NoticeGiven,
 )
-from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.experiment.plan import ExperimentPlan, time_text
 from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
 from confman_tui.session.progress_bar import ProgressBar
@@ -46,7 +48,6 @@ from confman_tui.session.running.capacity_search import run_capacity_search as s
 from confman_tui.session.running.drill import run_drill as run_session_drill
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.running.series import run_sweep as run_session_sweep
-from confman_tui.session.saving.run_recorder import INTERRUPTED_EXIT_REASON
 from confman_tui.session.session import Session
 from confman_tui.session.watch.status import print_status
 from confman_tui.session.watch.watch_lines import json_lines_of as watch_lines_of
@@ -56,7 +57,8 @@ from confman_tui.settings import Settings
 from confman_tui.settings.setting import CAPACITY, CLEAN, DRILL, STATUS, SWEEP, WATCH
 from confman_tui.storage.files.drill_files import drill_document
 from confman_tui.storage.files.series_files import series_document
-from confman_tui.storage.files.summary import json_document
+from confman_tui.storage.files.summary import json_document, with_verdict_of_command
+from confman_tui.storage.runs.command_findings import save_command_findings
 from confman_tui.workloads.data.removal import nothing_to_remove_text, tiers_in_use_lines
 
 
@@ -67,8 +69,22 @@ def _measurement_printer(settings: Settings) -> Printer:
     return Printer(sys.stderr, bar, with_log=settings.verbose or settings.json)
 
 
+@dataclass(frozen=True, slots=True)
+class SessionTask:
+    """A command that runs on a session."""
+
+    work: Callable[[Session], Awaitable[object]]
+    """Can detect an exit signal by `Session.user_quit`."""
+    output: Callable[[Session], CommandOutput | None] = lambda session: None
+    """Gives what is printed once the session is closed, and the verdict is final."""
+
+
+TaskRunner = Callable[[Settings, MakeDemo, SessionTask, Printer], int]
+"""Runs a task on a new session, and returns the exit code."""
+
+
 @contextmanager
-def _handling_signals(session: Session, printer: Printer) -> Iterator[None]:
+def _handling_signals(session: Session, task: SessionTask, printer: Printer) -> Iterator[None]:
     """Stop gracefully on the first signal and exit at once on the second."""
 
     def stop(name: str) -> None:
@@ -78,19 +94,17 @@ def _handling_signals(session: Session, printer: Printer) -> Iterator[None]:
     def leave(name: str) -> None:
         # printed in the handler itself, since the loop may be busy
         left = leftover_data_text(session.connection)
-        with contextlib.suppress(RuntimeError):  # it may have interrupted the writing of a line
-            printer.print_line(f"{name} again: quitting immediately" + (f"; {left}" if left else ""))
         session.abandon()
+        with contextlib.suppress(RuntimeError, errors.ConfmanTuiError):  # it may have interrupted the writing of a line
+            if session.result.parts and session.is_open:
+                session.tree.add_finding(INTERRUPTION)
+                _print_result(session, task, printer)
+        with contextlib.suppress(RuntimeError):
+            printer.print_line(f"{name} again: quitting immediately" + (f"; {left}" if left else ""))
         os._exit(errors.EXIT_INTERRUPTED)
 
     with signals.handle_exit_signals(event_loop.threadsafe(stop), leave):
         yield
-
-
-SessionTask = Callable[[Session], Awaitable[None]]
-"""An async function that runs a command on a session. It can detect an exit signal by `Session.user_quit`."""
-TaskRunner = Callable[[Settings, MakeDemo, SessionTask, Printer], int]
-"""Runs a task on a new session, and returns the exit code."""
 
 
 def _run_task(settings: Settings, make_demo: MakeDemo, task: SessionTask, printer: Printer) -> int:
@@ -99,46 +113,60 @@ def _run_task(settings: Settings, make_demo: MakeDemo, task: SessionTask, printe
 
 async def run_in_session(session: Session, task: SessionTask, printer: Printer) -> int:
     """Run the task until it ends or a signal stops it, close the session, and return the exit code."""
-    with _handling_signals(session, printer):
+    with _handling_signals(session, task, printer):
         await run_and_close(session, task, printer)
-        printer.print_exit_reasons(session.exit_reasons)
-    return session.exit_reasons.exit_code
+        printer.print_exit_reasons(session.result.verdict)
+    return session.result.verdict.exit_code
 
 
 async def run_and_close(session: Session, task: SessionTask, printer: Printer) -> None:
-    """Run the task, close the session and write the reports. Expected errors become exit reasons."""
-    settings, reasons, began = session.settings, session.exit_reasons, session.clock()
-    failure = ""
+    """Run the task and close the session; then save the result, write its reports, and print it. An error becomes a
+    finding, and an unexpected one is raised too."""
+    began = session.clock()
+    error_lines = []
     try:
-        await task(session)
+        await task.work(session)
     except StoppedError:
         pass
     except errors.ConfmanTuiError as error:
         if not session.user_quit.is_set():
-            failure = f"confman-tui: {error}"
-            reasons.add(error.exit_code, str(error), printed=True)
+            error_lines.append(f"confman-tui: {error}")
+            session.tree.add_finding(Finding.of_reason(error.exit_code, Reason.ABORTED, str(error)))
+    except Exception as error:
+        session.tree.add_finding(Finding.of_saved_reason(exit_reason_of(error)))
+        raise
     finally:
         await session.close()
-        printer.end_progress_bar()
-        if failure:  # after the cluster's last events, which come until the session is closed
-            printer.print_line(failure)
-        _write_reports(settings, began, reasons, printer)
-    if session.user_quit.is_set():
-        reasons.add(errors.EXIT_INTERRUPTED, "interrupted", printed=True)
-
-
-def _write_reports(settings: Settings, started_at: float, reasons: ExitReasons, printer: Printer) -> None:
-    """Write the reports for ``--report``, once all files of the runs are complete."""
-    if not settings.reports:
-        return
-    from confman_tui.presentation.commands.report_files import write_reports_for_own_runs  # imports jinja2
-
-    try:
-        for line in write_reports_for_own_runs(settings.output_dir, settings.reports, started_at, os.environ):
+        if session.user_quit.is_set():
+            session.tree.add_finding(INTERRUPTION)
+        session.tree.result, report_lines = _save_and_report(session.settings, began, session.result)
+        try:
+            _print_result(session, task, printer)
+        except errors.ConfmanTuiError as error:
+            error_lines.append(f"confman-tui: {error}")
+            session.tree.add_finding(Finding.of_reason(error.exit_code, Reason.ABORTED, str(error)))
+            session.tree.result, report_lines = _save_and_report(session.settings, began, session.result)
+        # after the cluster's last events, which come until the session is closed
+        for line in (*error_lines, *report_lines):
             printer.print_line(line)
-    except errors.ConfmanTuiError as error:
-        printer.print_line(f"confman-tui: {error}")
-        reasons.add(errors.EXIT_SAVE_FAILED, str(error), printed=True)
+
+
+def _print_result(session: Session, task: SessionTask, printer: Printer) -> None:
+    printer.end_progress_bar()
+    if (output := task.output(session)) is not None:
+        printer.print_result(output, as_json=session.settings.json)
+
+
+def _save_and_report(settings: Settings, started_at: float, result: CommandResult) -> tuple[CommandResult, list[str]]:
+    """Save the command's own findings, and write the reports for ``--report``. Return the result, with a finding for
+    each file that could not be written, and the lines that name the reports."""
+    result = save_command_findings(settings.output_dir, result)
+    if not settings.reports:
+        return result, []
+    from confman_tui.presentation.commands.report_files import write_command_reports  # imports jinja2
+
+    result, lines = write_command_reports(settings.output_dir, settings.reports, started_at, os.environ, result)
+    return save_command_findings(settings.output_dir, result), lines
 
 
 def _run_measurement(
@@ -148,39 +176,43 @@ def _run_measurement(
     printer: Printer | None,
     run_task: TaskRunner,
 ) -> int:
-    output = printer or _measurement_printer(settings)
-    return run_task(settings, make_demo, lambda session: _measure_and_print(session, settings, measure, output), output)
-
-
-async def _measure_and_print(
-    session: Session, settings: Settings, measure: Callable[[Session], Awaitable[object]], printer: Printer
-) -> None:
-    """Open the session, measure, and always print the results so far, as JSON or tables."""
-    aborted: list[ExitReason] = []
-    try:
+    async def work(session: Session) -> None:
         await session.open()
         try:
             await measure(session)
         finally:
             await session.check_late_writes()
-    except Exception as error:
-        code = error.exit_code if isinstance(error, errors.ConfmanTuiError) else errors.EXIT_CRASH
-        aborted += [] if isinstance(error, StoppedError) else [ExitReason(code, str(error), Reason.ABORTED)]
-        raise
-    finally:
-        results, series = session.results, session.series
-        others = [*aborted, *session.exit_reasons, *[INTERRUPTED_EXIT_REASON] * session.interrupted]
-        output = CommandOutput.of_pages(
-            lambda: json_document(
-                session.cluster_summary(), settings.tier, results, series=[series_document(one) for one in series]
-            ),
-            lambda: session_pages([*((one, None) for one in results), *((one, None) for one in series)], others),
-            [*results, *(run for one in series for run in one.results)],
-            verbose=settings.verbose,
-        )
-        printer.print_result(output, as_json=settings.json)
-    if not (session.results or session.series):
-        session.exit_reasons.add(errors.EXIT_NO_SUCCESS, "nothing was run")
+        if not (session.result.parts or session.user_quit.is_set()):
+            session.tree.add_finding(Finding.of_reason(errors.EXIT_NO_SUCCESS, Reason.ERROR, "nothing was run"))
+
+    task = SessionTask(work, _measurement_output)
+    return run_task(settings, make_demo, task, printer or _measurement_printer(settings))
+
+
+def _measurement_output(session: Session) -> CommandOutput | None:
+    """Return the results so far. They are read from the session only when they are printed, which the dashboard does
+    after it has added its own findings."""
+    settings = session.settings
+    if settings.command == DRILL and session.result.drill is None:
+        return None
+
+    def document() -> dict[str, Any]:
+        result = session.result
+        if result.drill is not None:
+            return with_verdict_of_command(
+                drill_document(result.drill, session.cluster_summary(), settings.tier), result
+            )
+        series = [series_document(series) for series in result.series]
+        measured = json_document(session.cluster_summary(), settings.tier, result.scenarios, series=series)
+        return with_verdict_of_command(measured, result)
+
+    runs = [*session.result.scenarios, *(step for series in session.result.series for step in series.results)]
+    return CommandOutput.of_pages(
+        document,
+        lambda: command_pages(session.result) if session.result.parts else [],
+        runs or session.result.runs,
+        verbose=settings.verbose,
+    )
 
 
 def run_headless(
@@ -206,25 +238,7 @@ def run_capacity(
 def run_drill(
     settings: Settings, make_demo: MakeDemo, printer: Printer | None = None, run_task: TaskRunner = _run_task
 ) -> int:
-    output = printer or _measurement_printer(settings)
-
-    async def work(session: Session) -> None:
-        await session.open()
-        await run_session_drill(session)
-        await session.check_late_writes()
-        if session.drill is None:
-            session.exit_reasons.add(errors.EXIT_INTERRUPTED, "the drill was stopped before it began")
-            return
-        ended, load = session.drill, session.drill_load
-        result = CommandOutput.of_pages(
-            lambda: drill_document(ended, session.cluster_summary(), settings.tier),
-            lambda: [drill_page(ended, load)],
-            [load] if load is not None else [],
-            verbose=settings.verbose,
-        )
-        output.print_result(result, as_json=settings.json)
-
-    return run_task(settings, make_demo, work, output)
+    return _run_measurement(settings, make_demo, run_session_drill, printer, run_task)
 
 
 def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer | None = None) -> int:
@@ -257,17 +271,20 @@ def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer |
 
 def finish_experiment(plan: ExperimentPlan, result: ExperimentResult, printer: Printer) -> int:
     """Print an experiment's result, write its reports, and return the exit code."""
-    reasons = ExitReasons()
-    for reason in result.verdict.reasons:
-        if reason.code:
-            reasons.add(reason.code, reason.text)
-    output = CommandOutput.of_pages(result.document, lambda: [experiment_page(result)])
-    printer.print_result(output, as_json=plan.settings.json)
+    command = CommandResult((result,))
+    lines: list[str] = []
     if result.experiment.samples:
-        printer.print_line(f"saved as {result.experiment.run_id} in {plan.settings.output_dir}")
-        _write_reports(plan.settings, plan.made_at, reasons, printer)
-    printer.print_exit_reasons(reasons)
-    return reasons.exit_code
+        command, lines = _save_and_report(plan.settings, plan.made_at, command)
+        lines.insert(0, f"saved as {result.experiment.run_id} in {plan.settings.output_dir}")
+    output = CommandOutput.of_pages(
+        lambda: with_verdict_of_command(result.document(), command),
+        lambda: led_by_verdict(command, [experiment_page(result)]),
+    )
+    printer.print_result(output, as_json=plan.settings.json)
+    for line in lines:
+        printer.print_line(line)
+    printer.print_exit_reasons(command.verdict)
+    return command.verdict.exit_code
 
 
 class JsonLinesPrinter(Printer):
@@ -309,10 +326,15 @@ def run_watch(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
             lines.print_json_line(summary_json_line(session))
             if lines.error is not None:
                 raise errors.UsageError(f"standard output can't be written: {lines.error.strerror}")
-        else:
-            write_result(render_text([session.page().brief("")], terminal_of(sys.stdout)))
 
-    return run_task(settings, make_demo, work, lines or Printer(sys.stderr))
+    def output(session: Session) -> CommandOutput | None:
+        assert isinstance(session, WatchSession)
+        if lines is not None or session.final_page is None:
+            return None
+        pages = [page.brief("") for page in led_by_verdict(session.result, [session.final_page])]
+        return CommandOutput.of_pages(dict, lambda: pages, verbose=True)
+
+    return run_task(settings, make_demo, SessionTask(work, output), lines or Printer(sys.stderr))
 
 
 class WarningsOnlyPrinter(Printer):
@@ -326,7 +348,7 @@ def run_status(
 ) -> int:
     output = printer or WarningsOnlyPrinter(sys.stderr)
     show = partial(output.print_result, as_json=settings.json)
-    return run_task(settings, make_demo, lambda session: print_status(session, show), output)
+    return run_task(settings, make_demo, SessionTask(lambda session: print_status(session, show)), output)
 
 
 def run_clean(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _run_task) -> int:
@@ -350,7 +372,7 @@ def run_clean(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
         if not session.user_quit.is_set():
             write_result(f"{len(namespaces)} namespaces {await cluster.dataset.removal_text(namespaces)}")
 
-    return run_task(settings, make_demo, work, Printer(sys.stderr))
+    return run_task(settings, make_demo, SessionTask(work), Printer(sys.stderr))
 
 
 def run_command(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _run_task) -> int:

@@ -18,8 +18,8 @@ from confman_tui.core import errors
 from confman_tui.faults.control import DemoControl
 from confman_tui.launch.node_processes import ProcessCluster
 from confman_tui.presentation.printed_summary import CommandOutput
+from confman_tui.results.verdict import Verdict
 from confman_tui.session.cluster_access.identify import nodes_of
-from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.settings import Settings, resolve
 from confman_tui.settings.command_line import parse
 from confman_tui.settings.faults.injection import can_relay
@@ -27,6 +27,7 @@ from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.resolution import Flags
 from confman_tui.settings.setting import AB, BENCH, CAPACITY, DEMO, DRILL, STATUS
 from confman_tui.storage.files.scenario_json import scenario_document
+from confman_tui.wording.verdicts import reason_text
 
 _FRONT_ENDS = {
     STATUS: headless.run_status,
@@ -198,11 +199,11 @@ class _ReplyCollector(headless.Printer):
         self.reply.document, self.reply.summary = output.document(), output.summary()
         self.reply.runs = [scenario_document(run) for run in output.runs]
 
-    def print_exit_reasons(self, reasons: ExitReasons) -> None:
+    def print_exit_reasons(self, verdict: Verdict) -> None:
         reply = self.reply
-        texts = [reason.text for reason in sorted(reasons, key=lambda one: one.code != reasons.exit_code)]
-        reply.exit_code = reasons.exit_code
-        if not reply.summary or (not reply.runs and reasons.exit_code in (errors.EXIT_USAGE, errors.EXIT_NO_CLUSTER)):
+        texts = [reason_text(reason) for reason in verdict.failures]
+        reply.exit_code = verdict.exit_code
+        if not reply.summary or (not reply.runs and verdict.exit_code in (errors.EXIT_USAGE, errors.EXIT_NO_CLUSTER)):
             reply.error = "\n".join(texts) or "nothing was run"
         elif unsaid := [text for text in texts if text not in reply.summary]:
-            reply.summary += f"\n\nexit code {reasons.exit_code}: " + "\n".join(unsaid)
+            reply.summary += f"\n\nexit code {verdict.exit_code}: " + "\n".join(unsaid)

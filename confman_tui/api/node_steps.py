@@ -21,6 +21,7 @@ from confman_tui.session.watch.watching import WatchSession
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.kinds import UNDONE_BY
 from confman_tui.settings.setting import STATUS
+from confman_tui.wording.finding_text import statement_text
 
 _T = TypeVar("_T")
 Step = Callable[[ClusterConnection, Settings, str], Coroutine[Any, Any, str]]
@@ -123,7 +124,7 @@ async def _inject(cluster: ClusterConnection, settings: Settings, kind: FaultKin
     cycle = tracker.log.cycles[-1]
     await cluster.monitor.wait_for(lambda view: not cycle.effect_pending, COMMAND_LIMIT_S)
     if cycle.effect_at is None:
-        raise ClusterError(report.no_effect_text(cycle))
+        raise ClusterError(statement_text(report.without_effect(cycle)))
     await cluster.monitor.wait_for(lambda view: node not in view.responding, settings.wait_s)
     return cycle
 
@@ -168,7 +169,8 @@ async def _undo(cluster: ClusterConnection, settings: Settings, cycle: FaultCycl
         lambda view: not cycle.open or report.failed_to_recover(cycle), COMMAND_LIMIT_S + settings.wait_s
     )
     if cycle.open:
-        raise _not_recovered_error(report.left_down_text(cycle, cluster.incidents.injector.recovery_advice))
+        left_down = report.left_down(cycle, cluster.incidents.injector.recovery_advice)
+        raise _not_recovered_error(statement_text(left_down))
 
 
 def _not_recovered_error(text: str) -> ConfmanTuiError:

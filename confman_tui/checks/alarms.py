@@ -5,6 +5,7 @@ from __future__ import annotations
 from confman_tui.cluster.health.model import HealthFinding, Problem, Severity
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.statement import Statement
 
 CHECK = "alarms"
 
@@ -19,6 +20,5 @@ def alarms_finding(health: HealthRecord) -> Finding | None:
     """Return a warning if an alarm blocked writes, or None. An alarm by itself never fails a run."""
     if not (alarms := blocking_alarms(health)):
         return None
-    return Finding(
-        CHECK, FindingStatus.WARNING, "; ".join(one.text for one in alarms), brief=f"{alarms[0].subject} alarm"
-    )
+    quotes = tuple(Statement.quote(alarm.text) for alarm in alarms)
+    return Finding(CHECK, FindingStatus.WARNING, brief=f"{alarms[0].subject} alarm", statements=quotes)

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.history.write_verdict import Breach, Verification
 
 CHECK = "claim"
@@ -19,10 +20,9 @@ def claim_finding(taken_by: str, *, during_outage: bool) -> Finding:
     """Check the disappearance of the run's claim. A cluster that lost everything in an outage has lost the claim too,
     so then only another program's claim (``taken_by``) rules the cluster out."""
     if during_outage and not taken_by:
-        text = "the run's claim on its tier disappeared in an outage: the cluster lost it, unless somebody removed it"
-        return Finding(CHECK, FindingStatus.WARNING, text)
-    cause = f"{taken_by} took over its tier" if taken_by else "its claim on the tier is gone, as after `clean --force`"
-    return Finding(CHECK, FindingStatus.INCONCLUSIVE, f"{_REMOVED_TEXT}: {cause}", brief=KEYS_REMOVED)
+        return Finding(CHECK, FindingStatus.WARNING, statements=(Statement(StatementKind.CLAIM_LOST_IN_OUTAGE),))
+    statement = Statement.of(StatementKind.TIER_TAKEN, by=taken_by) if taken_by else Statement(StatementKind.CLAIM_GONE)
+    return Finding(CHECK, FindingStatus.INCONCLUSIVE, brief=KEYS_REMOVED, statements=(statement,))
 
 
 def were_keys_removed(findings: Iterable[Finding]) -> bool:
@@ -44,9 +44,10 @@ def is_accusation(finding: Finding) -> bool:
 
 def without_accusations(findings: Iterable[Finding]) -> list[Finding]:
     """Make the violations inconclusive that removed keys would explain."""
+    removed = (Statement(StatementKind.KEYS_REMOVED),)
     return [
-        Finding(one.check, FindingStatus.INCONCLUSIVE, f"not checked: {_REMOVED_TEXT}", brief=KEYS_REMOVED)
-        if is_accusation(one)
-        else one
-        for one in findings
+        Finding(finding.check, FindingStatus.INCONCLUSIVE, brief=KEYS_REMOVED, statements=removed)
+        if is_accusation(finding)
+        else finding
+        for finding in findings
     ]

@@ -7,6 +7,7 @@ from typing import NamedTuple, Protocol
 
 from confman_tui.core.text.plural import plural_s
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.statement import Statement, StatementKind, Value
 
 CHECK = "client stall"
 
@@ -46,4 +47,5 @@ def worst_stall(results: Iterable[HasStall]) -> ClientStall | None:
 
 def stall_finding(stall: ClientStall) -> Finding:
     status = FindingStatus.WARNING if stall.users else FindingStatus.PASSED
-    return Finding(CHECK, status, stall.value_text, metrics={"max_s": stall.seconds, "users": stall.users})
+    metrics: dict[str, Value] = {"max_s": stall.seconds, "users": stall.users}
+    return Finding(CHECK, status, metrics=metrics, statements=(Statement(StatementKind.CLIENT_STALL, values=metrics),))

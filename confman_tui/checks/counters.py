@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Mapping
 from contextlib import aclosing, suppress
+from dataclasses import replace
 from heapq import nsmallest
 from itertools import count
 
@@ -22,6 +23,7 @@ from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.workloads.keyspace import KeySpace
 
@@ -126,17 +128,14 @@ def check_counters(history: RunHistory) -> Finding | None:
         "indeterminate": unknown,
     }
     metrics |= {"lost": tally.lost, "doubled": tally.doubled}
-    counts = f"({swapped:,} swapped, {conflicts:,} conflicts, {unknown:,} indeterminate)"
-    updates = f"{tally.lost:,} lost and {tally.doubled:,} doubled updates"
+    statement = Statement(StatementKind.COUNTERS, values={**metrics, "is_complete": int(complete)})
+    finding = Finding(CHECK, FindingStatus.PASSED, metrics=metrics, statements=(statement,))
     if tally.first_violation is not None:
-        evidence = _evidence(history, *tally.first_violation)
-        return Finding(
-            CHECK, FindingStatus.FAILED, f"{updates} {counts}", brief=updates, metrics=metrics, evidence=evidence
+        brief = f"{tally.lost:,} lost and {tally.doubled:,} doubled updates"
+        return replace(
+            finding, status=FindingStatus.FAILED, brief=brief, evidence=_evidence(history, *tally.first_violation)
         )
-    if not (complete and swapped):
-        why = "no swap succeeded" if complete else "the final values were not read"
-        return Finding(CHECK, FindingStatus.INCONCLUSIVE, f"{why} {counts}", metrics=metrics)
-    return Finding(CHECK, FindingStatus.PASSED, f"{updates} {counts}", metrics=metrics)
+    return finding if complete and swapped else replace(finding, status=FindingStatus.INCONCLUSIVE)
 
 
 def _evidence(history: RunHistory, key: str, value: int, why: str) -> Evidence:

@@ -2,21 +2,36 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
-from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE
-from confman_tui.history.finding import Evidence, Finding, FindingStatus
+from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
+from confman_tui.faults.control import EndedNode
+from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.statement import Statement, StatementKind
 
 CHECK = "crashes"
-_MAX_LISTED = 10
+_MAX_CAUSES = 10
 
 
-def crashes_finding(reasons: Sequence[str], *, launched: bool) -> Finding | None:
-    """Return the finding on the crashes that ``reasons`` describe; None without any. A launched build is what is being
+def crashes_finding(crashes: Sequence[EndedNode], node_count: int, *, launched: bool) -> Finding | None:
+    """Return the finding on these crashes, with each cause once; None without any. A launched build is what is being
     tested, so its crash fails the run. On the demo cluster, where users kill nodes to see what happens, it warns."""
-    if not reasons:
+    if not crashes:
         return None
+    by_cause: dict[str, list[EndedNode]] = {}
+    for crash in crashes:
+        # the nodes log one error with their own times, ports and indexes
+        by_cause.setdefault(re.sub(r"\d+", "", crash.cause), []).append(crash)
+    statements = tuple(
+        Statement.of(
+            StatementKind.CRASH,
+            *sorted({crash.node for crash in alike}),
+            cause=alike[0].cause,
+            times=len(alike),
+            node_count=node_count,
+        )
+        for alike in list(by_cause.values())[:_MAX_CAUSES]
+    )
     status, code = (FindingStatus.FAILED, EXIT_UNAVAILABLE) if launched else (FindingStatus.WARNING, EXIT_OK)
-    summary = reasons[0] + (f"; and {len(reasons) - 1} more" if len(reasons) > 1 else "")
-    evidence = Evidence(tuple(reasons[1 : _MAX_LISTED + 1]))
-    return Finding(CHECK, status, summary, code, "node crashed", evidence=evidence)
+    return Finding(CHECK, status, exit_code=code, brief=Reason.NODE_CRASHED, statements=statements)

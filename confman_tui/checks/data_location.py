@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from confman_tui.core.errors import EXIT_OK
 from confman_tui.core.machine.file_systems import FileSystem
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.statement import Statement, StatementKind
 
 CHECK = "data in memory"
 
@@ -13,5 +13,5 @@ def data_location_finding(file_system: FileSystem) -> Finding | None:
     """Return a warning if the nodes' data was in memory; None otherwise."""
     if not file_system.in_memory:
         return None
-    summary = f"fsync costs nothing in RAM ({file_system.name}); put TMPDIR, or --demo-data, on a disk"
-    return Finding(CHECK, FindingStatus.WARNING, summary, EXIT_OK, CHECK)
+    statement = Statement.of(StatementKind.DATA_IN_MEMORY, file_system=file_system.name)
+    return Finding(CHECK, FindingStatus.WARNING, brief=CHECK, statements=(statement,))

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from confman_tui.cluster.elections import DowntimeReason
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.statement import Statement, StatementKind, Value
 from confman_tui.history.write_verdict import Verification
 
 CHECK = "write downtime"
@@ -15,17 +16,12 @@ def downtime_finding(
     outages_s: Sequence[float], reasons: Sequence[DowntimeReason | None] = (), verification: Verification | None = None
 ) -> Finding:
     """Build the finding from the outages' lengths and, if known, the reason for each."""
-    if not outages_s:
-        return Finding(CHECK, FindingStatus.PASSED, "none", metrics={"outages": 0, "max_s": 0.0})
     known = [reason for reason in reasons if reason is not None]
-    events = max(1, len(outages_s) - sum(reason.continues for reason in known))
-    summary = f"{max(outages_s):.2f} s"
-    if len(outages_s) > 1:
-        where = "one run of slow acknowledgements" if events == 1 else f"{events:,} outages"
-        summary += f" max, {sum(outages_s):.2f} s total in {where}"
-    if known:
-        summary += f": {reasons_text(known, verification)}"
-    return Finding(CHECK, FindingStatus.WARNING, summary, metrics={"outages": events, "max_s": max(outages_s)})
+    events = max(1, len(outages_s) - sum(reason.continues for reason in known)) if outages_s else 0
+    metrics: dict[str, Value] = {"outages": events, "max_s": max(outages_s, default=0.0)}
+    values = {**metrics, "gaps": len(outages_s), "total_s": sum(outages_s), "why": reasons_text(known, verification)}
+    status = FindingStatus.WARNING if outages_s else FindingStatus.PASSED
+    return Finding(CHECK, status, metrics=metrics, statements=(Statement(StatementKind.DOWNTIME, values=values),))
 
 
 def reasons_text(reasons: Sequence[DowntimeReason], verification: Verification | None) -> str:

@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from confman_tui.cluster.elections import DowntimeReason
 from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Problem, Role, Severity
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.cluster.unobserved import Blindness
-from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE
+from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.statement import Statement, StatementKind, without_repetitions
 
 CHECK = "end state"
+NODES_CHECK = "nodes"
 MIN_FINAL_OUTAGE_S = 2.0
 """A shorter outage at the end of a run may be an ordinary election, a slow write or a late poll."""
 _ALSO_CAUSED_BY_FAULTS = (Problem.VOTERS_MISSING, Problem.UNREACHABLE)
@@ -22,10 +24,12 @@ def _is_known_to_fail(member: MemberHealth) -> bool:
     return member.works is False and member.role is not Role.REMOVED and not member.evidence.conflict
 
 
-def _problem_of(member: MemberHealth, name: str | None, *, down: bool) -> tuple[str, str]:
+def _problem_of(member: MemberHealth, name: str, *, down: bool) -> tuple[str, Statement]:
+    nodes = filter(None, [member.endpoint])
     if down:
-        return "node down", f"{name} is down"
-    return "node not serving", f"{name} responds, but serves nothing ({member.error or member.problem_text})"
+        return Reason.NODE_DOWN, Statement.of(StatementKind.NODE_DOWN, *nodes, subject=name)
+    why = member.error or member.problem_text
+    return "node not serving", Statement.of(StatementKind.NODE_NOT_SERVING, *nodes, subject=name, why=why)
 
 
 def member_problems(
@@ -35,14 +39,14 @@ def member_problems(
     faulted: Collection[str] = (),
     *,
     disturbed: bool = False,
-) -> Iterator[tuple[str, str]]:
-    """Yield (short reason, sentence) for each disagreement between members, and each member known to be unhealthy.
+) -> Iterator[tuple[str, Statement]]:
+    """Yield (short reason, statement) for each disagreement between members, and each member known to be unhealthy.
     ``load_start`` is when the load began. The endpoints in ``faulted`` are skipped, as the fault check reports them.
     ``disturbed`` says that injected faults may have kept other members from serving; such members then count only if
     they are down, or have been failing since before the load."""
-    yield from (("members contradict each other", finding.text) for finding in health.contradictions)
+    yield from (("members contradict each other", Statement.quote(finding.text)) for finding in health.contradictions)
     kinds = (Problem.LEADER_UNKNOWN, *(() if faulted or disturbed else _ALSO_CAUSED_BY_FAULTS))
-    yield from ((one.kind.replace("_", " "), one.text) for one in health.findings if one.kind in kinds)
+    yield from ((one.kind.replace("_", " "), Statement.quote(one.text)) for one in health.findings if one.kind in kinds)
     if view.blindness is Blindness.UNREACHABLE:
         return  # no member can be blamed
     nodes = {node.node: node for node in view.nodes}
@@ -55,37 +59,58 @@ def member_problems(
             recent = has_bad_state and node.state is not NodeState.REFUSED and view.at - since < MIN_FINAL_OUTAGE_S
             if node.node in faulted or (not throughout and (recent or (disturbed and not down))):
                 continue
-        yield _problem_of(member, member.name if view.membership.reported else member.endpoint, down=down)
+        yield _problem_of(member, member.name if view.membership.reported else "", down=down)
 
 
-def gray_failures(record: HealthRecord) -> Iterator[tuple[str, str]]:
-    """Yield (short reason, sentence) for each broken link, each member that stopped serving but recovered, and each
+def gray_failures(record: HealthRecord) -> Iterator[tuple[str, Statement]]:
+    """Yield (short reason, statement) for each broken link, each member that stopped serving but recovered, and each
     member that refused its polls, so that an election may have been missed."""
     for seen in record.seen:
-        kind, text = seen.finding.kind, seen.finding.text + ("" if seen.active else ", since cleared")
+        kind = seen.finding.kind
+        quote = Statement.quote(seen.finding.text + ("" if seen.active else ", since cleared"))
         if kind is Problem.NOT_OBSERVED and seen.finding.subject:
-            yield "serving not checked" if seen.finding.severity is Severity.INFO else "polls refused", text
+            yield "serving not checked" if seen.finding.severity is Severity.INFO else "polls refused", quote
         elif kind is Problem.LINK_DOWN or (not seen.active and kind in (Problem.MEMBER_STALLED, Problem.NOT_SERVING)):
-            yield kind.replace("_", " "), text
+            yield kind.replace("_", " "), quote
 
 
 def end_state_finding(
-    down: Sequence[str],
+    down: Mapping[str, str],
     open_outage_s: float,
-    problems_of_members: Sequence[tuple[str, str]] = (),
+    problems_of_members: Sequence[tuple[str, Statement]] = (),
     *,
     reason: DowntimeReason | None = None,
     is_ours: bool = False,
 ) -> Finding | None:
-    """Return None if the run ended well. ``down`` lists the nodes that are down, unless the fault check reports them.
-    ``open_outage_s`` is the write downtime still lasting at the load's end, for this ``reason``; it only warns if this
-    program caused it (``is_ours``). ``problems_of_members`` comes from `member_problems`."""
-    problems = list(dict.fromkeys([*(("node down", f"{node} is down") for node in down), *problems_of_members]))
+    """Return None if the run ended well. ``down`` has the member name, or "", of each node that is down and that the
+    fault check does not report. ``open_outage_s`` is the write downtime still lasting at the load's end, for this
+    ``reason``; it only warns if this program caused it (``is_ours``). ``problems_of_members`` comes from
+    `member_problems`."""
+    problems: list[tuple[str, Statement]] = []
     status, code = FindingStatus.WARNING, EXIT_OK
     if open_outage_s >= MIN_FINAL_OUTAGE_S:
-        text = f"no write was accepted in the last {open_outage_s:.1f} s" + (f" ({reason.text})" if reason else "")
-        problems.insert(0, ("writes did not resume", text))
+        why = reason.text if reason else None
+        outage = Statement.of(StatementKind.WRITES_DID_NOT_RESUME, seconds=open_outage_s, why=why)
+        problems.append((Reason.WRITES_DID_NOT_RESUME, outage))
         status, code = (status, code) if is_ours else (FindingStatus.FAILED, EXIT_UNAVAILABLE)
+    for node, name in down.items():
+        problems.append((Reason.NODE_DOWN, Statement.of(StatementKind.NODE_DOWN, node, subject=name)))
+    problems += problems_of_members
     if not problems:
         return None
-    return Finding(CHECK, status, "; ".join(text for _, text in problems), code, problems[0][0])
+    statements = without_repetitions(statement for _, statement in problems)
+    return Finding(CHECK, status, exit_code=code, brief=problems[0][0], statements=statements)
+
+
+def absences_finding(absences: Sequence[Statement], end_state: Finding | None) -> Finding | None:
+    """Return a warning on the nodes that were out of service without a fault; None if there is none. A node that has
+    been so once, and until the end, is left to the ``end_state`` if that names it."""
+    named = () if end_state is None else end_state.nodes
+    statements = tuple(
+        absence
+        for absence in absences
+        if not (absence.nodes[0] in named and absence.values["times"] == 1 and absence.values["is_lasting"])
+    )
+    if not statements:
+        return None
+    return Finding(NODES_CHECK, FindingStatus.WARNING, brief=Reason.NODE_OUT_OF_SERVICE, statements=statements)

@@ -8,7 +8,9 @@ from dataclasses import dataclass, field
 from math import inf
 
 from confman_tui.cluster.elections import Election
+from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.statement import Statement, StatementKind
 
 CHECK = "failed requests"
 AFTERMATH_S = 1.0
@@ -59,7 +61,14 @@ def failed_requests_finding(unexplained: Iterable[FailedRequests], requests: int
         texts.update(one.error_texts)
     if not count:
         return None
-    summary = f"{count:,} of {requests:,} requests failed outside any fault or election"
-    if texts:
-        summary += f" ({'most often ' if len(texts) > 1 else ''}{texts.most_common(1)[0][0]})"
-    return Finding(CHECK, FindingStatus.WARNING, summary, brief="requests failed", metrics={"unexplained": count})
+    error = max(texts, key=texts.__getitem__, default=None)
+    statement = Statement.of(
+        StatementKind.FAILED_REQUESTS, count=count, requests=requests, error=error, errors=len(texts)
+    )
+    return Finding(
+        CHECK,
+        FindingStatus.WARNING,
+        brief=Reason.REQUESTS_FAILED,
+        metrics={"unexplained": count},
+        statements=(statement,),
+    )

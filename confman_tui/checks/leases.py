@@ -12,6 +12,7 @@ from confman_tui.clients.node_names import full_name
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.history.stream_records import BUCKETS_PER_MS, FINAL, LEASE_KINDS, is_client_count_marker
 from confman_tui.systems.streams.interface import LeaseState
 
@@ -31,12 +32,6 @@ class LeaseLoss(StrEnum):
     NODE_REMOVED = "node_removed"
 
 
-_LOSS_TEXT = {
-    LeaseLoss.REVOKED: "revoked despite an acknowledged renewal",
-    LeaseLoss.UNEXPLAINED: "ended early, perhaps with their node (the token needs node:read to tell)",
-    LeaseLoss.EXPIRED: "expired because renewals couldn't get through",
-    LeaseLoss.NODE_REMOVED: "ended because Consul removed their node",
-}
 _EARLY_LOSS_BY_STATE: dict[int, LeaseLoss] = {
     LeaseState.GONE: LeaseLoss.REVOKED,
     LeaseState.GONE_UNEXPLAINED: LeaseLoss.UNEXPLAINED,
@@ -125,22 +120,17 @@ def check_leases(history: RunHistory) -> Finding | None:
     noun = "sessions" if history.system == "consul" else "leases"
     lost = {loss: len(leases) for loss, leases in audit.lost.items()}
     unsettled = max(0, audit.expected_holder_count - len(audit.holders_with_final_state))
-    parts = [f"{count:,} {_LOSS_TEXT[loss]}" for loss, count in lost.items() if count]
-    parts += [f"{unsettled:,} could not be checked after the run"] if unsettled else []
-    if unsent := sum(not lease.failed for lease in audit.lost[LeaseLoss.EXPIRED]):
-        parts.append(f"for {unsent:,} of them this program sent no renewal in time")
     if lost[LeaseLoss.REVOKED]:
         status, brief = FindingStatus.FAILED, f"{noun} revoked early"
     elif unsettled or lost[LeaseLoss.UNEXPLAINED]:
         status, brief = FindingStatus.INCONCLUSIVE, f"{noun} not checked"
-    elif parts:
+    elif any(lost.values()):
         status, brief = (
             FindingStatus.WARNING,
             f"{noun} {'expired' if lost[LeaseLoss.EXPIRED] else 'ended with their node'}",
         )
     else:
         status, brief = FindingStatus.PASSED, ""
-        parts = ["all kept alive", f"longest renewal gap {audit.longest_gap_s:.2f} s"]
     ranks = (
         [rank / BUCKETS_PER_MS for rank in histogram_percentiles(audit.latencies, (50, 99))]
         if audit.latencies
@@ -158,8 +148,11 @@ def check_leases(history: RunHistory) -> Finding | None:
         **{loss.value: count for loss, count in lost.items()},
         "unchecked": unsettled,
     }
-    summary = f"{'; '.join(parts)} ({noun} held: {audit.expected_holder_count:,}, TTL {audit.ttl_s} s)"
-    return Finding("leases", status, summary, brief=brief, metrics={**metrics}, evidence=_evidence(audit, history))
+    unsent = sum(not lease.failed for lease in audit.lost[LeaseLoss.EXPIRED])
+    statement = Statement(StatementKind.LEASES, values={**metrics, "not_renewed_in_time": unsent}, subject=noun)
+    return Finding(
+        "leases", status, brief=brief, metrics={**metrics}, evidence=_evidence(audit, history), statements=(statement,)
+    )
 
 
 def _evidence(audit: LeaseAudit, history: RunHistory) -> Evidence:

@@ -5,13 +5,13 @@ from __future__ import annotations
 from dataclasses import replace
 
 from confman_tui.checks.reads.evidence import violation_evidence
-from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE, EXIT_OK
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.jepsen import ParsedHistory
 from confman_tui.history.linearizability import MAX_STEPS, Search
 from confman_tui.history.operation import NO_VALUE
 from confman_tui.history.register import apply_to_register, register_history
+from confman_tui.history.statement import Statement, StatementKind, Value
 
 CHECK = "linearizability"
 _STEPS_PER_OPERATION = 10
@@ -20,10 +20,13 @@ _STEPS_PER_OPERATION = 10
 
 def check_linearizable(parsed: ParsedHistory) -> Finding:
     registers, total = len(parsed.registers), sum(map(len, parsed.registers.values()))
-    size = f"{total:,} operation{plural_s(total)} on {registers:,} register{plural_s(registers)}"
-    passed = Finding(
-        CHECK, FindingStatus.PASSED, f"linearizable ({size})", metrics={"operations": total, "registers": registers}
-    )
+    size: dict[str, Value] = {"operations": total, "registers": registers}
+
+    def finding(status: FindingStatus, **values: Value) -> Finding:
+        statement = Statement(StatementKind.LINEARIZABILITY, values={**size, **values})
+        exit_code = EXIT_NOT_LINEARIZABLE if status is FindingStatus.FAILED else EXIT_OK
+        return Finding(CHECK, status, exit_code=exit_code, metrics=size, statements=(statement,))
+
     spare, undecided, values = MAX_STEPS, 0, list(parsed.values)
     for operations in parsed.registers.values():
         search, own = (
@@ -35,14 +38,8 @@ def check_linearizable(parsed: ParsedHistory) -> Finding:
         undecided += verdict is None
         if verdict is False:
             evidence = violation_evidence(search.culprit, operations, lambda value: values[value][:20])
-            return replace(
-                passed,
-                status=FindingStatus.FAILED,
-                summary=f"not linearizable at line {search.culprit.end} ({size})",
-                exit_code=EXIT_NOT_LINEARIZABLE,
-                evidence=replace(evidence, origin=0.0, unit="line"),
-            )
+            failed = finding(FindingStatus.FAILED, line=search.culprit.end)
+            return replace(failed, evidence=replace(evidence, origin=0.0, unit="line"))
     if undecided:
-        summary = f"undecided: the search gave up on {undecided:,} after {MAX_STEPS:,} steps ({size})"
-        return replace(passed, status=FindingStatus.INCONCLUSIVE, summary=summary)
-    return passed
+        return finding(FindingStatus.INCONCLUSIVE, undecided=undecided, steps=MAX_STEPS)
+    return finding(FindingStatus.PASSED)

@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from confman_tui.cluster.unobserved import Unobserved
+from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.statement import Statement, StatementKind
 
 CHECK = "observation"
-NOT_OBSERVED = "not observed"
+NOT_OBSERVED = Reason.NOT_OBSERVED
 
 
 def unobserved_finding(intervals: Sequence[Unobserved], duration_s: float) -> Finding | None:
@@ -18,5 +20,7 @@ def unobserved_finding(intervals: Sequence[Unobserved], duration_s: float) -> Fi
         return None
     seconds, total_s = sum(one.seconds for one in gaps), duration_s + sum(one.asleep_s for one in gaps)
     causes = "; ".join(dict.fromkeys(one.cause.text for one in gaps))
-    summary = f"{seconds:.1f} s of {max(seconds, total_s):.1f} s were not observed: {causes}"
-    return Finding(CHECK, FindingStatus.WARNING, summary, brief=NOT_OBSERVED, metrics={"unobserved_s": seconds})
+    statement = Statement.of(StatementKind.NOT_OBSERVED, seconds=seconds, total_s=max(seconds, total_s), why=causes)
+    return Finding(
+        CHECK, FindingStatus.WARNING, brief=NOT_OBSERVED, metrics={"unobserved_s": seconds}, statements=(statement,)
+    )

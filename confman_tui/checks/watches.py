@@ -12,17 +12,12 @@ from confman_tui.clients.node_names import full_name
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.history.stream_records import BUCKETS_PER_MS, FINAL, WATCH_KINDS, is_client_count_marker
 from confman_tui.history.write_outcome import WriteOutcome
 
 _MAX_EXAMPLES = 5
-_VIOLATION_TEXT = {
-    "missing": "missing",
-    "duplicated": "duplicated",
-    "out_of_order": "out of order",
-    "wrong": "with a wrong value",
-}
-"""The wording of each violation, by its name in JSON."""
+_VIOLATIONS = ("missing", "duplicated", "out_of_order", "wrong")
 
 
 class WatchTimes:
@@ -175,14 +170,14 @@ def check_watches(history: RunHistory) -> Finding | None:
     for operation in history.log.of_kinds(*WATCH_KINDS):
         times.add(operation)
     silence_s = round(times.longest_silence_s(history.ended), 3)
-    names = ("writes", "events", *_VIOLATION_TEXT, "resumed", "compacted", "moved_at_end", "unchecked")
+    names = ("writes", "events", *_VIOLATIONS, "resumed", "compacted", "moved_at_end", "unchecked")
     metrics: dict[str, int | float | str | None] = {"watchers": delivery.watchers}
     metrics |= {name: delivery.violation_counts[name] for name in names}
     if not delivery.every_event:
         metrics |= dict.fromkeys(("missing", "duplicated", "out_of_order"))
     metrics |= dict.fromkeys(("p50_ms", "p99_ms", "max_ms"))
     metrics |= {"longest_silence_s": silence_s, "longest_silence_member": times.longest_silence.lane or None}
-    status, brief, summary = _delivery_verdict(delivery)
+    status, brief = _delivery_verdict(delivery)
     notes = []
     for node, latencies in sorted(times.latencies.items()):
         p50, p99, worst = (rank / BUCKETS_PER_MS for rank in histogram_percentiles(latencies, (50, 99, 100)))
@@ -192,35 +187,27 @@ def check_watches(history: RunHistory) -> Finding | None:
             notes.append(
                 f"{full_name(node)}: write-to-event p50 {p50:,.1f} ms, p99 {p99:,.1f} ms, max {worst:,.1f} ms."
             )
-        else:
-            summary += f"; write-to-event p99 {p99:,.1f} ms; longest silence {silence_s:.2f} s"
     evidence = (
         _violation_evidence(delivery, history)
         if delivery.examples
         else _silence_evidence(times.longest_silence, notes, history)
     )
-    return Finding("watches", status, summary, brief=brief, metrics=metrics, evidence=evidence)
+    values = {name: metrics[name] for name in ("watchers", "p99_ms", "longest_silence_s")}
+    values |= {name: delivery.violation_counts[name] for name in names} | {"every_event": int(delivery.every_event)}
+    statement = Statement(StatementKind.WATCHES, values=values)
+    return Finding("watches", status, brief=brief, metrics=metrics, evidence=evidence, statements=(statement,))
 
 
-def _delivery_verdict(delivery: _DeliveryAudit) -> tuple[FindingStatus, str, str]:
-    """Return the finding's status, headline text and summary."""
+def _delivery_verdict(delivery: _DeliveryAudit) -> tuple[FindingStatus, str]:
+    """Return the finding's status, and its short form."""
     counts = delivery.violation_counts
-    events, watchers = f"{counts['events']:,} events", f"of {delivery.watchers:,} watchers"
-    if found := [f"{counts[name]:,} {text}" for name, text in _VIOLATION_TEXT.items() if counts[name]]:
-        return FindingStatus.FAILED, "watch violation", f"{events}: {', '.join(found)}"
+    if any(counts[name] for name in _VIOLATIONS):
+        return FindingStatus.FAILED, "watch violation"
     if counts["unchecked"]:
-        text = f"{counts['unchecked']:,} {watchers} did not catch up after the run"
-        return FindingStatus.INCONCLUSIVE, "watches not checked", text
+        return FindingStatus.INCONCLUSIVE, "watches not checked"
     if counts["compacted"]:
-        return (
-            FindingStatus.WARNING,
-            "events compacted",
-            f"{events}; {counts['compacted']:,} more were compacted before delivery",
-        )
-    if counts["moved_at_end"]:
-        return FindingStatus.WARNING, "silent watch", f"{events}; the last ones came only after leaving a silent member"
-    promise = "none missing, duplicated or out of order" if delivery.every_event else "all as written, newest delivered"
-    return FindingStatus.PASSED, "", f"{events}, {promise}"
+        return FindingStatus.WARNING, "events compacted"
+    return (FindingStatus.WARNING, "silent watch") if counts["moved_at_end"] else (FindingStatus.PASSED, "")
 
 
 def _violation_evidence(delivery: _DeliveryAudit, history: RunHistory) -> Evidence:
@@ -229,7 +216,7 @@ def _violation_evidence(delivery: _DeliveryAudit, history: RunHistory) -> Eviden
         f"(at {event.end - history.started:.2f} s{after_fault_text(history.faults, event.end)})."
         for event, text in delivery.examples
     ]
-    if (more := sum(delivery.violation_counts[name] for name in _VIOLATION_TEXT) - len(notes)) > 0:
+    if (more := sum(delivery.violation_counts[name] for name in _VIOLATIONS) - len(notes)) > 0:
         notes.append(f"These are examples; {more:,} more are in the run's history.")
     bars = [Bar(f"watcher {event.client}", event.start, event.end, text, True) for event, text in delivery.examples]
     faults = fault_bars(history.faults, min(bar.start for bar in bars) - 10.0, max(bar.end for bar in bars))

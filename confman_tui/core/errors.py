@@ -95,6 +95,18 @@ class Reason(StrEnum):
     LIMIT_NOT_FOUND = "limit not found"
     THROTTLED = "throttled"
     UNPLANNED_INCIDENT = "unplanned incident"
+    WRITES_NOT_CHECKED = "writes not judged"
+    WRITES_DID_NOT_RESUME = "writes did not resume"
+    REQUESTS_FAILED = "requests failed"
+    NOT_OBSERVED = "not observed"
+    NODE_CRASHED = "node crashed"
+    NODE_DOWN = "node down"
+    NODE_OUT_OF_SERVICE = "node out of service"
+    LATE_CHECK_CUT_SHORT = "late check cut short"
+    KEYS_LEFT_BEHIND = "keys left behind"
+    FAULT_NOT_UNDONE = "fault not undone"
+    UNHEALTHY = "unhealthy"
+    ERROR = "error"
 
     @classmethod
     def _missing_(cls, value: object) -> Self | None:
@@ -109,7 +121,7 @@ class Reason(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class ExitReason:
-    """A reason for a non-zero exit code or, with code 0, a warning."""
+    """A reason for a non-zero exit code or, with code 0, a warning, in the words in which it is saved."""
 
     code: int
     text: str

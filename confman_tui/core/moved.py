@@ -123,6 +123,7 @@ cluster.caught_up: Behind>LaggingNode CatchUp>CatchUpTracker awaited>nodes_to_wa
 cluster.downtime.gaps: Drained>WriteActivity SETTLE_S>LATE_REPORT_WAIT_S
 cluster.downtime.outage_bounds: CLIENT_S>EDGE_MARGIN_S SLOW_WAITS>SLOW_WRITE_FACTOR SLOW_S>SLOW_WRITE_S
   FIRST_WRITES_S>SLOW_FIRST_WRITE_S Beginning>GapStart Bounds>DowntimeEstimate
+cluster.downtime.ack_history: Gap>cluster.downtime.outages.Gap
 cluster.downtime.usual_gap: LEAST_WINDOW_S>MIN_WINDOW_S USUAL_GAPS>USUAL_GAP_FACTOR
 cluster.downtime.usual_wait > cluster.downtime.outage_bounds: UsualWait>UsualLatency
 cluster.election_cause > cluster.election_analysis.cause: Answers>RecentResponses AnswerLog>ResponseLog
@@ -241,8 +242,8 @@ faults.local_process: shown_command>format_command hidden_secrets>redact_secrets
   accepts>accepts_connections plain_ip>strip_ipv4_mapped_prefix WILDCARDS>WILDCARD_ADDRESSES Listener>ListeningProcess
 faults.node_return > faults.node_recovery: NodeReturn>NodeRecovery
 faults.quorum: unavailable>unavailable_endpoints
-faults.report: failed_to_return>failed_to_recover no_return_text>no_recovery_text early_return_text>external_undo_text
-  CHECK>FAULTS_CHECK_NAME Remedy>RecoveryAdvice NOT_INJECTED>NOT_INJECTED_LABEL
+faults.report: failed_to_return>failed_to_recover CHECK>FAULTS_CHECK_NAME Remedy>RecoveryAdvice
+  NOT_INJECTED>NOT_INJECTED_LABEL
 faults.return_meter > faults.recovery_timer: ReturnMeter>RecoveryTimer AFTER_S>ATTRIBUTION_WINDOW_S
   LASTING_S>DIP_GRACE_S
 faults.shutdown: shutdown_of>track_shutdown EXIT_WITHIN_S>EXIT_TIMEOUT_S
@@ -413,9 +414,9 @@ results.graphs.over_time > presentation.graphs.over_time: MOST_APART_S>MAX_GAP_S
 results.graphs.ticks > presentation.graphs.graph
 results.headline > presentation.building.headline: TONES>TONE_BY_STATE
   overall_verdict>results.comparison.text.overall_verdict
-results.late_phantoms: late_words>late_phantoms_text late_reason>late_phantoms_reason
-  verdict_with_late>verification_with_phantoms result_with_late>result_with_phantoms
-  series_with_late>series_with_phantoms drill_with_late>drill_with_phantoms step_stem>step_file_stem
+results.late_phantoms: late_words>wording.verdicts.late_phantoms_text
+  late_phantoms_text>wording.verdicts.late_phantoms_text step_stem>session.running.series.step_file_stem
+  step_file_stem>session.running.series.step_file_stem
 results.manifest: FILE_NAME>storage.runs.manifest_file.FILE_NAME
   write_manifest>storage.runs.manifest_file.write_manifest read_manifest>storage.runs.manifest_file.read_manifest
   manifest_from>storage.runs.manifest_file.manifest_from
@@ -459,8 +460,8 @@ results.reports.svg > presentation.html.svg: QUIET>GRID_COLOUR number>format_coo
 results.reports.time_charts > presentation.graphs.time_charts
 results.reports.time_pictures > presentation.graphs.time_charts: over_time>time_charts MOST_DRAWN>MAX_ELECTIONS_DRAWN
   throughput>throughput_graph waterfall>election_waterfall
-results.reports.writing > presentation.commands.report_files: reports_of_this_program>write_reports_for_own_runs
-  STEP_SUMMARY>STEP_SUMMARY_VARIABLE save>save_report_text append_summary>append_github_summary
+results.reports.writing > presentation.commands.report_files: STEP_SUMMARY>STEP_SUMMARY_VARIABLE save>save_report_text
+  append_summary>append_github_summary
 results.results_only > presentation.commands.results_only
 results.roles > results.timeline.roles: LeaderChange>LeadershipStart MOST_KEPT>MAX_RECORDS
 results.statistics.curve: Line>LinearFit line_through>fit_line LEAST_POINTS>MIN_KNEE_POINTS LEAST_BEND>MIN_KNEE_DISTANCE
@@ -470,9 +471,9 @@ results.statistics.joint_test: Measured>MetricSamples can_differ>has_enough_runs
 results.statistics.noise: Difference>results.model.Change
 results.statistics.opening > presentation.tables.result_notes: opening_matters>first_seconds_differ
   run_warnings>presentation.building.remarks.run_notes
-results.statistics.repeats: combined>merge_repeats added_verdicts>merge_verifications added_reads>merge_reads_verdicts
-  typical>median_of MOST_BROKEN_KEYS>MAX_LISTED_VIOLATIONS VERDICT_COUNTS>VERIFICATION_COUNT_FIELDS
-  runs_of>repetitions_of spreads>spread_by_metric
+results.statistics.repeats: added_verdicts>merge_verifications added_reads>merge_reads_verdicts typical>median_of
+  MOST_BROKEN_KEYS>MAX_LISTED_VIOLATIONS VERDICT_COUNTS>VERIFICATION_COUNT_FIELDS runs_of>repetitions_of
+  spreads>spread_by_metric
 results.statistics.series_shape > results.statistics.curve: whole_points>usable_points typical_rps>median_rps
 results.statistics.two_samples: t_probability>t_central_probability t_tails>t_two_sided_p
 results.store > storage.runs
@@ -541,8 +542,8 @@ results.thresholds.words > results.thresholds.text: value_words>format_threshold
   state_words>threshold_state_text failure_words>threshold_failure_text count_words>pass_fail_count_text
   GLYPHS>THRESHOLD_GLYPHS
 results.track > results.timeline.roles
-results.verdict: word_of>short_reason in_order>verdict_from_reasons of_trial>trial_reasons of_capacity>capacity_reasons
-  of_load>drill_load_reasons CUT_OFF>ABORTED
+results.verdict: in_order>verdict_from_reasons CUT_OFF>ABORTED run_note>wording.verdicts.run_note
+  not_steady_text>results.statistics.trend.not_steady_text
 results.watch_words > results.monitoring_text: since>since_text pace_words>polling_text
   WEEK_S>MAX_AGE_FOR_WEEKDAY_NAME_S watch_headline>monitoring_headline_text
 session.cpu_monitor > session.monitors.cpu_monitor
@@ -575,13 +576,13 @@ session.running.capacity_search: MOST_TRIALS>MAX_TRIALS MOST_ELECTIONS>MAX_TRIAL
   run_capacity>run_capacity_search DRAIN_REQUESTS>DRAIN_CHECK_REQUESTS DRAIN_INTERVAL_S>DRAIN_CHECK_INTERVAL_S
 session.running.changes: put_back>reset_data
 session.running.conclusion: conclude>verify_and_build_result
-session.running.drill: with_load>with_load_verdict ALL_UP_S>NODES_UP_TIMEOUT_S STALL_REPORTED_S>STALL_REPORT_WAIT_S
-  LOAD_SETTLES_S>LOAD_STARTUP_S LoadedCluster>SessionDrillHost
+session.running.drill: ALL_UP_S>NODES_UP_TIMEOUT_S STALL_REPORTED_S>STALL_REPORT_WAIT_S LOAD_SETTLES_S>LOAD_STARTUP_S
+  LoadedCluster>SessionDrillHost
 session.running.drill_rounds: KEPT_LEADER_S>IMPAIRED_LINK_ELECTION_WAIT_S COST_LIMIT_S>RECOVERY_IMPACT_WAIT_S
   DOWN_S>ROLLING_RESTART_DOWN_S
 session.running.drill_rules: too_uncertain>is_downtime_too_uncertain limit_finding>downtime_limit_finding
-  LEAST_RATE>MIN_WRITES_PER_S STEADY_SHARE>MAX_STEADY_RATE_DEVIATION MOST_UNCERTAIN_S>MAX_UNCERTAINTY_S
-  UNCERTAIN_SHARE>MAX_UNCERTAINTY_SHARE LEAST_UNCERTAIN_S>ALWAYS_ALLOWED_UNCERTAINTY_S
+  LEAST_RATE>MIN_WRITES_PER_S STEADY_SHARE>MAX_STEADY_RATE_DEVIATION UNCERTAIN_SHARE>MAX_UNCERTAINTY_SHARE
+  LEAST_UNCERTAIN_S>ALWAYS_ALLOWED_UNCERTAINTY_S
 session.running.fault_conductor > session.running.fault_scheduler: faults_conducted>running_fault_schedule
   EXPECTED_S>FAST_POLLING_LEAD_S FaultConductor>FaultScheduler
 session.running.fault_plan: schedule_words>schedule_text
@@ -591,11 +592,11 @@ session.running.runs: Step>SeriesStep settings_here>effective_settings announce>
 session.running.series: EntriesInTheWayError>TooManyKeysError SeriesKeeper>SeriesSaver SWEEP_S>DEFAULT_SWEEP_RUN_S
   OFF_BY_LEAST>KEY_COUNT_TOLERANCE OFF_BY_SHARE>KEY_COUNT_TOLERANCE_SHARE TOO_MANY>MAX_KEY_COUNT_RATIO
   run_series>run_scenarios_in_turn
-session.saving.amending > session.saving.late_writes: HoldsResults>SessionResults amend>add_late_phantoms
-session.saving.late_writes: LEAVING_S>READ_TIMEOUT_ON_QUIT_S LateCheck>LateWriteCheck Amend>AddPhantoms
+session.saving.amending > session.saving.late_writes
+session.saving.late_writes: LEAVING_S>READ_TIMEOUT_ON_QUIT_S LateCheck>LateWriteCheck
 session.saving.run_keeping > session.saving.run_saver: Keeps>SavingSession RunKeeping>RunSaver
 session.saving.run_manifest > session.saving.run_saver: planned>manifest_fields_of_plan
-session.saving.run_recorder: STOPS_WITHIN_S>MAX_STOP_DELAY_S INTERRUPTED>INTERRUPTED_EXIT_REASON
+session.saving.run_recorder: STOPS_WITHIN_S>MAX_STOP_DELAY_S
 session.session: IN_FLIGHT_S>STOP_ON_QUIT_WITHIN_S PROBE_ENDS_S>PROBE_STOP_TIMEOUT_ON_QUIT_S
   CLEAN_WITHIN_S>CLEANUP_TIMEOUT_S
 session.target > session.cluster_access
@@ -760,7 +761,7 @@ tui.replay.run: the_run>requested_run options_of>replay_options
 tui.rows > tui.state.rows: LATEST_S>LIVE_HISTOGRAM_WINDOW_S DRILL>DRILL_SCENARIO
 tui.run_fit > tui.state.window_fitter: RunFit>WindowFitter
 tui.run_history > tui.saved_runs
-tui.run_screen > tui.run_app: finish>run_and_report decide>report_exit_code
+tui.run_screen > tui.run_app: finish>run_and_report
 tui.scenario_menu > tui.widgets.scenario_menu: other_runs>other_run_menu_entries
 tui.screens.asks > tui.screens.forms: AskDialog>FormDialog
 tui.screens.capacity > tui.screens.forms
@@ -784,7 +785,7 @@ tui.terminal: drop_misleading>tui.terminal.capabilities.drop_misleading_variable
 tui.text: line>fit_line
 tui.textual_hacks: OwnCells>DirectCellsWidget PatientParser>PasteTimeoutParser EnduringDriver>HangupSafeDriver
   TOO_LATE>SHUTDOWN_ERRORS CrashKeepingApp>CrashRecordingApp
-tui.updates > tui.state.updates: asked>queue_scenarios MOST_ELECTIONS>MAX_ELECTIONS note_ended>store_result
+tui.updates > tui.state.updates: asked>queue_scenarios MOST_ELECTIONS>MAX_ELECTIONS
 tui.verdict: STOPPED>presentation.building.headline.STOPPED_GLYPH
   STOPPED_GLYPH>presentation.building.headline.STOPPED_GLYPH style>verdict_style parts>verdict_parts
 tui.widgets.card_metrics > tui.widgets.cards: LATELY_S>DURATIONS_WINDOW_S NEWS_S>EVENT_COUNTS_WINDOW_S

@@ -99,6 +99,8 @@ class FaultCycle:
     """Whether another of our faults prevents the recovery."""
     in_verdict: bool = False
     """Whether the node's failure to recover has already been counted in a run's verdict."""
+    is_cut_short_in_verdict: bool = False
+    """Whether a run's verdict has counted that the fault was cut short."""
     _still_responded: bool = False
     """Whether the node still responded when the fault should already have been visible."""
     _down_at: float | None = None
@@ -164,10 +166,10 @@ class FaultCycle:
     def extend_recovery_limit(self, seconds: float) -> None:
         self._recovery_wait_started_at += seconds
 
-    def record_crash(self, cause: str = "") -> None:
+    def record_crash(self) -> None:
         """Stop waiting for the recovery of a node whose process has ended by itself."""
         if self.open and self.ended_at is not None:
-            self.overdue_reason = f"it crashed: {cause}" if cause else "it crashed"
+            self.overdue_reason = "it crashed"
 
     def observe(self, view: ClusterView, lagging: bool = False) -> Iterator[FaultTransition]:
         """Update from the latest poll's view, and yield transitions. ``lagging``: the node's log is still behind."""

@@ -6,12 +6,16 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from math import inf
 
 from confman_tui.cluster.elections import DowntimeKind, Election
-from confman_tui.core.errors import EXIT_UNAVAILABLE, Reason
+from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.settings.faults.kinds import PAST_TENSE, FaultKind
+from confman_tui.history.statement import Statement, StatementKind, Value, without_repetitions
+from confman_tui.settings.faults.kinds import FaultKind
 
 FAULTS_CHECK_NAME = "faults"
+RECOVERY_CHECK_NAME = "recovery"
+_MIN_LATE_RECOVERY_S = 2.0
+"""A node that needs less after the load's end, or after a later undo, has recovered as usual."""
 NOT_INJECTED_LABEL = "fault not injected"
 NO_LEADER_LABEL = "no leader after the fault"
 _CUT_SHORT_LABELS = {
@@ -26,32 +30,47 @@ RecoveryAdvice = Callable[[FaultCycle], str]
 """A function that returns advice on how to bring back a fault's node."""
 
 
-def _failure_labels_and_texts(
+def _failures(
     cycles: Sequence[FaultCycle], left: Iterable[FaultCycle], down_nodes: Sequence[str], advice_for: RecoveryAdvice
-) -> list[tuple[str, str]]:
-    problems = [(_cut_short_label(one), leaderless_text(one)) for one in cycles if one.leaderless_s is not None]
-    failed = [one for one in left if failed_to_recover(one)]
+) -> Iterator[tuple[str, Statement]]:
+    """Yield (short reason, statement) for each fault that was cut short, and each node that did not recover."""
+    for cycle in cycles:
+        if cycle.leaderless_s is not None:
+            yield cut_short_label(cycle), cut_short(cycle)
     label = Reason.NOT_RESTARTED if has_failed_to_restart(cycles) else Reason.NOT_RECOVERED
-    problems += [(label, left_down_text(one, advice_for)) for one in failed]
-    problems += [
-        (Reason.NOT_RECOVERED, f"{one.node} did not come back in time: {one.late_reason}")
-        for one in cycles
-        if one.late_reason
-    ]
+    for cycle in filter(failed_to_recover, left):
+        yield label, left_down(cycle, advice_for)
+    for cycle in cycles:
+        if cycle.late_reason:
+            yield (
+                Reason.NOT_RECOVERED,
+                Statement.of(StatementKind.RECOVERED_TOO_LATE, cycle.node, why=cycle.late_reason),
+            )
     came_back = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
-    problems += [
-        (Reason.NOT_RECOVERED, _down_again_text(came_back[node], advice_for))
-        for node in down_nodes
-        if node in came_back
-    ]
-    return problems
+    for cycle in (came_back[node] for node in down_nodes if node in came_back):
+        advice = advice_for(cycle) if cycle.fault.kind.ends_process else ""
+        yield Reason.NOT_RECOVERED, Statement.of(StatementKind.DOWN_AGAIN, cycle.node, advice=advice)
 
 
-def _missed_fault_texts(cycles: Sequence[FaultCycle], skipped: Sequence[str], load_ended_at: float) -> list[str]:
-    missed = [*(no_effect_text(cycle) for cycle in cycles if cycle.effect_at is None), *skipped]
-    late = [cycle for cycle in cycles if cycle.fault.at < load_ended_at < cycle.observed_fault.at]
-    missed += [f"{cycle.node} was {PAST_TENSE[cycle.fault.kind]} only after the load had ended" for cycle in late]
-    return missed
+def _missed_faults(cycles: Sequence[FaultCycle], skipped: Sequence[str], load_ended_at: float) -> Iterator[Statement]:
+    yield from (without_effect(cycle) for cycle in cycles if cycle.effect_at is None)
+    yield from map(Statement.quote, skipped)
+    for cycle in cycles:
+        if cycle.fault.at < load_ended_at < cycle.observed_fault.at:
+            yield _about(cycle, StatementKind.FAULT_AFTER_LOAD)
+
+
+def _warnings(
+    cycles: Sequence[FaultCycle], elections: Sequence[Election], left: Iterable[FaultCycle], advice_for: RecoveryAdvice
+) -> Iterator[tuple[str, Statement]]:
+    for statement in filter(None, map(graceful_kill, elections)):
+        yield "kill was graceful", statement
+    for cycle in cycles:
+        if cycle.returned_early_at is not None:
+            yield "node returned early", returned_early(cycle)
+    for cycle in left:
+        if not failed_to_recover(cycle):
+            yield left_down_label(cycle), left_down(cycle, advice_for)
 
 
 def faults_finding(
@@ -61,45 +80,52 @@ def faults_finding(
     advice_for: RecoveryAdvice,
     load_ended_at: float = inf,
     down_nodes: Sequence[str] = (),
+    relapses: Sequence[Statement] = (),
 ) -> Finding | None:
     """Check that every fault took effect and every node recovered; None without faults. ``skipped`` describes faults
     that were due but never requested, ``load_ended_at`` is the load's end time, and ``down_nodes`` lists the nodes that
-    are down without an injected fault."""
+    are down without an injected fault. ``relapses`` are about the nodes that fell out again after their recovery."""
     if not cycles and not skipped:
         return None
-    confirmed = sum(cycle.effect_at is not None for cycle in cycles)
-    recovered = sum(cycle.recovered_at is not None for cycle in cycles)
-    requested = len(cycles) + len(skipped)
     left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.effect_pending}.values()
     # Failures come first: they are usually why later faults were skipped.
-    problems = [(FindingStatus.FAILED, *one) for one in _failure_labels_and_texts(cycles, left, down_nodes, advice_for)]
-    missed = _missed_fault_texts(cycles, skipped, load_ended_at)
-    problems += [(FindingStatus.INCONCLUSIVE, NOT_INJECTED_LABEL, text) for text in missed]
-    problems += [(FindingStatus.WARNING, brief, text) for brief, text in _warning_labels_and_texts(cycles, elections)]
-    problems += [
-        (FindingStatus.WARNING, left_down_label(one), left_down_text(one, advice_for))
-        for one in left
-        if not failed_to_recover(one)
-    ]
-    status, brief, _ = problems[0] if problems else (FindingStatus.PASSED, "", "")
-    counts = f"{confirmed} of {requested} took effect, {recovered} recovered"
+    problems = [(FindingStatus.FAILED, *failure) for failure in _failures(cycles, left, down_nodes, advice_for)]
+    missed = _missed_faults(cycles, skipped, load_ended_at)
+    problems += [(FindingStatus.INCONCLUSIVE, NOT_INJECTED_LABEL, statement) for statement in missed]
+    problems += [(FindingStatus.WARNING, *warning) for warning in _warnings(cycles, elections, left, advice_for)]
+    problems += [(FindingStatus.WARNING, Reason.NODE_OUT_OF_SERVICE, statement) for statement in relapses]
+    relapsed = {node for statement in relapses for node in statement.nodes}
+    counts: dict[str, Value] = {
+        "requested": len(cycles) + len(skipped),
+        "confirmed": sum(cycle.effect_at is not None for cycle in cycles),
+        "recovered": sum(cycle.recovered_at is not None for cycle in cycles) - len(relapsed),
+    }
+    problems = problems or [(FindingStatus.PASSED, "", Statement(StatementKind.FAULT_COUNTS, values=counts))]
+    status, brief, _ = problems[0]
     return Finding(
         FAULTS_CHECK_NAME,
         status,
-        "; ".join(dict.fromkeys(text for _, _, text in problems)) or counts,
-        EXIT_UNAVAILABLE if status is FindingStatus.FAILED else 0,
-        brief,
-        {"requested": requested, "confirmed": confirmed, "recovered": recovered},
+        exit_code=EXIT_UNAVAILABLE if status is FindingStatus.FAILED else EXIT_OK,
+        brief=brief,
+        metrics=counts,
+        statements=without_repetitions(statement for _, _, statement in problems),
     )
 
 
-def _warning_labels_and_texts(cycles: Sequence[FaultCycle], elections: Sequence[Election]) -> Iterator[tuple[str, str]]:
-    for election in elections:
-        if text := graceful_kill_text(election):
-            yield "kill was graceful", text
-    for cycle in cycles:
-        if cycle.returned_early_at is not None:
-            yield "node returned early", external_undo_text(cycle)
+def late_recoveries_finding(cycles: Sequence[FaultCycle], load_ended_at: float) -> Finding | None:
+    """Return a note on the nodes that recovered only after the load had ended; None if there is none."""
+    statements = tuple(
+        Statement.of(
+            StatementKind.RECOVERED_AFTER_LOAD,
+            cycle.node,
+            seconds=cycle.recovered_at - cycle.ended_at,
+            after_load_s=cycle.recovered_at - load_ended_at,
+        )
+        for cycle in cycles
+        if cycle.ended_at is not None and cycle.recovered_at is not None
+        if cycle.recovered_at - max(load_ended_at, cycle.ended_at) >= _MIN_LATE_RECOVERY_S
+    )
+    return Finding(RECOVERY_CHECK_NAME, FindingStatus.WARNING, statements=statements) if statements else None
 
 
 def failed_to_recover(cycle: FaultCycle) -> bool:
@@ -112,24 +138,30 @@ def has_failed_to_restart(cycles: Iterable[FaultCycle]) -> bool:
     return bool(latest) and 2 * sum(map(failed_to_recover, latest)) >= len(latest)
 
 
-def leaderless_text(cycle: FaultCycle) -> str:
-    """Describe a fault that was cut short because the cluster had no leader, or acknowledged no write."""
+def _about(cycle: FaultCycle, kind: StatementKind, **values: Value) -> Statement:
+    return Statement(kind, (cycle.node,), {"fault": str(cycle.fault.kind), **values})
+
+
+def cut_short(cycle: FaultCycle) -> Statement:
+    """State that a fault was cut short because the cluster had no leader, or acknowledged no write."""
     reason = cycle.downtime_reason
-    during = f"for {cycle.leaderless_s:.0f} s while {cycle.node} was {PAST_TENSE[cycle.fault.kind]}"
-    if reason is not None and reason.kind is DowntimeKind.NO_LEADER:
-        return f"the cluster had no working leader {during}, so the fault was cut short"
-    text = f"no write was acknowledged {during}, so the fault was cut short"
-    return text if reason is None else f"{text}: {'; '.join(filter(None, (reason.text, reason.advice)))}"
+    return _about(
+        cycle,
+        StatementKind.FAULT_CUT_SHORT,
+        seconds=cycle.leaderless_s,
+        downtime=str(reason.kind) if reason else None,
+        why="; ".join(filter(None, (reason.text, reason.advice))) if reason else None,
+    )
 
 
-def _cut_short_label(cycle: FaultCycle) -> str:
+def cut_short_label(cycle: FaultCycle) -> str:
     kind = cycle.downtime_reason.kind if cycle.downtime_reason is not None else None
     return _CUT_SHORT_LABELS[kind]
 
 
-def no_recovery_text(cycle: FaultCycle) -> str:
+def why_not_recovered(cycle: FaultCycle) -> str:
     failure = f"{cycle.undo.kind} failed: {cycle.undo_error}" if cycle.undo and cycle.undo_error else ""
-    return f"did not come back: {', '.join(filter(None, (cycle.overdue_reason, failure)))}"
+    return ", ".join(filter(None, (cycle.overdue_reason, failure)))
 
 
 def left_down_label(cycle: FaultCycle) -> str:
@@ -139,42 +171,30 @@ def left_down_label(cycle: FaultCycle) -> str:
     return "fault not undone" if cycle.fault.kind.takes_amount else "node left down"
 
 
-def left_down_text(cycle: FaultCycle, advice_for: RecoveryAdvice) -> str:
-    """Describe a node that has not recovered, with the command that brings it back."""
-    if failed_to_recover(cycle):
-        state = no_recovery_text(cycle)
-    elif cycle.effect_pending:
-        state = f"may have been {PAST_TENSE[cycle.fault.kind]}"
-    elif cycle.needs_undo:
-        state = "is left down" if cycle.fault.kind.ends_process else f"is still {PAST_TENSE[cycle.fault.kind]}"
-    else:
-        state = "was not yet seen to recover"
+def left_down(cycle: FaultCycle, advice_for: RecoveryAdvice) -> Statement:
+    """State that a node has not recovered, with the command that brings it back."""
     advice = advice_for(cycle) if cycle.needs_undo else ""
-    return f"{cycle.node} {state}" + (f" ({advice})" if advice else "")
+    if failed_to_recover(cycle):
+        return _about(cycle, StatementKind.NOT_RECOVERED, why=why_not_recovered(cycle), advice=advice)
+    if cycle.effect_pending:
+        return _about(cycle, StatementKind.FAULT_UNCONFIRMED, advice=advice)
+    kind = StatementKind.FAULT_NOT_UNDONE if cycle.needs_undo else StatementKind.RECOVERY_NOT_OBSERVED
+    return _about(cycle, kind, advice=advice)
 
 
-def _down_again_text(cycle: FaultCycle, advice_for: RecoveryAdvice) -> str:
-    advice = advice_for(cycle) if cycle.fault.kind.ends_process else ""
-    return f"{cycle.node} came back, but is down again" + (f" ({advice})" if advice else "")
+def without_effect(cycle: FaultCycle) -> Statement:
+    return _about(cycle, StatementKind.FAULT_WITHOUT_EFFECT, why=cycle.no_effect_reason)
 
 
-def no_effect_text(cycle: FaultCycle) -> str:
-    why = cycle.no_effect_reason or "the run ended before any effect was seen"
-    return f"{cycle.node} was not {PAST_TENSE[cycle.fault.kind]}: {why}"
-
-
-def external_undo_text(cycle: FaultCycle) -> str:
-    """Describe a fault that something else ended early, such as a supervisor that restarted the node."""
-    after_s = (cycle.returned_early_at or 0.0) - cycle.observed_fault.at
-    who = "a supervisor may have restarted it" if cycle.fault.kind.ends_process else "someone else resumed it"
-    return f"{cycle.node} returned early, {after_s:.1f} s after it was {PAST_TENSE[cycle.fault.kind]}: {who}"
-
-
-def graceful_kill_text(election: Election) -> str:
-    """Return a warning if the killed leader transferred its leadership, as in a graceful stop; otherwise empty."""
-    if election.fault is None or election.fault.kind is not FaultKind.KILL or not election.transfer:
-        return ""
-    return (
-        f"the kill of {election.fault.node} behaved like a graceful stop, with a leadership transfer: the command "
-        "probably sends SIGTERM, and a crash would cost more"
+def returned_early(cycle: FaultCycle) -> Statement:
+    """State that something else ended a fault early, such as a supervisor that restarted the node."""
+    return _about(
+        cycle, StatementKind.RETURNED_EARLY, seconds=(cycle.returned_early_at or 0.0) - cycle.observed_fault.at
     )
+
+
+def graceful_kill(election: Election) -> Statement | None:
+    """State that the killed leader transferred its leadership, as in a graceful stop; None if it did not."""
+    if election.fault is None or election.fault.kind is not FaultKind.KILL or not election.transfer:
+        return None
+    return Statement.of(StatementKind.GRACEFUL_KILL, election.fault.node)

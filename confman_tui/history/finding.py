@@ -1,4 +1,4 @@
-"""`Finding`: the result of one check as plain data, which front ends render without knowing the check."""
+"""`Finding`: something that bears on a verdict, as plain data, which front ends show without knowing the check."""
 
 from __future__ import annotations
 
@@ -7,7 +7,8 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Literal
 
-from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_OK, ExitReason, Reason
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_OK, ExitReason, Reason
+from confman_tui.history.statement import Statement
 
 
 class FindingStatus(StrEnum):
@@ -59,11 +60,13 @@ class Evidence:
 
 @dataclass(frozen=True, slots=True)
 class Finding:
+    """The result of a check, or any other reason of a verdict, such as a file that could not be saved."""
+
     check: str
-    """The name of the check, such as ``durability``."""
+    """The name of the check, such as ``durability``; empty for another reason."""
     status: FindingStatus
-    summary: str
-    """The result in one line, without the check's name and status."""
+    summary: str = ""
+    """A text that is shown as it is, if there are no ``statements``: an error's message, or what was saved."""
     exit_code: int = EXIT_OK
     """If the check failed or is inconclusive, a 0 is replaced by `EXIT_DATA_LOSS` or `EXIT_INCONCLUSIVE`."""
     brief: str = ""
@@ -71,6 +74,22 @@ class Finding:
     metrics: dict[str, int | float | str | None] = field(default_factory=dict)
     """Results for JSON, by name. Integers are counts from 0 to 10^15."""
     evidence: Evidence = Evidence()
+    statements: tuple[Statement, ...] = ()
+    """What was found, the worst first."""
+
+    @classmethod
+    def of_reason(cls, exit_code: int, word: Reason, what: Statement | str) -> Finding:
+        """Return a reason that is no check's result. ``what`` is a statement, or a text that is shown as it is."""
+        status = FindingStatus.FAILED if exit_code else FindingStatus.WARNING
+        if exit_code in (EXIT_INCONCLUSIVE, EXIT_INTERRUPTED):
+            status = FindingStatus.INCONCLUSIVE
+        if isinstance(what, str):
+            return cls("", status, what, exit_code, str(word))
+        return cls("", status, "", exit_code, str(word), statements=(what,))
+
+    @classmethod
+    def of_saved_reason(cls, reason: ExitReason) -> Finding:
+        return cls.of_reason(reason.code, reason.word or Reason.ABORTED, reason.text)
 
     def __post_init__(self) -> None:
         implied = {FindingStatus.FAILED: EXIT_DATA_LOSS, FindingStatus.INCONCLUSIVE: EXIT_INCONCLUSIVE}
@@ -83,11 +102,39 @@ class Finding:
         return replace(self, evidence=replace(self.evidence, origin=origin))
 
     @property
-    def exit_reason(self) -> ExitReason | None:
-        """The finding's contribution to the run's verdict; None if it has no effect."""
-        if self.status is FindingStatus.PASSED or not (self.exit_code or self.brief):
-            return None
-        return ExitReason(self.exit_code, self.summary, Reason(self.brief or f"{self.check} {self.status}"))
+    def kind(self) -> str:
+        """The `StatementKind` of what was found; empty if the finding has only its text."""
+        return self.statements[0].kind if self.statements else ""
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        return tuple(dict.fromkeys(node for statement in self.statements for node in statement.nodes))
+
+    @property
+    def affects_verdict(self) -> bool:
+        return self.status is not FindingStatus.PASSED and bool(self.exit_code or self.brief)
+
+    @property
+    def word(self) -> Reason:
+        """The finding's short form in a verdict."""
+        return Reason(self.brief or f"{self.check} {self.status}")
+
+    @property
+    def identity(self) -> tuple[object, ...]:
+        """What two runs share if they have the same finding, whatever its counts."""
+        about = tuple((statement.kind, statement.subject) for statement in self.statements)
+        return self.check, self.exit_code, self.affects_verdict, about or self.summary, frozenset(self.nodes)
+
+    def says_the_same_as(self, other: Finding) -> bool:
+        """Return whether the other finding is this one, which may have been saved as text meanwhile."""
+        if (self.word, self.exit_code) != (other.word, other.exit_code):
+            return False
+        if self.statements and other.statements:
+            return self.statements == other.statements
+        return bool(self.statements or other.statements) or self.summary == other.summary
+
+    def as_warning(self, word: Reason = Reason.NONE) -> Finding:
+        return replace(self, status=FindingStatus.WARNING, exit_code=EXIT_OK, brief=str(word or self.word))
 
 
 def worst_of_each(findings: Iterable[Finding]) -> tuple[Finding, ...]:

@@ -227,6 +227,8 @@ class SecondSample(ShownPercentiles):
     worker_wait: Mapping[str, float] = field(default_factory=dict)
     """The share of time in which each worker was ready to run but had no core (Linux only)."""
     error_texts: Mapping[str, int] = field(default_factory=dict)
+    error_causes: Mapping[str, Cause] = field(default_factory=dict)
+    """The cause of each of the ``error_texts``."""
     operations: Mapping[OperationKind, OperationSample] = field(default_factory=dict)
     client_stall_s: float | None = None
     """The longest time that one user waited for a success, among the waits that ended in this second or go on."""
@@ -415,6 +417,8 @@ class RunOutcome(AllPercentiles):
     """Whether a locustfile or its options chose the exit code 0, even for failed requests and exceptions."""
     shape_users: int | None = None
     """The highest number of users that a locustfile's load shape reached; None without a shape."""
+    error_causes: Mapping[str, Cause] = field(default_factory=dict)
+    """The cause of each of the ``error_texts``."""
 
     @property
     def rps(self) -> float:

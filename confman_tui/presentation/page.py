@@ -105,6 +105,8 @@ class Remark:
     """How many of the evidence's notes a brief page keeps."""
     has_tile: bool = False
     """Whether a tile shows that the check passed."""
+    consequences: tuple[str, ...] = ()
+    """The short forms of the verdict's reasons that follow from this one."""
 
     @property
     def glyph(self) -> str:
@@ -120,6 +122,11 @@ class Remark:
         label = " of ".join(filter(None, (self.check, self.where)))
         label += f" {self.status}" if self.check and self.status != "note" else ""
         return one_line(f"{label}: {self.cause}" if label else self.cause, 800)
+
+    @property
+    def aftermath(self) -> str:
+        """The consequences in one line; empty without any."""
+        return f"as a result: {', '.join(self.consequences)}" if self.consequences else ""
 
     @property
     def next_step(self) -> str:
@@ -169,7 +176,7 @@ class ResultPage:
     intro: tuple[str, ...] = ()
     """Sentences that belong to the verdict, such as what the sides of an experiment are."""
     warnings: tuple[Remark, ...] = ()
-    """One for each reason of the verdict, the worst first."""
+    """One for each reason of the verdict that does not follow from another, the worst first."""
     notes: tuple[Remark, ...] = ()
     """What is worth knowing, but does not affect the verdict."""
     passed_checks: tuple[Remark, ...] = ()

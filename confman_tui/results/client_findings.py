@@ -8,36 +8,38 @@ from typing import Final, NamedTuple
 
 from confman_tui.core.errors import EXIT_OK, EXIT_USAGE
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.load.metrics.failure_rows import texts_of_cause
-from confman_tui.load.run_model import CAUSE_TEXT, Cause, RunOutcome
+from confman_tui.load.run_model import Cause, RunOutcome
 
 RATE_LIMIT_CHECK: Final = "rate limit"
 
 
-class _Wording(NamedTuple):
-    check: str
-    what_happened: str
+class _Check(NamedTuple):
+    name: str
+    kind: StatementKind
     brief: str
     exit_code: int = EXIT_OK
 
 
-_WORDINGS: Final = {
-    Cause.THROTTLED: _Wording(
-        RATE_LIMIT_CHECK, "were throttled, so the run measured the rate limit, not the cluster", "throttled"
-    ),
-    Cause.DENIED: _Wording("access", "were denied: check the credentials, their expiry and permissions", "denied"),
-    Cause.PLUGIN_ERROR: _Wording("plug-in", "failed in the plug-in", "plug-in error", EXIT_USAGE),
+_CHECKS: Final = {
+    Cause.THROTTLED: _Check(RATE_LIMIT_CHECK, StatementKind.THROTTLED, "throttled"),
+    Cause.DENIED: _Check("access", StatementKind.DENIED, "denied"),
+    Cause.PLUGIN_ERROR: _Check("plug-in", StatementKind.PLUGIN_ERROR, "plug-in error", EXIT_USAGE),
 }
 
 
 def client_findings(outcomes: Sequence[RunOutcome]) -> Iterator[Finding]:
     """Yield a finding for each of these causes that occurred, with its most frequent error."""
     requests = sum(outcome.requests for outcome in outcomes)
-    for cause, (check, what_happened, brief, exit_code) in _WORDINGS.items():
+    for cause, check in _CHECKS.items():
         if not (count := sum(outcome.failures_by_cause.get(cause, 0) for outcome in outcomes)):
             continue
-        texts = sum((Counter(texts_of_cause(cause, outcome.error_texts)) for outcome in outcomes), Counter[str]())
-        example = "".join(f" ({text.removeprefix(f'{CAUSE_TEXT[cause]}: ')})" for text, _ in texts.most_common(1))
-        status = FindingStatus.FAILED if exit_code else FindingStatus.WARNING
-        summary = f"{count:,} of {requests:,} requests {what_happened}{example}"
-        yield Finding(check, status, summary, exit_code, brief, {cause.value: count})
+        texts = sum((Counter(texts_of_cause(cause, outcome)) for outcome in outcomes), Counter[str]())
+        statement = Statement.of(
+            check.kind, count=count, requests=requests, error=max(texts, key=texts.__getitem__, default=None)
+        )
+        status = FindingStatus.FAILED if check.exit_code else FindingStatus.WARNING
+        yield Finding(
+            check.name, status, "", check.exit_code, check.brief, {cause.value: count}, statements=(statement,)
+        )

@@ -17,43 +17,60 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.finding import reads_finding
 from confman_tui.core.errors import EXIT_NO_SUCCESS, EXIT_NOT_LINEARIZABLE
 from confman_tui.history.finding import Evidence, Finding, FindingStatus, worst_of_each
+from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.client_findings import client_findings
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
+from confman_tui.results.tree import AnyResult as AnyResult
+from confman_tui.results.tree import runs_in
 
-AnyResult = ScenarioResult | DrillEnded | RunSeries
+_DOWNTIME_WITH_A_LEADER = "downtime with a leader"
 LOCUSTFILE_CHECK = "locustfile"
 UNVERIFIED_WRITES_NOTE = "only probe and canary writes: the locustfile's own writes are not verified"
 
 
 def findings_of(*results: AnyResult) -> tuple[Finding, ...]:
     """Return one combined finding per check. Each is at least as severe as that check's finding in any one result."""
-    runs = [run for one in results for run in _flatten_runs(one)]
-    stored = {one.check: one for one in worst_of_each(one for run in runs for one in run.findings)}
-    derived = worst_of_each(one for some in (*([run] for run in runs), runs) for one in _derive_findings(some))
-    return (*(replace(one, evidence=stored.pop(one.check, one).evidence) for one in derived), *stored.values())
+    runs = [run for result in results for run in _runs_and_drills(result)]
+    recorded = (finding for run in runs for finding in _recorded_findings(run) if finding.check)
+    stored = {finding.check: finding for finding in worst_of_each(recorded)}
+    derived = worst_of_each(finding for some in (*([run] for run in runs), runs) for finding in _derive_findings(some))
+    with_evidence = [replace(finding, evidence=stored.pop(finding.check, finding).evidence) for finding in derived]
+    return (*with_evidence, *stored.values())
 
 
 def first_non_linearizable_reads(*results: AnyResult) -> ReadsVerdict | None:
     """Return the read check's result for the first run whose reads were not linearizable; None if there is none."""
-    verdicts = (run.reads_verdict for one in results for run in _flatten_runs(one))
+    verdicts = (run.reads_verdict for result in results for run in measured_runs(result))
     return next((verdict for verdict in verdicts if verdict is not None and verdict.unexplained), None)
 
 
-def _flatten_runs(result: AnyResult) -> Sequence[ScenarioResult | DrillEnded]:
-    return result.results if isinstance(result, RunSeries) else [result]
+def measured_runs(result: AnyResult) -> list[ScenarioResult | DrillEnded]:
+    """Return what holds the result's counts: its runs, or a drill as it was saved."""
+    return [result.measured] if isinstance(result, DrillEnded) else [*runs_in(result)]
+
+
+def _runs_and_drills(result: AnyResult) -> Sequence[ScenarioResult | DrillEnded]:
+    return [result] if isinstance(result, DrillEnded) else runs_in(result)
+
+
+def _recorded_findings(run: ScenarioResult | DrillEnded) -> tuple[Finding, ...]:
+    if isinstance(run, ScenarioResult) or run.is_saved_verdict:
+        return run.findings
+    return run.own_findings if run.load is None else (*run.own_findings, *run.load.findings)
 
 
 def _derive_findings(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Finding]:
-    if (verification := merge_verifications(run.verification for run in runs)) is not None:
+    measured = [counts for run in runs for counts in measured_runs(run)]
+    if (verification := merge_verifications(run.verification for run in measured)) is not None:
         yield durability_finding(verification)
-    if (reads := merge_reads_verdicts(run.reads_verdict for run in runs)) is not None:
-        yield reads_finding(reads, strict=any(map(_fails_on_read_violations, runs)))
+    if (reads := merge_reads_verdicts(run.reads_verdict for run in measured)) is not None:
+        yield reads_finding(reads, strict=any(map(_fails_on_read_violations, measured)))
+    yield from client_findings([run.outcome for run in measured if isinstance(run, ScenarioResult)])
     scenarios = [run for run in runs if isinstance(run, ScenarioResult)]
-    yield from client_findings([run.outcome for run in scenarios])
     yield from _scenario_downtime_findings(scenarios, verification)
     yield from _drill_downtime_findings([run for run in runs if isinstance(run, DrillEnded)])
     if stalls := [run.stall for run in runs if run.stall]:
@@ -69,8 +86,15 @@ def _scenario_downtime_findings(runs: Sequence[ScenarioResult], verification: Ve
 def _drill_downtime_findings(drills: Sequence[DrillEnded]) -> Iterator[Finding]:
     for drill in drills:
         # with --max-unavailable, the drill has a finding of its own
-        if (gaps := downtimes(drill.rounds)) and all(one.check != DOWNTIME for one in drill.findings):
+        if (gaps := downtimes(drill.rounds)) and all(found.check != DOWNTIME for found in _recorded_findings(drill)):
             yield downtime_finding([gap for gap in gaps if gap])
+        if isinstance(load := drill.measured, ScenarioResult):
+            # the rounds show only the length of downtime that no election explains
+            led = [outage for outage in load.outages if outage.reason is not None and outage.reason.had_leader]
+            if led:
+                reasons = [outage.reason for outage in led]
+                finding = downtime_finding([outage.seconds for outage in led], reasons, load.verification)
+                yield replace(finding, check=_DOWNTIME_WITH_A_LEADER)
 
 
 def _has_recorded_writes(run: ScenarioResult) -> bool:
@@ -97,17 +121,20 @@ def locustfile_finding(
         for line in (f"{error.count:,} × {error.message}", *(f"at {frame}" for frame in error.frames))
     ]
     brief, detail = _locustfile_problem(outcome, failures, excused=excused)
+    statement = Statement.of(
+        StatementKind.LOCUSTFILE, problem=brief, detail=detail, is_complete=int(not outcome.invalid)
+    )
+    finding = Finding(LOCUSTFILE_CHECK, FindingStatus.PASSED, metrics=metrics, statements=(statement,))
     if brief:
-        status, code = (
-            (FindingStatus.WARNING, 0) if outcome.errors_accepted else (FindingStatus.FAILED, EXIT_NO_SUCCESS)
+        failed = replace(
+            finding,
+            status=FindingStatus.FAILED,
+            exit_code=EXIT_NO_SUCCESS,
+            brief=brief,
+            evidence=Evidence(tuple(notes)),
         )
-        summary = f"{brief}: {detail}" if detail else brief
-        return Finding(LOCUSTFILE_CHECK, status, summary, code, brief, metrics, Evidence(tuple(notes)))
-    if outcome.invalid:
-        summary = "a worker did not report to the end; the file's writes are not verified"
-        return Finding(LOCUSTFILE_CHECK, FindingStatus.WARNING, summary)
-    summary = "no exceptions; the file's own writes are not verified"
-    return Finding(LOCUSTFILE_CHECK, FindingStatus.PASSED, summary, metrics=metrics)
+        return failed.as_warning() if outcome.errors_accepted else failed
+    return replace(finding, status=FindingStatus.WARNING, metrics={}) if outcome.invalid else finding
 
 
 def _locustfile_problem(outcome: RunOutcome, failures: Sequence[FailedRequests], *, excused: bool) -> tuple[str, str]:

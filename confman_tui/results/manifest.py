@@ -7,11 +7,12 @@ from typing import Any, Literal
 import msgspec
 
 from confman_tui.core.errors import ExitReason, Reason
+from confman_tui.history.finding import Finding
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.verdict import Verdict, short_reason, verdict_of
+from confman_tui.results.verdict import Verdict, verdict_of
 
-SCHEMA_VERSION = 5
+SCHEMA_VERSION = 6
 """Version of ``run.json``, to be raised by one with every addition."""
 
 RunKind = Literal["scenario", "step", "series", "drill", "sweep", "watch", "experiment"]
@@ -100,6 +101,17 @@ class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
     """The short forms of all reasons, most severe first."""
 
 
+class CommandInfo(msgspec.Struct, frozen=True, kw_only=True):
+    """What a command found outside its runs, such as keys left behind. It is saved with the command's last run."""
+
+    findings: tuple[Finding, ...] = ()
+    verdict: str = ""
+    state: str = ""
+    exit_code: int | None = None
+    reasons: tuple[str, ...] = ()
+    """The verdict on that run together with these findings, as in `ManifestMetrics`."""
+
+
 class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """The description of a saved run. Times are seconds since the epoch unless a name says otherwise."""
 
@@ -170,6 +182,16 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """The run's main metrics and its verdict."""
     watch_reasons: tuple[ExitReason, ...] = ()
     """The reasons of a watch's verdict in full, since a watch has no other file of results."""
+    command: CommandInfo | None = None
+    """None unless the run is the last of a command that has findings of its own."""
+
+    @property
+    def listed_metrics(self) -> ManifestMetrics:
+        """The metrics with the verdict that lists show, which counts the command's findings."""
+        if self.command is None or self.command.reasons == self.metrics.reasons:
+            return self.metrics
+        fields = {name: getattr(self.command, name) for name in ("verdict", "state", "exit_code", "reasons")}
+        return msgspec.structs.replace(self.metrics, **fields)
 
     @property
     def figures(self) -> ManifestMetrics:
@@ -211,7 +233,7 @@ def verdict_fields(verdict: Verdict) -> dict[str, Any]:
         "verdict": str(verdict.main_reason) or "ok",
         "state": str(verdict.state),
         "exit_code": verdict.exit_code,
-        "reasons": tuple(dict.fromkeys(str(short_reason(one)) for one in verdict.reasons)),
+        "reasons": tuple(dict.fromkeys(str(reason.word) for reason in verdict.reasons)),
     }
 
 

@@ -15,7 +15,7 @@ from confman_tui.cluster.node_usage import NodeResources
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import Fact
 from confman_tui.cluster.unobserved import Unobserved
-from confman_tui.core.errors import ExitReason, exit_code_of
+from confman_tui.core.errors import ExitReason
 from confman_tui.core.percentiles import ShownPercentiles
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding
@@ -265,8 +265,19 @@ class NodeMetrics:
 
 
 @dataclass(frozen=True, slots=True)
+class NodeTime:
+    """For how many seconds a node was out of service in a run, until its writes were read back."""
+
+    node: str
+    down_s: float = 0.0
+    not_ready_s: float = 0.0
+    behind_s: float = 0.0
+
+
+@dataclass(frozen=True, slots=True)
 class ScenarioResult(UsedParameters):
-    """The result of one scenario, for tables, ``--json`` and ``_summary.json``; ``files`` are its result files."""
+    """The result of one run or, with ``parts``, of a scenario's repeats. It is what tables, ``--json`` and
+    ``_summary.json`` show; ``files`` are its result files."""
 
     name: str
     """The scenario's name with its actual number of users (``read-50u``)."""
@@ -330,13 +341,13 @@ class ScenarioResult(UsedParameters):
     strict_reads: bool = False
     """Whether non-linearizable reads fail the run (``--check-reads strict``)."""
     troubles: tuple[ExitReason, ...] = ()
-    """Failures unrelated to the metrics: the run was interrupted, or its files could not be written."""
+    """Of a saved run, as text: the findings without a check, such as an interruption or a file that was not saved."""
     remarks: tuple[str, ...] = ()
     """Caveats about interpreting results of the system under test."""
     protocol: str = "http"
     membership_changes: tuple[Fact, ...] = ()
     findings: tuple[Finding, ...] = ()
-    """The saved outcome of each check, without the outcomes that are derived from the run's counts when needed."""
+    """What was found in the run, apart from what is derived from its counts when needed."""
     workload: str = ""
     """A description of the workload file or preset that the run used; empty if it used none."""
     is_trial: bool = False
@@ -349,6 +360,13 @@ class ScenarioResult(UsedParameters):
     """The name by which each node is shown, by base URL; empty in results of early versions."""
     longest_failure_s: float | None = None
     """The longest that a failed request waited, over all repeats; None without failures, and in early versions."""
+    node_times: tuple[NodeTime, ...] = ()
+    """The nodes that were out of service, over all repeats."""
+    caveat: str = ""
+    """The part of ``note`` that no finding has, such as that the run was stopped to spare the cluster's quota."""
+    parts: tuple[ScenarioResult, ...] = ()
+    """Each repeat's own result, from which the verdict follows; the other fields only give their totals. Empty for one
+    run, and for the repeats that releases up to 0.6.0 saved."""
 
     @property
     def stall(self) -> ClientStall | None:
@@ -403,13 +421,16 @@ class DrillRound:
 
 @dataclass(frozen=True, slots=True)
 class DrillEnded:
-    """The result of a drill (rounds of injected faults under load); ``verdict`` is its summary as text."""
+    """The result of a drill: rounds of injected faults, under a ``load`` that is its one part.
+
+    The fields from ``verification`` to ``protocol`` are set only in a drill whose load is not at hand, or that a
+    release up to 0.6.0 has saved. They are then what its file says.
+    """
 
     rounds: tuple[DrillRound, ...]
-    verification: Verification | None
-    verdict: str
+    verification: Verification | None = None
+    verdict: str = ""
     reasons: tuple[ExitReason, ...] = ()
-    """Failures and warnings (exit code 0), most severe first."""
     thresholds: tuple[ThresholdOutcome, ...] = ()
     reads_verdict: ReadsVerdict | None = None
     availability: tuple[NodeAvailability, ...] = ()
@@ -422,17 +443,34 @@ class DrillEnded:
     """How many users had a failed request or waited for at least a second, during or between the rounds."""
     protocol: str = "http"
 
+    load: ScenarioResult | None = None
+    own_findings: tuple[Finding, ...] = ()
+    """What was found in the rounds, such as too much write downtime."""
+    stopped: bool = False
+    """Whether the user stopped the drill."""
+
+    @property
+    def is_saved_verdict(self) -> bool:
+        """Whether the verdict is the saved ``reasons``, and does not follow from the drill's findings and load."""
+        return bool(self.verdict or self.reasons)
+
+    @property
+    def measured(self) -> ScenarioResult | DrillEnded:
+        """What has the load's verification, thresholds, read check, availability and protocol."""
+        return self if self.is_saved_verdict or self.load is None else self.load
+
+    @property
+    def load_totals(self) -> RunOutcome | DrillEnded:
+        """What has the load's requests, failures and client stall."""
+        return self if self.load is None else self.load.outcome
+
     @property
     def stall(self) -> ClientStall | None:
-        return worst_stall((self, *self.rounds))
+        return worst_stall((self.load_totals, *self.rounds))
 
     @property
     def is_rolling_restart(self) -> bool:
         return any(round_.rolling for round_ in self.rounds)
-
-    @property
-    def exit_code(self) -> int:
-        return exit_code_of(self.reasons)
 
 
 class SeriesKind(StrEnum):
@@ -471,6 +509,8 @@ class RunSeries:
     files: tuple[str, ...] = ()
     run_id: str = ""
     capacity: Capacity | None = None
+    own_findings: tuple[Finding, ...] = ()
+    """What belongs to none of the steps, such as a file that could not be saved."""
 
     @property
     def results(self) -> list[ScenarioResult]:

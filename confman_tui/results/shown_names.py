@@ -11,8 +11,7 @@ from confman_tui.clients.node_names import full_name, short_names
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.results.formatting import node_display_name, one_line
 
-_COMMAND = r"`[^`]*`|\b(?:, run|ran as): .*?(?:\); |$)"
-"""A command in backticks, or the one that brings a node back after a fault."""
+_IN_BACKTICKS = r"`[^`]*`"
 
 
 def display_names(nodes: Iterable[str], health: ClusterHealth | None) -> dict[str, str]:
@@ -47,12 +46,12 @@ class NodeNames:
         }
 
     def resolve(self, sentence: str) -> str:
-        """Return a check's sentence with names for addresses. Results store such sentences whole, and JSON keeps the
-        addresses. A command that it quotes stays as it is."""
+        """Return a recorded text, such as a server's error or a line of evidence, with names for the addresses in it.
+        What is in backticks stays as it is. A finding needs none of this: its statements hold their nodes."""
         addresses = sorted((one for one in self._by_address if ":" in one), key=len, reverse=True)
         if not addresses or ":" not in sentence:
             return sentence
-        pattern = rf"{_COMMAND}|(?<![\w./\]-])(?:{'|'.join(map(re.escape, addresses))})(?![\w/])"
+        pattern = rf"{_IN_BACKTICKS}|(?<![\w./\]-])(?:{'|'.join(map(re.escape, addresses))})(?![\w/])"
         return re.sub(pattern, lambda found: self._by_address.get(found[0], found[0]), sentence)
 
 

@@ -1,33 +1,29 @@
-"""The verdict on a run, drill or series: a state, its reasons by severity, and the exit code. It depends on the result
-alone, so that every front end, and a saved run later, shows the same verdict."""
+"""The verdict on a result: the worst of its own findings and those of its parts, apart from the `excuses`. It depends
+on the result alone, so that every front end, and a saved run later, shows the same verdict."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from confman_tui.core.errors import (
-    EXIT_GENERATOR_BOUND,
+    EXIT_DATA_LOSS,
     EXIT_INCONCLUSIVE,
     EXIT_INTERRUPTED,
-    EXIT_NO_SUCCESS,
     EXIT_OK,
     EXIT_ORDER,
-    EXIT_THRESHOLD,
-    EXIT_WORKER_FAILED,
     ExitReason,
     Reason,
-    exit_code_of,
 )
-from confman_tui.load.run_model import Cause, RunOutcome
-from confman_tui.results.capacity import Capacity
-from confman_tui.results.findings import LOCUSTFILE_CHECK as LOCUSTFILE
+from confman_tui.faults.report import FAULTS_CHECK_NAME
+from confman_tui.history.finding import Finding
+from confman_tui.results.consequences import cause_of
+from confman_tui.results.excuses import OVERLOAD_CODES, as_counted_by
 from confman_tui.results.findings import findings_of
-from confman_tui.results.formatting import one_line, rate
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdState, Trend
-from confman_tui.results.statistics.repeats import repetitions_of
-from confman_tui.results.thresholds.text import threshold_failure_text
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.own_findings import run_findings, series_findings
+from confman_tui.results.tree import AnyResult, saved_id_of
 from confman_tui.settings.scenarios import DRILL_NAME
 
 
@@ -42,8 +38,6 @@ class State(StrEnum):
     """A trial of a capacity search whose rate was too high. The search is meant to find such a rate."""
 
 
-OVERLOAD_CODES = (EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND)
-"""The exit codes of a run whose request rate was too high."""
 _DISPLAY_LABELS: dict[str, str] = {
     "marked": "passed with warnings",
     "not judged": "inconclusive",
@@ -53,7 +47,7 @@ _DISPLAY_LABELS: dict[str, str] = {
     Reason.THRESHOLD_UNKNOWN: "threshold without data",
     "reads unexplained": "not linearizable",
     "node left down": "ended with a node down",
-    "writes not judged": "writes not checked",
+    Reason.WRITES_NOT_CHECKED: "writes not checked",
     Reason.PROGRAM_KILLED: "aborted",
 }
 
@@ -64,17 +58,47 @@ def label_of(value: str) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
-    """The reasons why a run failed or has warnings; none if it passed."""
+class VerdictReason:
+    """A finding that counts in a verdict, and where in the tree of results it is."""
 
-    reasons: tuple[ExitReason, ...] = ()
-    """Most severe first. Reasons with exit code 0 are warnings."""
+    finding: Finding
+    part: str = ""
+    """The name of the scenario, step or drill that has it; empty if the result itself has."""
+    repeats: tuple[int, ...] = ()
+    """The numbers of the repeats that have it; empty if all have."""
+    run_id: str = ""
+    """The saved run that shows it; empty if there is none."""
+    cause: Finding | None = None
+    """The finding from which it follows, if any."""
+
+    @property
+    def code(self) -> int:
+        """The exit code that it causes; 0 for a warning."""
+        return self.finding.exit_code
+
+    @property
+    def word(self) -> Reason:
+        return self.finding.word
+
+
+@dataclass(frozen=True, slots=True)
+class Verdict:
+    """The reasons why a result failed or has warnings; none if it passed."""
+
+    reasons: tuple[VerdictReason, ...] = ()
+    """Most severe first."""
     is_trial: bool = False
     """Whether the run is a step of a capacity search, where overload is not a failure."""
 
     @property
+    def failures(self) -> list[VerdictReason]:
+        """The reasons for an exit code other than 0; the first decides which."""
+        excused = (EXIT_OK, *OVERLOAD_CODES) if self.is_trial else (EXIT_OK,)
+        return [reason for reason in self.reasons if reason.code not in excused]
+
+    @property
     def exit_code(self) -> int:
-        return exit_code_of(one for one in self.reasons if not (self.is_trial and one.code in OVERLOAD_CODES))
+        return next((reason.code for reason in self.failures), EXIT_OK)
 
     @property
     def state(self) -> State:
@@ -87,153 +111,99 @@ class Verdict:
     @property
     def main_reason(self) -> Reason:
         """The short form of the most severe reason; empty if the run passed."""
-        return short_reason(self.reasons[0]) if self.reasons else Reason.NONE
+        return next((reason.word for reason in (*self.failures, *self.reasons)), Reason.NONE)
 
     def __str__(self) -> str:
-        return ": ".join(label_of(one) for one in (self.state.value, self.main_reason) if one)
+        return ": ".join(label_of(word) for word in (self.state.value, self.main_reason) if word)
 
 
-ABORTED = Verdict((ExitReason(EXIT_INTERRUPTED, "the program was killed while it ran", Reason.PROGRAM_KILLED),))
+def verdict_of(result: AnyResult) -> Verdict:
+    match result:
+        case ScenarioResult() if result.parts:
+            return verdict_of_reasons(_reasons_of_repeats(result))
+        case ScenarioResult():
+            reasons = _own_reasons(result, run_findings(result))
+            return replace(verdict_of_reasons(_with_causes(reasons)), is_trial=result.is_trial)
+        case DrillEnded():
+            return verdict_of_reasons(_with_causes(_reasons_of_drill(result)))
+        case RunSeries():
+            return verdict_of_reasons(_reasons_of_series(result))
+
+
+def reasons_of(findings: Iterable[Finding], part: str = "", run_id: str = "") -> list[VerdictReason]:
+    return [VerdictReason(finding, part, run_id=run_id) for finding in findings if finding.affects_verdict]
+
+
+def reasons_of_part(parent: object, part: AnyResult, name: str) -> Iterator[VerdictReason]:
+    """Yield the reasons of a part's verdict as they count in its parent's. ``name`` is the part's name there."""
+    for reason in verdict_of(part).reasons:
+        if (finding := as_counted_by(parent, part, reason.finding)) is not None:
+            yield replace(reason, finding=finding, part=reason.part or name)
+
+
+def verdict_of_reasons(reasons: Iterable[VerdictReason]) -> Verdict:
+    """Put the reasons into the order of their exit codes; those with the same code stay in theirs."""
+    place_of = {code: place for place, code in enumerate(EXIT_ORDER)}
+    return Verdict(tuple(sorted(reasons, key=lambda reason: place_of.get(reason.code, len(place_of)))))
+
+
+def verdict_from_reasons(saved: Iterable[ExitReason]) -> Verdict:
+    """Return the verdict of reasons that were saved as text, such as those of an experiment's sample."""
+    return verdict_of_reasons(reasons_of(map(Finding.of_saved_reason, dict.fromkeys(saved))))
+
+
+ABORTED = verdict_from_reasons(
+    [ExitReason(EXIT_INTERRUPTED, "the program was killed while it ran", Reason.PROGRAM_KILLED)]
+)
 """The verdict on a run without a result."""
 
 
-def short_reason(reason: ExitReason) -> Reason:
-    """Return the reason's label for tables, such as ``stopped early``, or the start of its text if it has no label."""
-    return reason.word or Reason(one_line(text_without_drill_prefix(reason).partition(": ")[0], 40))
+def _with_causes(reasons: Sequence[VerdictReason]) -> list[VerdictReason]:
+    """Return the reasons of one run or drill, each with the finding from which it follows."""
+    findings = [reason.finding for reason in reasons]
+    return [replace(reason, cause=cause_of(reason.finding, findings)) for reason in reasons]
 
 
-def text_without_drill_prefix(reason: ExitReason) -> str:
-    """Return the reason's text without the drill's name and colon at its start."""
-    return reason.text.removeprefix(f"{DRILL_NAME}: ")
+def _own_reasons(result: AnyResult, findings: Iterable[Finding], part: str = "") -> list[VerdictReason]:
+    counted = (as_counted_by(result, None, finding) for finding in findings)
+    return reasons_of(filter(None, counted), part, saved_id_of(result))
 
 
-def verdict_of(result: ScenarioResult | DrillEnded | RunSeries) -> Verdict:
-    match result:
-        case ScenarioResult():
-            return Verdict(verdict_from_reasons(_run_reasons(result)).reasons, result.is_trial)
-        case DrillEnded():
-            return verdict_from_reasons(result.reasons)
-        case RunSeries():
-            return verdict_from_reasons(_series_reasons(result))
+def _reasons_of_repeats(result: ScenarioResult) -> Iterator[VerdictReason]:
+    """Yield each reason of the repeats once, with their numbers, and with its counts summed where it has any."""
+    alike: dict[tuple[object, ...], list[tuple[int, VerdictReason]]] = {}
+    for number, repeat in enumerate(result.parts, 1):
+        for reason in reasons_of_part(result, repeat, ""):
+            alike.setdefault(reason.finding.identity, []).append((number, reason))
+    totals = {finding.identity: finding for finding in run_findings(result)}
+    for identity, found in alike.items():
+        _, latest = found[-1]
+        numbers = tuple(number for number, _ in found) if len(found) < len(result.parts) else ()
+        yield replace(latest, finding=totals.get(identity, latest.finding), repeats=numbers)
 
 
-def verdict_from_reasons(reasons: Iterable[ExitReason]) -> Verdict:
-    order, reasons = {code: place for place, code in enumerate(EXIT_ORDER)}, list(reasons)
-    if any(one.word == Reason.NOT_RESTARTED for one in reasons):
-        # That nothing could be read back follows from this failure, and must not hide it.
-        reasons = [replace(one, code=EXIT_OK) if one.code == EXIT_INCONCLUSIVE else one for one in reasons]
-    return Verdict(tuple(sorted(dict.fromkeys(reasons), key=lambda one: order.get(one.code, len(order)))))
+def _reasons_of_drill(drill: DrillEnded) -> list[VerdictReason]:
+    if drill.is_saved_verdict:
+        checks = findings_of(drill)
+        return _own_reasons(drill, (_finding_of_saved_reason(reason, checks) for reason in drill.reasons), DRILL_NAME)
+    own = _own_reasons(drill, drill.own_findings, DRILL_NAME)
+    of_load = [] if drill.load is None else list(reasons_of_part(drill, drill.load, DRILL_NAME))
+    # a node that did not come back is usually why a round failed
+    of_faults = [reason for reason in of_load if reason.finding.check == FAULTS_CHECK_NAME]
+    return [*of_faults, *own, *(reason for reason in of_load if reason not in of_faults)]
 
 
-def _run_reasons(result: ScenarioResult) -> Iterator[ExitReason]:
-    outcome = result.outcome
-    yield from result.troubles
-    yield from filter(None, (finding.exit_reason for finding in findings_of(result)))
-    if outcome.invalid:
-        yield ExitReason(EXIT_WORKER_FAILED, f"the results are invalid: {outcome.invalid}", Reason.RESULTS_INVALID)
-    runs = repetitions_of(result)
-    unmeasured = sum(run.stopped_early and not run.requests for run in runs) * (not result.aborted)
-    if unmeasured == len(runs) or (
-        unmeasured and any(one.state is ThresholdState.UNKNOWN for one in result.thresholds)
-    ):
-        word = Reason.STOPPED_IN_WARMUP if result.warmup_s else Reason.STOPPED_EARLY
-        yield ExitReason(EXIT_INCONCLUSIVE, f"{word}, before any request was measured", word)
-    if fruitless := sum(run.requests == run.failures for run in runs) - unmeasured:
-        text = Reason.NO_SUCCESS + (f" in {fruitless} of {len(runs)} runs" if fruitless < len(runs) else "")
-        yield ExitReason(EXIT_NO_SUCCESS, text, Reason(text))
-    yield from _threshold_reasons(result, has_unmeasured_run=unmeasured > 0)
-    yield from generator_bound_reasons(result)
-    if outcome.stopped_early and not result.aborted and not result.troubles and unmeasured < len(runs):
-        yield ExitReason(EXIT_OK, f"stopped early, after {result.duration_s:.1f} s", Reason.STOPPED_EARLY)
-    if result.trend is not None:
-        yield ExitReason(EXIT_OK, not_steady_text(result.trend), Reason.NOT_STEADY)
+def _finding_of_saved_reason(reason: ExitReason, checks: Sequence[Finding]) -> Finding:
+    """Return the check's finding that the reason was saved for, or else the reason's own text."""
+    for finding in checks:
+        is_same = finding.word == reason.word or finding.summary == reason.text or reason.code == EXIT_DATA_LOSS
+        if is_same and finding.affects_verdict and finding.exit_code == reason.code:
+            return replace(finding, brief=reason.word or finding.brief)
+    return Finding.of_saved_reason(reason)
 
 
-def _threshold_reasons(result: ScenarioResult, *, has_unmeasured_run: bool) -> Iterator[ExitReason]:
-    for threshold in result.thresholds:
-        if threshold.failed and not (has_unmeasured_run and threshold.state is ThresholdState.UNKNOWN):
-            word = Reason.THRESHOLD_UNKNOWN if threshold.state is ThresholdState.UNKNOWN else Reason.THRESHOLD_FAILED
-            yield ExitReason(EXIT_THRESHOLD, threshold_failure_text(threshold), word)
-
-
-def not_steady_text(trend: Trend) -> str:
-    direction = "climbed" if trend.last_rps > trend.first_rps else "fell"
-    text = f"{Reason.NOT_STEADY}: throughput {direction} from {rate(trend.first_rps)} to {rate(trend.last_rps)} req/s"
-    if trend.piled_up_keys:
-        text += f" as the run's own {trend.piled_up_keys:,} keys piled up; --workload ycsb-a overwrites keys instead"
-    return text
-
-
-def run_note(outcome: RunOutcome, abort_reason: str, trend: Trend | None) -> str:
-    """Return the text of `ScenarioResult.note`."""
-    notes: list[str] = [Reason.STOPPED_EARLY] if outcome.stopped_early else []
-    if abort_reason:
-        notes.append(abort_reason)
-    if outcome.invalid:
-        notes.append(f"INVALID: {outcome.invalid}")
-    if trend is not None:
-        notes.append(not_steady_text(trend))
-    return "; ".join(notes)
-
-
-def generator_bound_reasons(result: ScenarioResult) -> Iterator[ExitReason]:
-    if (bound := result.generator_bound) is not None:
-        code = EXIT_GENERATOR_BOUND if result.strict else EXIT_OK
-        yield ExitReason(code, f"the generator was the limit: {bound.reason}", Reason.GENERATOR_BOUND)
-
-
-def trial_reasons(result: ScenarioResult) -> list[ExitReason]:
-    """Return the failures of one trial that also fail its capacity search. Overload is expected, so it is left out."""
-    expected = [EXIT_OK, *OVERLOAD_CODES]
-    expected += [EXIT_INCONCLUSIVE] * (result.outcome.requests == result.outcome.failures)
-    return [reason for reason in verdict_of(result).reasons if reason.code not in expected]
-
-
-def capacity_reasons(series: RunSeries, capacity: Capacity) -> Iterator[ExitReason]:
-    """Yield a capacity search's own failures and warnings, such as an unmet threshold or no sustained rate."""
-    yield from (ExitReason(EXIT_THRESHOLD, text, Reason.THRESHOLD_FAILED) for text in capacity.unmet)
-    if any(run.outcome.failures_by_cause.get(Cause.THROTTLED) for run in series.results):
-        yield ExitReason(EXIT_OK, "requests were throttled, so the search measured the rate limit", Reason.THROTTLED)
-    if capacity.rps is None:
-        measured = capacity.lowest_failed_trial is not None and not (capacity.generator_bound or series.stopped_early)
-        yield ExitReason(
-            EXIT_THRESHOLD if measured else EXIT_INCONCLUSIVE, capacity.result_text, Reason.NO_RATE_SUSTAINED
-        )
-    elif capacity.generator_bound:
-        yield ExitReason(
-            EXIT_GENERATOR_BOUND if series.points[0].results[0].strict else EXIT_OK,
-            capacity.result_text,
-            Reason.GENERATOR_BOUND,
-        )
-    elif capacity.cut_short:
-        yield ExitReason(
-            EXIT_OK, capacity.cut_short, Reason.STOPPED_EARLY if series.stopped_early else Reason.LIMIT_NOT_FOUND
-        )
-
-
-def _series_reasons(series: RunSeries) -> Iterator[ExitReason]:
+def _reasons_of_series(series: RunSeries) -> Iterator[VerdictReason]:
     for point in series.points:
-        for result in point.results:
-            for reason in trial_reasons(result) if series.capacity else verdict_of(result).reasons:
-                yield replace(
-                    reason, text=f"{result.name} at {point.value:,}: {reason.text}", word=short_reason(reason)
-                )
-    if series.capacity is not None:
-        yield from capacity_reasons(series, series.capacity)
-    else:
-        yield from stopped_series_reasons(series)
-
-
-def stopped_series_reasons(series: RunSeries) -> Iterator[ExitReason]:
-    if series.stopped_early:
-        yield ExitReason(
-            EXIT_OK, f"stopped early, after {len(series.points)} of {len(series.wanted)} steps", Reason.STOPPED_EARLY
-        )
-
-
-def drill_load_reasons(load_result: ScenarioResult) -> list[ExitReason]:
-    """Return the failures and warnings of a drill's background load that also apply to the drill itself."""
-    # a locustfile can fail while the rounds, which the probe measures, pass
-    of_locustfile = any(finding.check == LOCUSTFILE for finding in load_result.findings)
-    found = [one for one in verdict_of(load_result).reasons if of_locustfile or one.code != EXIT_NO_SUCCESS]
-    return [replace(one, text=f"{DRILL_NAME}: {one.text}") for one in found]
+        for step in point.results:
+            yield from reasons_of_part(series, step, f"{step.name} at {point.value:,}")
+    yield from _own_reasons(series, series_findings(series))

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from confman_tui.core.clock import Clock
-from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError
+from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError, Reason
+from confman_tui.history.finding import Finding
+from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged, Sink
 from confman_tui.session.shutdown_deadline import ShutdownDeadline
@@ -22,18 +24,18 @@ async def clean_up(
     *,
     keep: bool,
     interrupted: bool,
-) -> None:
-    """Remove the benchmark's data and report a failure; with ``keep``, only release the tier."""
+) -> Finding | None:
+    """Remove the benchmark's data, and return a finding if that fails; with ``keep``, only release the tier."""
     dataset = cluster.dataset
     if not dataset.dirty:
-        return
+        return None
     if keep:
         await deadline.run_until_stalled(dataset.release_tier(), within_s, interrupted=interrupted)
         text = f"the data stays on the cluster, as asked: {len(dataset.namespaces)} namespaces"
         emit(NoticeGiven(Level.INFO, text, clock()))
-        return
+        return None
     if cluster.data_is_temporary:
-        return  # it is removed with the demo cluster's folder
+        return None  # it is removed with the demo cluster's folder
     emit(PhaseChanged(Phase.CLEANING, clock(), f"tier {dataset.tier.name}"))
     if cluster.client.key_by_key:
         within_s = CLEAN_KEY_BY_KEY_WITHIN_S
@@ -41,9 +43,10 @@ async def clean_up(
         why = await deadline.run_until_stalled(dataset.clean(), within_s, interrupted=interrupted)
     except ClusterError as error:
         why = str(error)
-    if why:
-        text = f"cleaning failed ({why}): {leftover_data_text(cluster)}"
-        emit(NoticeGiven(Level.ERROR, text, clock(), EXIT_DATA_LEFT_BEHIND))
+    if not why:
+        return None
+    statement = Statement.of(StatementKind.KEYS_LEFT_BEHIND, why=why, left=leftover_data_text(cluster))
+    return Finding.of_reason(EXIT_DATA_LEFT_BEHIND, Reason.KEYS_LEFT_BEHIND, statement)
 
 
 def leftover_data_text(connection: ClusterConnection | None) -> str:

@@ -16,8 +16,10 @@ from confman_tui.core.streams import write_result
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import PLAIN, Tone, terminal_of
 from confman_tui.results.shown_names import NO_NAMES, NodeNames, display_names
+from confman_tui.results.verdict import Verdict
 from confman_tui.session.event_text import EventLine, Topic, log_line_of
 from confman_tui.session.events import (
+    CheckEnded,
     DrillEnded,
     ElectionMeasured,
     Event,
@@ -33,8 +35,8 @@ from confman_tui.session.events import (
     ScenarioEnded,
     ScenarioStarted,
 )
-from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.progress_bar import ProgressBar
+from confman_tui.wording.verdicts import exit_code_lines
 
 PLAIN_PROGRESS_INTERVAL_S = 5.0
 """Seconds between two progress lines of the same phase or scenario when stderr is not a terminal."""
@@ -102,8 +104,8 @@ class Printer:
         if text:
             write_result(text)
 
-    def print_exit_reasons(self, reasons: ExitReasons) -> None:
-        for line in reasons.lines():
+    def print_exit_reasons(self, verdict: Verdict) -> None:
+        for line in exit_code_lines(verdict):
             self.print_line(f"confman-tui: {line}")
 
     def _write(self, text: str) -> None:
@@ -117,7 +119,8 @@ class Printer:
             self._names = NodeNames(self._names.by_url | display_names(endpoints, event.health))
         self._print_phase_or_progress(event)
         line = None if isinstance(event, PhaseChanged) else self._log_line_for(event)
-        if line is not None and not isinstance(event, NoticeGiven | HealthChanged):  # these advise on addresses
+        # notices and health findings advise on addresses, and a check's finding has its names already
+        if line is not None and not isinstance(event, NoticeGiven | HealthChanged | CheckEnded):
             line = replace(line, text=self._names.resolve(line.text))
         if line is not None and (self._bar is None or self._with_log or self._bar.is_news(event, line)):
             self._print_log_line(event, line)

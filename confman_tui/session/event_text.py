@@ -15,15 +15,15 @@ from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.errors import Reason
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.checks import durability_text
 from confman_tui.presentation.building.headline import headline_of
 from confman_tui.presentation.tables.finding_line import STATUS_GLYPHS as STATUS_GLYPHS
 from confman_tui.presentation.tables.finding_line import finding_line
 from confman_tui.presentation.tables.result_notes import comparison_line, read_routing_text, slower_failures_note
 from confman_tui.results import formatting
-from confman_tui.results.late_phantoms import late_phantoms_text
 from confman_tui.results.model import RunSeries, ScenarioResult
-from confman_tui.results.shown_names import NO_NAMES
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_failure_text
 from confman_tui.results.timeline.run_timeline import (
@@ -73,6 +73,7 @@ from confman_tui.session.events import (
     WindowRevised,
 )
 from confman_tui.settings.scenarios import DRILL_NAME
+from confman_tui.wording.verdicts import late_phantoms_text
 
 
 class Topic(StrEnum):
@@ -140,10 +141,7 @@ def log_line_of(
         case ReturnMeasured(recovery):
             return _node_recovery_line(recovery, node_name)
         case VerificationEnded(scenario, result):
-            finding = durability_finding(result)
-            return _finding_event_line(
-                scenario, replace(finding, summary=durability_text(result, NO_NAMES) or finding.summary), now
-            )
+            return _finding_event_line(scenario, _with_all_counts(result), node_name, now)
         case LateWritesFound(scenario, at, keys):
             return EventLine(at, "✗", late_phantoms_text(scenario, keys), Topic.PROBLEMS, Level.ERROR)
         case RegistersRead(first=first) if first is not None:
@@ -151,9 +149,9 @@ def log_line_of(
                 first.at, "◐", format_stale_read(first, node_name(first.node)), Topic.PROBLEMS, Level.WARNING
             )
         case ReadsJudged(scenario, verdict):
-            return _finding_event_line(scenario, reads_finding(verdict, strict=event.strict), now)
+            return _finding_event_line(scenario, reads_finding(verdict, strict=event.strict), node_name, now)
         case CheckEnded(scenario, finding):
-            return _finding_event_line(scenario, finding, now)
+            return _finding_event_line(scenario, finding, node_name, now)
         case NoticeGiven():
             glyph = {Level.INFO: "·", Level.WARNING: "▲", Level.ERROR: "✗"}[event.level]
             topic = Topic.RUNS if event.level is Level.INFO else Topic.PROBLEMS
@@ -167,10 +165,19 @@ def log_line_of(
             return _run_event_line(event, node_name, now)
 
 
-def _finding_event_line(scenario: str, finding: Finding, now: float) -> EventLine:
+def _with_all_counts(verification: Verification) -> Finding:
+    finding = durability_finding(verification)
+    text = durability_text(verification, NO_NAMES)
+    return replace(finding, summary=text, statements=()) if text else finding
+
+
+def _finding_event_line(scenario: str, finding: Finding, node_name: NodeNamer, now: float) -> EventLine:
+    names = node_name if isinstance(node_name, NodeNames) else NO_NAMES
     level = {FindingStatus.PASSED: Level.INFO, FindingStatus.FAILED: Level.ERROR}.get(finding.status, Level.WARNING)
-    topic = Topic.PROBLEMS if finding.exit_reason else Topic.RUNS
-    return EventLine(now, STATUS_GLYPHS[finding.status], f"{scenario}: {finding_line(finding)}", topic, level)
+    topic = Topic.PROBLEMS if finding.affects_verdict else Topic.RUNS
+    return EventLine(
+        now, STATUS_GLYPHS[finding.status], f"{scenario}: {finding_line(finding, names=names)}", topic, level
+    )
 
 
 def _run_event_line(event: Event, node_name: NodeNamer, now: float) -> EventLine | None:

@@ -14,6 +14,7 @@ from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.history.finding import Finding
+from confman_tui.history.statement import Statement
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import SecondSample
@@ -244,6 +245,15 @@ class LateWritesFound:
     scenario: str
     at: float
     keys: tuple[BrokenKey, ...]
+    is_amended: bool = False
+    """Whether `RunAmended` follows; in the runs that releases up to 0.6.0 saved, it does not."""
+
+
+@dataclass(frozen=True, slots=True)
+class RunAmended:
+    """A finding came after a run had ended. ``result`` replaces the run's result, also as a part of others."""
+
+    result: ScenarioResult
 
 
 @dataclass(frozen=True, slots=True)
@@ -358,11 +368,13 @@ class NoticeGiven:
     text: str
     at: float
     calls_for: int = 0
-    """The exit code that this notice causes, unless something worse happens; 0 if it causes none."""
+    """If the notice tells of a finding, that finding's exit code."""
     node: str = ""
     """If the notice is about a demo node that exited by itself, the node's base URL; else empty."""
     word: str = ""
     """A short reason for the exit of ``node``."""
+    statement: Statement | None = None
+    """What ``text`` says, as data, for a front end that shows nodes by their names."""
 
 
 Event = (
@@ -393,6 +405,7 @@ Event = (
     | ReturnMeasured
     | VerificationEnded
     | LateWritesFound
+    | RunAmended
     | RegistersRead
     | StreamsSampled
     | ReadsJudged

@@ -7,7 +7,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from dataclasses import replace
-from functools import partial
 from typing import Any
 
 from confman_tui.clients.addresses import port_of
@@ -17,9 +16,10 @@ from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.core.secret import Secret
+from confman_tui.history.finding import Finding
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.command import CommandResult
 from confman_tui.results.thresholds.selection import planned_scenarios, runnable_scenario_names, workload_of
 from confman_tui.session.cleanup import clean_up
 from confman_tui.session.cluster_access.connect_errors import environment_hint
@@ -28,8 +28,8 @@ from confman_tui.session.cluster_access.data_hashes import compare_and_describe,
 from confman_tui.session.cluster_access.identify import find_cluster
 from confman_tui.session.cluster_access.one_cluster import refuse_inconsistent_members
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
-from confman_tui.session.exit_reasons import ExitReasons
-from confman_tui.session.saving.late_writes import LateWriteCheck, add_late_phantoms
+from confman_tui.session.result_tree import ResultTree
+from confman_tui.session.saving.late_writes import LateWriteCheck
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.saving.run_saver import RunSaver
 from confman_tui.session.shutdown_deadline import ShutdownDeadline
@@ -42,6 +42,7 @@ from confman_tui.settings.workload import Workload
 from confman_tui.storage.files.output_folder import check_writable
 from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, SYSTEMS
 from confman_tui.systems.signs import signs_of
+from confman_tui.wording.finding_text import finding_text
 from confman_tui.workloads.compatibility import check_workload
 
 STOP_WITHIN_S = 3.5
@@ -72,7 +73,7 @@ class Session:
         ``engine`` and ``connection_class``, which need no process and no real time."""
         self.settings = settings
         self._sink = emit
-        self.exit_reasons = ExitReasons()
+        self.tree = ResultTree(clock)
         self.clock = clock
         self.interactive = interactive
         self.engine = engine or Engine()
@@ -87,12 +88,6 @@ class Session:
         """Set when the program is exiting, by `interrupt` or `close`."""
         self.is_open = False
         """Whether a cluster was found, and its credentials accepted."""
-        self.results: tuple[ScenarioResult, ...] = ()
-        """Results of finished scenarios, the latest of each name."""
-        self.series: tuple[RunSeries, ...] = ()
-        self.drill: DrillEnded | None = None
-        self.drill_load: ScenarioResult | None = None
-        """The result of the load that ran during the latest drill."""
         self.user_quit = asyncio.Event()
         """Set when the user quits (`interrupt`), but not when the program ends normally."""
         self.late_check: LateWriteCheck | None = None
@@ -108,24 +103,29 @@ class Session:
         self._connection_class = connection_class
         self._worker_wait = WorkerWaiter(self.engine, self.emit, clock)
         self._closed = False
+        self._last_cluster_summary: dict[str, object] = {"nodes": [], "leader": None, "term": None}
         self._hashes_compared_on: ClusterConnection | None = None
         self._shutdown_deadline = ShutdownDeadline(clock)
 
     # -- used by everything that works on the session
 
     def emit(self, event: Event) -> None:
-        """Send an event to the front end, and note its effect on the exit code."""
+        """Send an event to the front end, and record it."""
         if isinstance(event, ProgressMade | PhaseChanged):
             self._shutdown_deadline.note_progress()
-        self.exit_reasons.add_from_event(event)
-        self.emit_without_exit_code(event)
-
-    def emit_without_exit_code(self, event: Event) -> None:
-        """Send an event to the front end and record it, without affecting the exit code."""
+        self._record_for_result(event)
         if self.run is not None:
             self.run.record_event(event)
         self._sink(event)
         self.saver.record_event(event)
+
+    def _record_for_result(self, event: Event) -> None:
+        self.tree.record_event(event, is_in_run=self.run is not None)
+
+    @property
+    def result(self) -> CommandResult:
+        """All that the session has run and found so far. Its verdict gives the exit code."""
+        return self.tree.result
 
     @property
     def cluster(self) -> ClusterConnection:
@@ -160,15 +160,22 @@ class Session:
         if run is not None and not self.interrupted:
             self.stop_verifying.clear()
 
-    def store_result(self, result: ScenarioResult) -> None:
-        """Store a scenario's result (not a series step's), replacing that of its earlier repeats."""
-        self.results = (*(one for one in self.results if one.name != result.name), result)
-
     def report_phase(self, phase: Phase, detail: str = "") -> None:
         self.emit(PhaseChanged(phase, self.clock(), detail))
 
-    def notice(self, text: str, level: Level = Level.INFO, *, exit_code: int = 0) -> None:
-        self.emit(NoticeGiven(level, text, self.clock(), exit_code))
+    def notice(
+        self,
+        text: str,
+        level: Level = Level.INFO,
+    ) -> None:
+        self.emit(NoticeGiven(level, text, self.clock()))
+
+    def report_finding(self, finding: Finding) -> None:
+        """Tell the user of a finding, which is the command's own until one of its parts has it."""
+        self.tree.add_finding(finding)
+        level = Level.ERROR if finding.exit_code else Level.WARNING
+        statement = finding.statements[0] if len(finding.statements) == 1 else None
+        self.emit(NoticeGiven(level, finding_text(finding), self.clock(), finding.exit_code, statement=statement))
 
     def report_idle(self) -> None:
         if not self.interrupted:
@@ -179,9 +186,8 @@ class Session:
         self.emit(self.cluster.configuration_event(self.settings))
 
     def cluster_summary(self) -> dict[str, object]:
-        if self.connection is None:
-            return {"nodes": [], "leader": None, "term": None}
-        return self.connection.summary()
+        """Describe the cluster for JSON; once the session is closed, as it was before."""
+        return self._last_cluster_summary if self.connection is None else self.connection.summary()
 
     # -- opening
 
@@ -295,9 +301,7 @@ class Session:
         cluster = self.connection = self._connection_class(
             settings, found, processes, self.engine, self.emit, self.stop_requested, self.clock, self.exiting
         )
-        self.late_check = LateWriteCheck(
-            cluster, self.emit, partial(add_late_phantoms, self), self.user_quit, self.clock
-        )
+        self.late_check = LateWriteCheck(cluster, self)
         cluster.dataset.before_removing = self.late_check.check_before_removal
         try:
             await cluster.start()
@@ -416,13 +420,16 @@ class Session:
                     )
                 self.what_stays_text = self.connection.dataset.permanent_space.what_stays_text
                 deadline, keep = self._shutdown_deadline, self.settings.no_cleanup
-                await clean_up(
+                left_behind = await clean_up(
                     self.connection, self.emit, self.clock, deadline, within_s, keep=keep, interrupted=interrupted
                 )
+                if left_behind is not None:
+                    self.report_finding(left_behind)
         finally:
             await self._close_connection()
             await asyncio.to_thread(self.engine.close, STOP_WITHIN_S)
             self.saver.close()
+            self.tree.update_incidents()
             self.is_open = False
 
     async def check_late_writes(self) -> None:
@@ -433,7 +440,10 @@ class Session:
     async def _close_connection(self) -> None:
         connection, self.connection = self.connection, None
         if connection is not None:
-            await connection.close()
+            self._last_cluster_summary = connection.summary()
+            for finding in connection.incidents.fault_tracker.cut_short_findings():
+                self.tree.add_finding(finding)
+            await connection.close(self.report_finding)
 
     def abandon(self) -> None:
         """Resume paused nodes and end the demo cluster at once, without cleanup. Thread-safe."""

@@ -18,11 +18,12 @@ from confman_tui.faults.confirmation import preview_drill
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.power_cut import preview_power_cut
+from confman_tui.history.finding import Finding
+from confman_tui.results.command import CommandResult
 from confman_tui.session.cleanup import leftover_data_text
 from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo
 from confman_tui.session.cluster_access.data_hashes import compare_and_publish_result
 from confman_tui.session.events import Event, Phase, PhaseChanged, Sink
-from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.running import changes
 from confman_tui.session.running.activities import Activity, ActivityRunner
 from confman_tui.session.running.capacity_search import run_capacity_search
@@ -34,6 +35,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.faults.schedule import ALL
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
+from confman_tui.storage.runs.command_findings import save_command_findings
 
 CLOSE_WITHIN_S = 4.5
 """Time limit of the cleanup after the user quits the TUI. Keys left on the cluster are reported at the next start."""
@@ -80,8 +82,15 @@ class SessionThread:
         return ended or self._crash
 
     @property
-    def exit_reasons(self) -> ExitReasons:
-        return self._session.exit_reasons if self._session is not None else ExitReasons()
+    def result(self) -> CommandResult:
+        return self._session.result if self._session is not None else CommandResult()
+
+    def conclude(self, findings: Sequence[Finding]) -> CommandResult:
+        """Add what the front end has found, save the command's findings, and return the final result."""
+        result = save_command_findings(self._settings.output_dir, self.result.with_finding(*findings))
+        if self._session is not None:
+            self._session.tree.result = result
+        return result
 
     # -- the life of the thread
 
@@ -114,7 +123,7 @@ class SessionThread:
         session = self._session = session_for(self._settings, self._sink, self._make_demo, interactive=command is None)
         if command is not None:
             first = Activity(self._settings.command, partial(self._run_command, command))
-        activities = self._activities = ActivityRunner(session, session.emit_without_exit_code, first)
+        activities = self._activities = ActivityRunner(session, session.emit, first)
         ready_for_commands.set()
         if self._quit_requested.is_set():
             self._quit_event_on_loop.set()

@@ -11,12 +11,14 @@ from confman_tui.checks.durability.read_back import verify_again
 from confman_tui.checks.reads.finding import check_reads
 from confman_tui.checks.registry import run_checks
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import ScenarioResult
 from confman_tui.settings.tiers import REGISTER_NAMESPACE
 from confman_tui.storage.files.history_file import HISTORY_CHECK, SavedHistory, read_history, truncation_finding
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
+from confman_tui.wording.finding_text import finding_text
 
 
 def check_saved(store: RunStore | None, run: StoredRun) -> dict[str, list[Finding]]:
@@ -38,9 +40,10 @@ def _check_run(run: StoredRun) -> list[Finding]:
         findings = _check_history(saved, result)
     # what failed or was inconclusive stays so if it can't be checked again
     checked = {one.check for one in findings}
-    for one in findings_of(result) if result is not None else ():
-        if one.exit_code and one.check not in checked:
-            findings.append(replace(one, summary=f"as recorded, not checked again: {one.summary}"))
+    for recorded in findings_of(result) if result is not None else ():
+        if recorded.exit_code and recorded.check not in checked:
+            statement = Statement(StatementKind.NOT_CHECKED_AGAIN, recorded.nodes, {"text": finding_text(recorded)})
+            findings.append(replace(recorded, statements=(statement,)))
     return findings
 
 
@@ -59,5 +62,5 @@ def _check_history(saved: SavedHistory, result: ScenarioResult) -> list[Finding]
     # in part of a history, a missing operation would look like a violation
     findings += [truncation_finding(FindingStatus.INCONCLUSIVE)] if saved.truncated else run_checks(history)
     findings = without_accusations(findings) if is_disturbed else findings
-    nothing = "nothing to check: the run wrote nothing, and --check-reads was off"
-    return findings or [Finding(HISTORY_CHECK, FindingStatus.INCONCLUSIVE, nothing)]
+    nothing = Statement(StatementKind.NOTHING_TO_CHECK)
+    return findings or [Finding(HISTORY_CHECK, FindingStatus.INCONCLUSIVE, statements=(nothing,))]

@@ -16,7 +16,6 @@ from textual.dom import DOMNode
 from textual.screen import Screen
 
 from confman_tui.checks.durability.finding import violations_text
-from confman_tui.results.late_phantoms import late_phantoms_text
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.session import event_text
 from confman_tui.session.commands import SessionCommands
@@ -55,6 +54,7 @@ from confman_tui.tui.state.window_fitter import WindowFitter
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.keybar import KeyBar
 from confman_tui.tui.widgets.scenario_table import MORE, ScenarioTable
+from confman_tui.wording.verdicts import late_phantoms_text
 
 TICK_S = 0.25
 """Seconds between ticks of the app's timer, which redraws gauges and counters."""

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from confman_tui.core import errors, signals
 from confman_tui.core.machine.local_limits import exit_reason_of
+from confman_tui.history.finding import Finding
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.session_thread import SessionThread
@@ -29,6 +30,7 @@ SHORT_JOIN_TIMEOUT_S = 0.1
 """Longest wait for the session if the user quit immediately or the shutdown has already timed out."""
 DEMO_SHUTDOWN_TIMEOUT_S = 0.6
 """Longest wait for the end of the demo cluster's processes when the session did not end."""
+_UNFINISHED_CLEANUP = "quit before cleanup had finished"
 
 
 def run_interactive(
@@ -90,7 +92,7 @@ def run_dashboard(
 ) -> tuple[int, ConfmanApp]:
     """Show the session until both have ended, and call ``print_result``. Return the exit code and the closed app."""
     app = _make_app(resolved, session, plan_experiment)
-    from confman_tui.tui.run_app import run_and_report
+    from confman_tui.tui.run_app import print_exit_reasons, print_summary, run_and_report
 
     restore, tui_closed = terminal_restorer(), False
 
@@ -117,8 +119,12 @@ def run_dashboard(
             ended = session.join(SHORT_JOIN_TIMEOUT_S if app.quit_without_waiting else SESSION_JOIN_TIMEOUT_S)
             if not ended:
                 session.abandon(DEMO_SHUTDOWN_TIMEOUT_S)
+    result = session.conclude([*app.findings(), *_findings_on_the_session(session, has_ended=ended)])
+    print_summary(app, result)
     print_result()
-    code = _final_exit_code(app, session, session_ended=ended)
+    _print_how_the_session_ended(app, session, has_ended=ended)
+    print_exit_reasons(result.verdict)
+    code = result.verdict.exit_code
     if not ended:
         # without waiting for its thread
         sys.stderr.flush()
@@ -126,19 +132,22 @@ def run_dashboard(
     return code, app
 
 
-def _final_exit_code(app: ConfmanApp, session: SessionThread, *, session_ended: bool) -> int:
-    from confman_tui.tui.run_app import report_exit_code
-
-    reasons = app.state.exit_reasons
-    if not session_ended:
-        reasons.add(errors.EXIT_INTERRUPTED, "quit before cleanup had finished", printed=True)
-        if not app.quit_without_waiting:
-            left = session.leftover_data_text()
-            sys.stderr.write(f"confman-tui: quit before cleanup had finished{'; ' + left if left else ''}\n")
-    if session.what_stays_text:
-        sys.stderr.write(f"confman-tui: {session.what_stays_text}\n")
+def _findings_on_the_session(session: SessionThread, *, has_ended: bool) -> list[Finding]:
+    findings = []
+    if not has_ended:
+        findings.append(Finding.of_reason(errors.EXIT_INTERRUPTED, errors.Reason.INTERRUPTED, _UNFINISHED_CLEANUP))
     if session.crash is not None:
-        reason = exit_reason_of(session.crash)
-        sys.stderr.write(f"confman-tui: {reason.text}\n")
-        reasons.add(reason.code, reason.text, printed=True)
-    return report_exit_code(app.state, session.exit_reasons)
+        findings.append(Finding.of_saved_reason(exit_reason_of(session.crash)))
+    return findings
+
+
+def _print_how_the_session_ended(app: ConfmanApp, session: SessionThread, *, has_ended: bool) -> None:
+    lines = []
+    if not (has_ended or app.quit_without_waiting):
+        lines.append("; ".join(filter(None, (_UNFINISHED_CLEANUP, session.leftover_data_text()))))
+    if session.what_stays_text:
+        lines.append(session.what_stays_text)
+    if session.crash is not None:
+        lines.append(exit_reason_of(session.crash).text)
+    for line in lines:
+        sys.stderr.write(f"confman-tui: {line}\n")

@@ -5,12 +5,12 @@ from __future__ import annotations
 import sys
 import traceback
 
-from confman_tui.core.errors import EXIT_CRASH
 from confman_tui.core.streams import try_print
-from confman_tui.session.exit_reasons import ExitReasons
+from confman_tui.results.command import CommandResult
+from confman_tui.results.verdict import Verdict
 from confman_tui.tui.app import ConfmanApp
-from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean
+from confman_tui.wording.verdicts import exit_code_lines
 
 
 def _printable_line_with_indent(line: str) -> str:
@@ -18,6 +18,7 @@ def _printable_line_with_indent(line: str) -> str:
 
 
 def run_and_report(app: ConfmanApp) -> None:
+    """Run the app, and print its traceback if it crashes."""
     app.run()
     if app.crash is not None:
         app.session.quit()
@@ -25,11 +26,13 @@ def run_and_report(app: ConfmanApp) -> None:
         for line in traceback.format_exception(app.crash):
             sys.stderr.write("".join(f"{_printable_line_with_indent(part)}\n" for part in line.splitlines()))
         sys.stderr.write(f"confman-tui: internal error in the dashboard: {reason}\n")
-        app.state.exit_reasons.add(EXIT_CRASH, reason, printed=True)
-        return
+
+
+def print_summary(app: ConfmanApp, result: CommandResult) -> None:
+    """Print the result of a session that has ended, and what went wrong in ending it."""
     if app.state.command:
         app.shutdown_problems.clear()  # the command prints them, and its result
-    elif not app.state.is_replay and (summary := app.summary()):
+    elif summary := app.summary(result):
         try_print(summary)
     if message := app.exit_message():
         try_print(f"confman-tui: {message}")
@@ -37,9 +40,6 @@ def run_and_report(app: ConfmanApp) -> None:
         sys.stderr.write(f"confman-tui: left at once; {clean(app.skipped_cleanup, 1000)}\n")
 
 
-def report_exit_code(state: UiState, session_reasons: ExitReasons) -> int:
-    """Print the exit reasons of TUI and session (whose last events the TUI may miss); return the exit code."""
-    state.exit_reasons.merge(session_reasons)
-    for line in state.exit_reasons.lines():
+def print_exit_reasons(verdict: Verdict) -> None:
+    for line in exit_code_lines(verdict):
         sys.stderr.write(f"confman-tui: {clean(line, 2500)}\n")
-    return state.exit_code

@@ -68,7 +68,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory() as folder:
         app = ConfmanApp(FedConductor(), UiOptions(output_dir=Path(folder)))
         run_and_report(app)
-        return app.state.exit_code
+        return int(app.crash is not None)
 
 
 if __name__ == "__main__":

@@ -15,24 +15,25 @@ from confman_tui.cluster.health.model import (
     Severity,
 )
 from confman_tui.cluster.health.record import HealthRecord
+from confman_tui.wording.finding_text import finding_text, statement_text
 from tests.support.health import URLS, view_of
 
 
 @pytest.mark.parametrize("open_outage_s", [0.0, 1.9])
 def test_a_healthy_cluster_and_an_ordinary_election_are_no_finding(open_outage_s):
-    assert end_state_finding([], open_outage_s) is None
+    assert end_state_finding({}, open_outage_s) is None
 
 
 def test_a_node_that_is_down_only_warns():
-    assert end_state_finding(["n2"], 0.0).exit_reason.code == 0
+    assert end_state_finding({"n2": "n2"}, 0.0).exit_code == 0
 
 
 @pytest.mark.parametrize(("is_ours", "code"), [(False, 4), (True, 0)])
 def test_the_outage_comes_before_the_nodes_and_fails_unless_we_caused_it(is_ours, code):
-    finding = end_state_finding(["n2", "n3"], 8.0, is_ours=is_ours)
-    assert (finding.exit_reason.code, finding.exit_reason.word) == (code, "writes did not resume")
-    assert finding.summary.startswith("no write was accepted in the last 8.0 s; n2 is down")
-    assert "n3 is down" in finding.summary
+    finding = end_state_finding({"n2": "n2", "n3": "n3"}, 8.0, is_ours=is_ours)
+    assert (finding.exit_code, finding.word) == (code, "writes did not resume")
+    assert finding_text(finding).startswith("no write was accepted in the last 8.0 s; n2 is down")
+    assert "n3 is down" in finding_text(finding)
 
 
 def problems(role, since, evidence=None, **options):
@@ -67,4 +68,4 @@ def test_a_gray_failure_during_the_run_is_named_once(kind, lasts, expected):
     record, findings = HealthRecord(), (HealthFinding(kind, Severity.DEGRADED, "text", "advice"),)
     record.add(ClusterHealth(1.0, (), findings))
     record.add(ClusterHealth(2.0, (), findings * lasts))
-    assert list(gray_failures(record)) == expected
+    assert [(word, statement_text(said)) for word, said in gray_failures(record)] == expected

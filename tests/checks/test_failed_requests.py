@@ -10,6 +10,7 @@ from confman_tui.checks.failed_requests import (
     failed_requests_finding,
     unexplained_failures,
 )
+from confman_tui.wording.verdicts import saved_reason_of
 from tests.support.result_samples import election
 
 
@@ -38,7 +39,7 @@ def test_an_election_that_is_still_open_explains_all_later_failures():
 
 def test_the_warning_counts_the_failures_and_names_the_usual_error():
     failures = [FailedRequests(0, 1, 60, {"500 from :1": 60}), FailedRequests(1, 2, 40, {"timeout": 40})]
-    reason = failed_requests_finding(failures, 205).exit_reason
+    reason = saved_reason_of(failed_requests_finding(failures, 205))
     assert (reason.code, reason.word) == (0, "requests failed")
     assert reason.text == "100 of 205 requests failed outside any fault or election (most often 500 from :1)"
     assert failed_requests_finding([], 205) is None

@@ -22,9 +22,11 @@ from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Probl
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.errors import ClusterError
+from confman_tui.faults.control import EndedNode
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import FINAL, client_count_marker
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.wording.finding_text import finding_text, statement_text
 from tests.support.operations import log_of, register_read, register_write
 from tests.support.result_samples import election
 
@@ -48,7 +50,8 @@ def test_only_an_alarm_that_blocked_writes_warns_even_if_it_is_over():
 
 def test_a_member_that_refused_polls_warns_but_one_that_is_not_listed_does_not():
     refused = HealthFinding(Problem.NOT_OBSERVED, Severity.DEGRADED, "n1 is not checked", "", "n1")
-    assert list(gray_failures(record_of(refused))) == [("polls refused", "n1 is not checked, since cleared")]
+    [(word, said)] = gray_failures(record_of(refused))
+    assert (word, statement_text(said)) == ("polls refused", "n1 is not checked, since cleared")
     assert list(gray_failures(record_of(replace(refused, subject="")))) == []
     unchecked = replace(refused, severity=Severity.INFO, subject="serves")
     assert [reason for reason, _ in gray_failures(record_of(unchecked))] == ["serving not checked"]
@@ -56,10 +59,11 @@ def test_a_member_that_refused_polls_warns_but_one_that_is_not_listed_does_not()
 
 @pytest.mark.parametrize(("launched", "status"), [(True, "failed"), (False, "warning")])
 def test_a_crash_fails_a_launched_build_only(launched, status):
-    assert crashes_finding([], launched=launched) is None
-    finding = crashes_finding(["a ended", "b ended"], launched=launched)
-    assert (finding.status, bool(finding.exit_code), finding.summary) == (status, launched, "a ended; and 1 more")
-    assert finding.evidence.notes == ("b ended",)
+    assert crashes_finding([], 3, launched=launched) is None
+    crashes = [EndedNode(f"http://n:{port}", "", "", cause=f"bad log at {port}") for port in (1, 2)]
+    finding = crashes_finding(crashes, 3, launched=launched)
+    assert (finding.status, bool(finding.exit_code), finding.nodes) == (status, launched, ("http://n:1", "http://n:2"))
+    assert finding_text(finding).count("bad log") == 1
 
 
 def watched(*more):
@@ -95,7 +99,7 @@ def test_reads_on_which_the_search_gives_up_do_not_pass(monkeypatch):
     monkeypatch.setattr(analysis.Search, "run", lambda *_: None)
     finding = check_reads(run)[1]
     assert finding.status == "warning"
-    assert "the linearizability search gave up on 1 of 1 registers" in finding.summary
+    assert "the linearizability search gave up on 1 of 1 registers" in finding_text(finding)
 
 
 @pytest.mark.parametrize(

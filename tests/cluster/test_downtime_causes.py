@@ -13,7 +13,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded, Outage
 from confman_tui.results.timeline.run_timeline import cluster_incidents
-from confman_tui.session.running.drill import with_load_verdict
+from confman_tui.wording.finding_text import finding_text
 from tests.support import result_samples
 from tests.support.operations import put
 
@@ -103,7 +103,7 @@ def test_the_reason_comes_from_the_nodes_that_could_have_served():
 
 def test_the_finding_says_how_many_were_applied_and_what_to_try():
     verification = Verification(acknowledged=9, unknown=272, recovered=270, checked=281)
-    assert downtime_finding([11.0], [reason_of(TIMED_OUT)], verification).summary == (
+    assert finding_text(downtime_finding([11.0], [reason_of(TIMED_OUT)], verification)) == (
         f"11.00 s: {TOO_SLOW}; 270 of 272 indeterminate writes were applied; try --request-timeout 10s"
     )
 
@@ -111,7 +111,7 @@ def test_the_finding_says_how_many_were_applied_and_what_to_try():
 def test_a_run_of_slow_acknowledgements_is_one_event_and_a_later_one_another():
     made, starts = explainer(), (10.0, 13.0, 16.0, 19.0, 22.0, 60.0)
     reasons = [made.explain(WriteWindow(at, at + 3, 0.1), at + 3).reason for at in starts]
-    assert "in one run of slow acknowledgements" in downtime_finding([3.0] * 5, reasons[:5]).summary
+    assert "in one run of slow acknowledgements" in finding_text(downtime_finding([3.0] * 5, reasons[:5]))
     assert downtime_finding([3.0] * 6, reasons).metrics == {"outages": 2, "max_s": 3.0}
     outages = [Outage(at, 3.0, 0.1, reason=reason) for at, reason in zip(starts, reasons, strict=True)]
     first, _ = cluster_incidents((), outages, ())
@@ -123,12 +123,12 @@ def test_a_fault_that_is_cut_short_gets_the_true_reason():
     cycle.leaderless_s, cycle.downtime_reason = 15.0, reason_of(TIMED_OUT)
     finding = faults_finding([cycle], [], [], lambda cycle: "")
     assert finding.brief == "writes too slow after the fault"
-    assert f"cut short: {TOO_SLOW}; try --request-timeout 10s" in finding.summary
-    assert "no working leader" not in finding.summary
+    assert f"cut short: {TOO_SLOW}; try --request-timeout 10s" in finding_text(finding)
+    assert "no working leader" not in finding_text(finding)
 
 
 @pytest.mark.parametrize(("leaders", "found"), [((), True), ([(10.4, None), (20.5, "b")], False)])
 def test_a_drill_explains_the_downtime_that_no_election_does(leaders, found):
     load = result_samples.result(outages=(Outage(START, 11.0, 0.1, reason=reason_of(TIMED_OUT, leaders)),))
-    drill = with_load_verdict(DrillEnded((), None, ""), load)
-    assert any(TOO_SLOW in finding.summary for finding in findings_of(drill)) is found
+    drill = DrillEnded((), load=load)
+    assert any(TOO_SLOW in finding_text(finding) for finding in findings_of(drill)) is found

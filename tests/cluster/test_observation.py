@@ -14,6 +14,7 @@ from confman_tui.cluster.unobserved import Blindness, Unobserved, UnobservedTime
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.verdict import State
+from confman_tui.wording.verdicts import reason_text
 from tests.support.replayed_watch import EPOCH, asleep, cut_off, watch_of
 from tests.support.timelines import NODES, A, B, answer, timeline
 
@@ -93,7 +94,9 @@ def test_an_election_that_was_not_observed_has_no_duration_and_no_cause(blind):
 def test_a_watch_that_was_suspended_says_for_how_long(start, end):
     watch = watch_of(asleep(steady(), start, end), until=12.0)
     assert gaps(watch) == [(Blindness.NOT_POLLED, "", start, 6)]
-    assert watch.verdict.reasons[0].text.startswith("6.0 s of 12.0 s were not observed: this program was suspended")
+    assert reason_text(watch.verdict.reasons[0]).startswith(
+        "6.0 s of 12.0 s were not observed: this program was suspended"
+    )
 
 
 def test_a_response_that_waited_for_a_suspended_program_is_no_evidence_of_that_time():

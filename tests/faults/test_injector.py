@@ -7,6 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.cluster.elections import FaultKind
+from confman_tui.cluster.states import NodeState
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
@@ -137,6 +138,16 @@ def test_a_process_that_does_not_answer_like_confman_is_left_alone():
     with pytest.raises(FaultRefusedError, match=":6100 does not answer like a node of the cluster"):
         injector.preview(KILL, A)
     assert control.did == []
+
+
+def test_a_late_poll_does_not_save_our_own_leader_from_a_kill():
+    view = view_of(NODES, NODES)
+    control = Nodes()
+    control.ended = ()
+    view = replace(view, leader=None, nodes=(replace(view.nodes[0], state=NodeState.SILENT), *view.nodes[1:]))
+    injector = FaultInjector(FaultLog(view), control, DEMO, clock=Time(), local=control)
+    injector.inject(KILL, view.presumed_leader)
+    assert control.dead == {A}
 
 
 def test_unknown_nodes_and_doubled_faults_are_refused():

@@ -11,6 +11,7 @@ from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.faults.report import faults_finding
 from confman_tui.systems.vitals import Vitals
+from confman_tui.wording.finding_text import finding_text
 from tests.support.recording_nodes import NODES, A, B, C, view_of
 
 
@@ -43,7 +44,9 @@ def test_a_node_that_recovers_after_the_limit_has_failed_unless_we_did_not_look(
     log.observe(view_of(NODES, NODES, 135.0))
     finding = faults_finding(log.cycles, [], [], lambda cycle: "")
     assert (cycle.recovered_at, finding.exit_code) == (135.0, code)
-    assert ("did not come back in time: still behind the leader's log after 31 s" in finding.summary) == bool(code)
+    assert ("did not come back in time: still behind the leader's log after 31 s" in finding_text(finding)) == bool(
+        code
+    )
 
 
 def test_a_node_must_apply_what_it_missed_but_need_not_overtake_the_load():

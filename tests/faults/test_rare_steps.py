@@ -16,9 +16,10 @@ from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.quorum import quorum_risk_without
-from confman_tui.faults.report import faults_finding, left_down_text
+from confman_tui.faults.report import faults_finding, left_down
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import ROLLING_RESTART
+from confman_tui.wording.finding_text import finding_text, statement_text
 from tests.support import health
 from tests.support.recording_nodes import NODES, A, B, C, Nodes, view_of
 from tests.support.result_samples import election
@@ -140,12 +141,12 @@ def test_a_node_that_crashes_on_its_return_fails_the_run():
     log.record(Fault(RESTART, C, 101.0))
     cycle.record_crash()
     finding = faults_finding(log.cycles, (), (), lambda _: "")
-    assert (finding.status, finding.summary) == ("failed", f"{C} did not come back: it crashed")
+    assert (finding.status, finding_text(finding)) == ("failed", f"{C} did not come back: it crashed")
 
 
 def test_a_command_that_has_not_returned_may_have_had_its_effect():
     _, cycle = log_of(Fault(KILL, C, 100.0, command=FaultCommand("kill")))
-    assert left_down_text(cycle, lambda _: "start it") == f"{C} may have been killed (start it)"
+    assert statement_text(left_down(cycle, lambda _: "start it")) == f"{C} may have been killed (start it)"
 
 
 def test_a_command_that_failed_has_deposed_no_leader():

@@ -11,12 +11,14 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_SAVE_FAILED, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
+from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.presentation.building.run_pages import session_pages
+from confman_tui.presentation.building.command_pages import command_pages
 from confman_tui.presentation.printed_summary import MAX_LINES, brief_text
 from confman_tui.presentation.renderers.plain_text import head_lines
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal, terminal_of
+from confman_tui.results.command import CommandResult
 from confman_tui.results.model import (
     Change,
     DrillEnded,
@@ -27,13 +29,14 @@ from confman_tui.results.model import (
     ThresholdState,
     Unit,
 )
+from confman_tui.results.own_findings import INTERRUPTION
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.statistics.repeats import merge_repeats
-from confman_tui.session.saving.run_recorder import INTERRUPTED_EXIT_REASON
 from confman_tui.settings.scenarios import GROUPS
+from confman_tui.wording.finding_text import statement_text
+from confman_tui.wording.verdicts import saved_reason_of
 from tests.support import result_samples
 from tests.support.pages import in_pipe, on_terminal, page_of, unwrapped
-from tests.support.result_samples import NODES, START, election, node_return, outcome, read_by_node, result
+from tests.support.result_samples import NODES, START, as_repeats, election, node_return, outcome, read_by_node, result
 
 ESCAPE = re.compile(r"\x1b\[[\d;]*m")
 SLOW = ThresholdOutcome("p99<50ms", ThresholdState.FAILED, Unit.MICROSECONDS, 50_000, 110_400)
@@ -68,7 +71,7 @@ def test_a_result_starts_with_the_verdict_then_tiles_then_warnings_then_tables()
         "┃ 10 users      ┃ p50 34.1    ┃                ┃ 10 users       ┃ of 1,332    ┃ of 1,320",
         "",
         "✗ threshold p99<50ms failed: 110 ms",
-        "  → look at the graphs of `confman-tui report latest` (confman-tui docs threshold failed)",
+        "  → look at the graphs of the run's report (confman-tui docs threshold failed)",
         "· latency max 1,630 ms; 12 more failed",
         "",
         "scenario     requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
@@ -114,10 +117,10 @@ def test_a_failure_outside_the_scenarios_decides_the_verdict():
     assert "✗ node-2 never came back" in text
 
 
-def test_a_warning_of_the_session_leaves_the_verdict_as_a_pipe_has_it():
-    reasons = [ExitReason(0, "the event log was cut short")]
-    assert shown(result(), reasons=reasons).startswith("✓ passed ·")
-    assert in_pipe(result(), reasons=reasons).startswith("passed:")
+def test_a_warning_of_the_command_is_in_its_verdict():
+    reasons = [ExitReason(0, "2 rejected writes were not read again", "late check cut short")]
+    assert shown(result(), reasons=reasons).startswith("▲ passed with warnings (late check cut short) ·")
+    assert in_pipe(result(), reasons=reasons).startswith("passed with warnings (late check cut short):")
 
 
 def test_of_several_scenarios_a_warning_names_its_own():
@@ -136,7 +139,7 @@ def test_what_was_not_observed_is_never_a_green_tile():
 
 
 def test_a_drill_has_the_same_layout():
-    reason = ExitReason(0, "drill: 1 of 3 rounds could not be checked", "rounds not checked")
+    reason = ExitReason(0, "1 of 3 rounds could not be checked", "rounds not checked")
     lines = on_terminal(drill(True, True, False, reasons=(reason,)), load=result()).splitlines()
     assert lines[0] == "▲ passed with warnings (rounds not checked) · 2 of 3 rounds checked"
     assert lines[2].replace("┃", "").split()[:6] == ["write", "downtime", "client", "stall", "failed", "lost"]
@@ -155,7 +158,7 @@ def test_repeats_show_their_median_and_the_failures_of_all_runs():
         result(outcome=outcome(writes_ok=ok, requests=ok + failed, failures=failed, failures_by_cause={}, p99_us=p99))
         for ok, failed, p99 in ((1500, 7, 2000), (3000, 0, 3000), (9000, 0, 9000))
     ]
-    merged = merge_repeats(merge_repeats(runs[0], runs[1]), runs[2])
+    merged = as_repeats(*runs)
     for text in (shown(merged), in_pipe(merged)):
         row = next(line for line in text.splitlines() if line.startswith("write-10u  ")).split()
         assert (row[1], row[2], row[5], row[8]) == ("13,507", "7", "200.0", "3.00")
@@ -208,7 +211,8 @@ def test_colour_needs_a_terminal_and_honours_no_color(stream, variables, expecte
 
 def test_a_node_that_has_a_name_is_called_by_it_everywhere():
     names = {node: f"node-{number}" for number, node in enumerate(NODES, 1)}
-    stale = Finding("order", FindingStatus.WARNING, f"1 from :6200, 2 from {NODES[2]}, none from db:6200 or :62001")
+    said = Statement.quote(f"1 from :6200, 2 from {NODES[2]}, none from db:6200 or :62001")
+    stale = Finding("order", FindingStatus.WARNING, statements=(said,))
     run = result(findings=(stale,), node_names=names, returns=(node_return(),))
     text = on_terminal(run, verbose=True)
     assert "1 from node-2, 2 from node-3, none from db:6200 or :62001" in text
@@ -216,13 +220,13 @@ def test_a_node_that_has_a_name_is_called_by_it_everywhere():
     assert "127.0.0.1" not in text + in_pipe(run) + in_pipe(drill(True), load=run)
 
 
-@pytest.mark.parametrize(
-    "command",
-    ["`etcdctl --endpoints {} alarm disarm`", "(to restart it, run: up {})", "(start it yourself; it ran as: node {})"],
-)
-def test_a_command_keeps_its_addresses(command):
-    names, command = NodeNames({NODES[0]: "n1", NODES[1]: "n2"}), command.format(NODES[0])
+def test_a_command_keeps_its_addresses():
+    names = NodeNames({NODES[0]: "n1", NODES[1]: "n2"})
+    command = f"`etcdctl --endpoints {NODES[0]} alarm disarm`"
     assert names.resolve(f"{NODES[0]} is down {command}; {NODES[1]} too") == f"n1 is down {command}; n2 too"
+    advice = f"to restart it, run: up {NODES[0]}"
+    down = Statement.of(StatementKind.DOWN_AGAIN, NODES[0], advice=advice)
+    assert statement_text(down, names) == f"n1 came back, but is down again ({advice})"
 
 
 def test_a_note_has_what_the_downtime_tile_leaves_out():
@@ -281,8 +285,8 @@ def test_a_run_or_drill_that_passed_fits_24_lines_and_says_what_it_leaves_out(ki
 
 def test_a_session_has_every_run_with_its_number():
     calm = result(elections=(), outcome=outcome(started=START + 60))
-    ended = [(result(), None), (calm, None), (drill(True), result("drill")), (result_samples.user_series({1: 9}), None)]
-    text = brief_text(session_pages(ended, numbered=True), "runs show", PLAIN)
+    parts = (result(), calm, replace(drill(True), load=result("drill")), result_samples.user_series({1: 9}))
+    text = brief_text(command_pages(CommandResult(parts), numbered=True), "runs show", PLAIN)
     assert re.findall(r"(?m)^(#\d write-10u) ", text) == ["#1 write-10u", "#2 write-10u"]
     assert "1.62 ± 0.02 s; kill" in text
     assert "#3 drill: 1 of 1 rounds checked" in text
@@ -341,7 +345,7 @@ def test_a_violation_comes_with_evidence():
 @pytest.mark.parametrize(
     ("reason", "said"),
     [
-        (INTERRUPTED_EXIT_REASON, "inconclusive (interrupted)"),
+        (saved_reason_of(INTERRUPTION), "inconclusive (interrupted)"),
         (ExitReason(EXIT_NO_CLUSTER, "x", "aborted"), "failed (aborted)"),
     ],
 )

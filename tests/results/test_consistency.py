@@ -12,12 +12,12 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.cluster.elections import ElectionCause, FaultKind
-from confman_tui.core.errors import EXIT_CODES, ExitReason
+from confman_tui.core.errors import ExitReason
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.tables.drill_table import rounds_table
 from confman_tui.results.model import DrillEnded, DrillRound
-from confman_tui.results.verdict import label_of, short_reason
-from confman_tui.session.running.drill_rules import DrillPlan, drill_verdict
+from confman_tui.results.verdict import label_of
+from confman_tui.session.running.drill_rules import DrillPlan
 from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
 from confman_tui.storage.files.formats import from_json, to_json
 from confman_tui.storage.files.scenario_json import result_from, scenario_document
@@ -46,9 +46,9 @@ def drills(draw):
         downtime = (draw(st.just(0.0) | durations), 0.02) if rolling and checked else None
         rounds.append(replace(round_, rolling=rolling, downtime=downtime, return_s=0.5))
     plan = DrillPlan(total, FaultKind.KILL, draw(st.none() | durations), members=samples.NODES * rolling)
-    verification = draw(verifications)
-    verdict, reasons = drill_verdict(rounds, verification, plan)
-    return plan, DrillEnded(tuple(rounds), verification, verdict, tuple(reasons), reads_verdict=draw(reads))
+    load = samples.run(100, "drill")
+    load = replace(load, verification=draw(verifications), reads_verdict=draw(reads))
+    return plan, samples.drill_of(rounds, plan=plan, load=load)
 
 
 def assert_same_verdict(line, text, document):
@@ -119,15 +119,11 @@ def test_a_drill(tmp_path_factory, drawn):
     assert claim in document["verdict"]
 
 
-def test_a_reason_does_not_depend_on_its_exit_code():
-    assert {short_reason(ExitReason(code, "the disk is full: /results")) for code in EXIT_CODES} == {"the disk is full"}
-
-
 def test_the_reasons_that_0_2_0_derived_from_exit_codes_are_corrected():
     unchecked = ExitReason(1, "drill: no round could be judged", "no request succeeded")
     gone = ExitReason(4, "drill: http://a:1 did not come back: refused for 30 s", "unavailable too long")
     drill = from_json(to_json(DrillEnded((), None, "", (unchecked, gone))), DrillEnded)
-    assert list(map(short_reason, drill.reasons)) == ["no round checked", "node did not come back"]
+    assert [reason.word for reason in drill.reasons] == ["no round checked", "node did not come back"]
     figures = {"verdict": "no request succeeded", "reasons": ["no request succeeded", "generator-bound"]}
     manifest = manifest_from({"id": "a", "kind": "drill", "started": 0.0, "figures": figures})
     assert manifest.metrics.reasons == ("no round checked", "generator-bound")

@@ -7,13 +7,13 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.commands.report_files import report_text
-from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.verdict import verdict_of
 from confman_tui.storage.runs.run_store import RunStore
+from confman_tui.wording.finding_text import finding_text
 from tests.support.kept_runs import kept
 from tests.support.operations import log_of, register_read, register_write
 from tests.support.pages import in_pipe
-from tests.support.result_samples import NODES, START, result
+from tests.support.result_samples import NODES, START, as_repeats, result
 
 MARKUP = "<img src=x>"
 
@@ -39,7 +39,7 @@ def test_a_good_repeat_hides_no_bad_one():
     bad, good = (
         result(findings=(Finding("locks", status, ""),)) for status in (FindingStatus.FAILED, FindingStatus.PASSED)
     )
-    assert verdict_of(merge_repeats(bad, good)).exit_code == 5
+    assert verdict_of(as_repeats(bad, good)).exit_code == 5
     unchecked, checked = result(verification=Verification(refused=9)), result(verification=Verification(9, checked=9))
     assert in_pipe(unchecked, checked).startswith("inconclusive")
 
@@ -63,4 +63,4 @@ def test_a_stale_read_comes_with_the_writes_that_make_it_stale():
 def test_reads_beyond_the_limit_leave_the_check_undecided(monkeypatch):
     monkeypatch.setattr(reads, "MAX_CHECKED_READS", 25)
     assert reads.check_reads(history(*[3] * 25))[1].status is FindingStatus.PASSED
-    assert reads.check_reads(history(*[3] * 25, 1))[1].summary.startswith("undecided")
+    assert finding_text(reads.check_reads(history(*[3] * 25, 1))[1]).startswith("undecided")

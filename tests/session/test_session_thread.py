@@ -28,7 +28,6 @@ from confman_tui.session.events import (
     SweepRefused,
     WatchModeChanged,
 )
-from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.session.running import runs
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import resolve, volume
@@ -167,9 +166,7 @@ def test_a_run_whose_verification_is_stopped_is_inconclusive(home):
         *(False, False, False),
         True,
     )
-    reasons = ExitReasons()
-    reasons.add_from_event(last)
-    assert reasons.exit_code == EXIT_INCONCLUSIVE
+    assert session.result.verdict.exit_code == EXIT_INCONCLUSIVE
     summary = json.loads((home / "results" / "small-write-1u_summary.json").read_text())
     assert (summary["verification"]["judged"], summary["verification"]["passed"]) == (False, False)
     assert "inconclusive: acknowledged writes" in results_only(home / "results")

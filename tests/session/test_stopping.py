@@ -89,7 +89,7 @@ async def test_while_it_opens(phase, drips, cluster):
     session, _ = session_on(cluster)
     cluster.stall(OPENING[phase], drips=drips)
     await interrupted_in(session, open_and_seed(session), lambda: cluster.stalled)
-    assert not session.results
+    assert not session.result.scenarios
 
 
 RUNNING: dict[str, tuple[Stalls, Work]] = {
@@ -111,7 +111,7 @@ async def test_while_something_runs(phase, cluster):
     cluster.stall(stalls, drips=True)
     await interrupted_in(session, work(session), lambda: cluster.stalled)
     if phase == "requests in flight":
-        assert session.results, "the results so far"
+        assert session.result.scenarios, "the results so far"
     if phase in ("removing", "claiming another tier", "requests in flight"):
         assert EXIT_DATA_LEFT_BEHIND in [notice.calls_for for notice in recorded.of(NoticeGiven)]
 
@@ -126,7 +126,7 @@ async def test_while_it_verifies(cluster):
 
     cluster.stall(reads_back, drips=True)
     await interrupted_in(session, run_scenarios_in_turn(session, ["write-1u"]), lambda: cluster.stalled)
-    (result,) = session.results
+    (result,) = session.result.scenarios
     assert result.verification is not None
     assert result.verification.inconclusive or result.verification.unread
 
@@ -152,7 +152,7 @@ async def test_while_it_cleans(cluster):
     session.interrupt()
     async with asyncio.timeout(SOON_S):
         await task
-    assert session.exit_reasons.exit_code == EXIT_DATA_LEFT_BEHIND
+    assert session.result.verdict.exit_code == EXIT_DATA_LEFT_BEHIND
 
 
 async def test_cleanup_that_makes_progress_is_not_cancelled(cluster):
@@ -161,5 +161,5 @@ async def test_cleanup_that_makes_progress_is_not_cancelled(cluster):
     assert cluster.namespaces
     session.interrupt()
     await session.close()
-    assert session.exit_reasons.exit_code == 0
+    assert session.result.verdict.exit_code == 0
     assert not cluster.namespaces

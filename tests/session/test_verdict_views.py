@@ -10,11 +10,10 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.core.errors import EXIT_CODES, EXIT_SAVE_FAILED, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.results.command import CommandResult
 from confman_tui.results.manifest import manifest_fields_of, verdict_fields_of_result
 from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdOutcome, ThresholdState, Unit
-from confman_tui.session.events import ScenarioEnded
-from confman_tui.session.exit_reasons import ExitReasons
-from confman_tui.session.saving.run_recorder import INTERRUPTED_EXIT_REASON
+from confman_tui.results.own_findings import INTERRUPTION
 from confman_tui.storage.files.drill_files import save_drill
 from tests.support import result_samples
 from tests.support.kept_runs import kept
@@ -42,7 +41,7 @@ ENDS: dict[str, tuple[int, ScenarioResult]] = {
         12,
         replace(GOOD, troubles=(UNWRITTEN,)),
     ),
-    "inconclusive: interrupted": (130, replace(GOOD, troubles=(INTERRUPTED_EXIT_REASON,))),
+    "inconclusive: interrupted": (130, replace(GOOD, findings=(INTERRUPTION,))),
 }
 NO_RUN = {2, 3, 8, 13, 14, 70}
 """Exit codes that say nothing of a single run."""
@@ -55,10 +54,7 @@ def test_every_view_of_a_run_says_how_it_ended(said, tmp_path):
     assert said_by_all(tmp_path) == (said, code)
     state, _, why = said.partition(": ")
     assert headline(result).startswith(f"{state} ({why}): " if why else f"{state}: ")
-    reasons = ExitReasons()
-    reasons.add_from_event(ScenarioEnded(result))
-    # what comes from the files and the end of the program itself is reported by the session
-    assert reasons.exit_code == (0 if code in (EXIT_SAVE_FAILED, 130) else code)
+    assert CommandResult((result,)).verdict.exit_code == code
 
 
 def test_a_drill_says_it_too(tmp_path):

@@ -2,28 +2,31 @@
 
 import html
 import re
+from dataclasses import replace
 from typing import NamedTuple
 from xml.etree import ElementTree
 
+from confman_tui.history.finding import Finding
+from confman_tui.presentation.building.command_pages import command_pages
 from confman_tui.presentation.building.comparisons import comparison_page
 from confman_tui.presentation.building.headline import headline_of
-from confman_tui.presentation.building.run_pages import drill_page, scenarios_page, series_page
 from confman_tui.presentation.html.rendering import render_html
 from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.presentation.renderers.junit import render_junit
 from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal
-from confman_tui.results.model import DrillEnded, RunSeries
+from confman_tui.results.command import CommandResult
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.screens.result_dialog import head_block
 from confman_tui.tui.verdict import verdict_parts
 
 
 def page_of(*results, load=None, reasons=()):
-    if isinstance(results[0], DrillEnded):
-        return drill_page(results[0], load)
-    return series_page(results[0], reasons) if isinstance(results[0], RunSeries) else scenarios_page(results, reasons)
+    """Return the page of a command with these results, and with ``reasons`` as its own findings."""
+    parts = results if load is None else (replace(results[0], load=load),)
+    [page] = command_pages(CommandResult(parts, tuple(map(Finding.of_saved_reason, reasons))))
+    return page
 
 
 def in_pipe(*results, verbose=True, **more):

@@ -14,11 +14,11 @@ from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.observer.messages import ObserverOptions
 from confman_tui.results.timeline.run_timeline import RunTimeline
-from confman_tui.results.verdict import Verdict, verdict_from_reasons
+from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.session.events import FactObserved
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.monitors.incidents import IncidentTracker
-from confman_tui.session.watch.watching import health_reasons
+from confman_tui.session.watch.watching import health_findings
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 
 EPOCH = 1000.0
@@ -41,7 +41,7 @@ class ReplayedWatch:
 
     @property
     def verdict(self) -> Verdict:
-        return verdict_from_reasons(health_reasons(self.summary, self.now))
+        return verdict_of_reasons(reasons_of(health_findings(self.summary, self.now)))
 
     @property
     def leaderless_s(self) -> float:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from functools import reduce
 from typing import Any
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity
@@ -13,9 +12,10 @@ from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause, NodeOutcome, OpeningSeconds, RunOutcome, SecondSample
-from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
-from confman_tui.results.statistics.repeats import merge_repeats
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind, SeriesPoint
+from confman_tui.results.statistics import repeats
 from confman_tui.results.timeline.run_timeline import outages_from_elections
+from confman_tui.session.running.drill_rules import DrillPlan, drill_findings
 from confman_tui.settings import Settings, resolve
 
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")
@@ -236,8 +236,19 @@ def run(rate: float, name: str = "read-10u", *, p99_us: int | None = 9_000, **ch
 
 def repeated(rates: Sequence[float], name: str = "read-10u") -> ScenarioResult:
     """Runs of one scenario, one after the other."""
-    runs = [run(rate, name) for rate in rates]
-    return reduce(merge_repeats, runs)
+    return as_repeats(*(run(rate, name) for rate in rates))
+
+
+def as_repeats(*runs: ScenarioResult) -> ScenarioResult:
+    """The parent of these runs. One that is a parent already gives its parts."""
+    return repeats.repeated([part for run in runs for part in run.parts or [run]])
+
+
+def drill_of(rounds, verification=None, plan=None, *, load=None, stopped=False, **found) -> DrillEnded:
+    """A drill with the findings that these rounds and this load give it."""
+    load = load or result("drill", verification=verification, elections=(), outcome=run(100).outcome)
+    drill = DrillEnded(tuple(rounds), load=load, stopped=stopped)
+    return replace(drill, own_findings=drill_findings(drill, plan or DrillPlan(len(rounds), FaultKind.KILL), **found))
 
 
 def user_series(rates: Mapping[int, float], **changes: Any) -> RunSeries:

@@ -7,9 +7,10 @@ from pathlib import Path
 import pytest
 
 from confman_tui.cluster.elections import Fault, FaultKind
-from confman_tui.core.errors import EXIT_DATA_LOSS
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.presentation.building.headline import headline_of
+from confman_tui.results.command import CommandResult
+from confman_tui.results.late_phantoms import amended_by_late_writes
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.events import (
     DrillEnded,
@@ -17,13 +18,14 @@ from confman_tui.session.events import (
     LateWritesFound,
     Phase,
     PhaseChanged,
+    RunAmended,
     ScenarioEnded,
     ScenarioStarted,
 )
 from confman_tui.tui import verdict
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.run_app import run_and_report
+from confman_tui.tui.run_app import print_summary, run_and_report
 from confman_tui.tui.text import fit_line
 from tests.support import screen_story
 from tests.support.fake_session import FakeSession
@@ -79,15 +81,15 @@ async def test_the_verdict_comes_first_and_what_can_be_done_next_is_offered(tmp_
 
 
 @pytest.mark.heavy
-async def test_a_late_phantom_changes_the_verdict_the_row_and_the_exit_code(tmp_path):
+async def test_a_late_phantom_changes_the_verdict_and_the_row(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 60.0)
         late = BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM, {screen_story.NODES[0]: "a refused value"})
-        await board.emit(LateWritesFound("write-10u", board.clock.now, (late,)))
+        amended = amended_by_late_writes(board.app.state.last_result, [late])
+        await board.emit(RunAmended(amended), LateWritesFound("write-10u", board.clock.now, (late,), is_amended=True))
         text = board.text()
         assert "✗ write-10u failed (1 refused write present)" in text
         assert "1 refused write is present, applied late: bench-small-000/key-a" in board.app.state.log.lines[-1].text
-        assert board.app.state.exit_code == EXIT_DATA_LOSS
 
 
 @pytest.mark.heavy
@@ -188,13 +190,13 @@ class Farewell:
         session, clock = FakeSession(), TestClock()
         session.notice_at_end = left
         app = make_app(self.folder, session, clock)
+        first = replace(screen_story.result("read-1u", 1, START, START + 15), verification=None)
+        results = (first, ended().result) if ran else ()
 
         async def use(pilot):
             for event in screen_story.found():
                 session.emit(event)
-            if ran:
-                first = screen_story.result("read-1u", 1, START, START + 15)
-                session.emit(ScenarioEnded(replace(first, verification=None)), ended())
+            session.emit(*map(ScenarioEnded, results))
             await pilot.pause()
             app.request_quit()
             await until(lambda: app._exit, "the end")
@@ -202,6 +204,7 @@ class Farewell:
         run = app.run
         self.monkeypatch.setattr(app, "run", lambda: run(headless=True, size=(80, 24), auto_pilot=use))
         run_and_report(app)
+        print_summary(app, CommandResult(results))
         said = self.capsys.readouterr()
         return said.out + said.err
 
@@ -221,8 +224,8 @@ def test_leaving_prints_the_summary_table(farewell):
 @pytest.mark.parametrize(("folder", "flag"), [("results", ""), ("my runs", " '--output-dir=my runs'")])
 def test_leaving_after_one_run_gives_the_command_that_shows_it(folder, flag, tmp_path):
     app = make_app(Path(folder), FakeSession(), TestClock())
-    app.state.ended_runs = ((replace(ended().result, run_id="the-run", files=(tmp_path / "a.json",)), None),)
-    assert app.summary().endswith(f"details: confman-tui runs show the-run{flag}")
+    run = replace(ended().result, run_id="the-run", files=(tmp_path / "a.json",))
+    assert app.summary(CommandResult((run,))).endswith(f"details: confman-tui runs show the-run{flag}")
 
 
 def test_leaving_names_the_data_that_could_not_be_removed(farewell):

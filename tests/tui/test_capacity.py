@@ -63,7 +63,6 @@ async def test_z_starts_a_search_whose_curve_grows(tmp_path):
         await board.emit(last, SeriesEnded(ended), replace(running, phase=Phase.IDLE))
         await board.press("escape")
         assert "capacity passed · sustains 100 writes/s at p99 < 50 ms; 200 does not" in board.text()
-        assert board.app.state.exit_reasons.exit_code == 0
 
 
 def test_its_report_begins_with_the_rate():

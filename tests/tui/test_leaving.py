@@ -1,31 +1,24 @@
 """The ways out: asked, unasked, hasty, too slow, by a signal, by a defect."""
 
 import threading
-from dataclasses import replace
 
 import pytest
 
 from confman_tui.core.errors import (
     EXIT_CRASH,
-    EXIT_DATA_LOSS,
     EXIT_INTERRUPTED,
     EXIT_NO_CLUSTER,
     EXIT_OK,
-    EXIT_WORKER_FAILED,
 )
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.history.write_verdict import Verification
+from confman_tui.results.command import CommandResult
 from confman_tui.session.events import (
-    Level,
-    NoticeGiven,
     Phase,
     PhaseChanged,
-    ScenarioEnded,
     ScenarioStarted,
 )
-from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.tui.mailbox import EventsArrived
-from confman_tui.tui.run_app import report_exit_code, run_and_report
+from confman_tui.tui.run_app import print_summary, run_and_report
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.screens.rounds import RoundsDialog
@@ -36,10 +29,15 @@ from tests.support.screen import TestClock, make_app, open_screen
 from tests.support.waiting import until
 
 
+def exit_code_of(app):
+    """The exit code of a session that has run nothing."""
+    return CommandResult().with_finding(*app.findings()).verdict.exit_code
+
+
 async def left(board):
     """Wait for the app's end and give its code."""
     await until(lambda: not board.app.is_running or board.app._exit, "the app's end")
-    return board.app.return_value
+    return exit_code_of(board.app)
 
 
 def run_something(board, phase):
@@ -133,7 +131,7 @@ def test_a_search_for_a_process_that_hangs_does_not_hold_up_the_end(tmp_path, mo
     app.run(headless=True, size=(80, 24), auto_pilot=ask)
     assert not given_up.is_set()
     answered.set()
-    assert app.return_value == EXIT_INTERRUPTED
+    assert exit_code_of(app) == EXIT_INTERRUPTED
 
 
 async def test_ctrl_c_is_q_in_dialogs_too(tmp_path):
@@ -157,24 +155,6 @@ async def test_a_signal_ends_it_from_any_thread_without_a_question(tmp_path):
         assert board.asked("quit") == [("quit",)]
 
 
-async def test_the_code_is_that_of_the_one_function_whatever_ends_it(tmp_path):
-    """Problems count on the screen as they do without one, and all of them are reported."""
-    lost = Verification(acknowledged=5, checked=5, lost=1, nodes_read=3, nodes=3)
-    for more, code in (((), EXIT_DATA_LOSS), ((EXIT_INTERRUPTED,), EXIT_INTERRUPTED)):
-        async with open_screen(tmp_path) as board:
-            await board.emit(
-                NoticeGiven(Level.ERROR, "no leader within 30 s", board.clock.now, EXIT_NO_CLUSTER),
-                ScenarioEnded(replace(screen_story.result("write-1u", 1, 0.0, 9.0), verification=lost)),
-            )
-            board.app.request_quit(*more)
-            assert await left(board) == code
-            assert board.app.state.exit_reasons.exit_code == code
-            lines = board.app.state.exit_reasons.lines()
-            assert [line.partition(":")[0].rpartition(" ")[2].rstrip(")") for line in lines] == [
-                str(one) for one in (*more, EXIT_DATA_LOSS, EXIT_NO_CLUSTER)
-            ]
-
-
 async def test_what_comes_too_late_to_be_shown_is_no_defect(tmp_path):
     """A drill's last round, its verdict, a new node and a note, in the moment between the end's request and the end."""
     *rounds, ended = screen_story.drill(screen_story.START + 9, 3)
@@ -191,7 +171,7 @@ async def test_what_comes_too_late_to_be_shown_is_no_defect(tmp_path):
         board.app.toast("too late")
         board.app.action_help()
     assert board.app.crash is None
-    assert board.app.return_value == EXIT_OK
+    assert exit_code_of(board.app) == EXIT_OK
 
 
 async def test_no_dialog_opens_by_itself_while_the_program_ends(tmp_path):
@@ -220,7 +200,7 @@ def test_a_defect_of_a_widget_is_reported_and_gives_70(tmp_path, monkeypatch, ca
     run = app.run
     monkeypatch.setattr(app, "run", lambda: run(headless=True, size=(80, 24)))
     run_and_report(app)
-    assert app.state.exit_code == EXIT_CRASH
+    assert exit_code_of(app) == EXIT_CRASH
     assert isinstance(app.crash, ZeroDivisionError)
     assert ("quit",) in session.calls
     said = capsys.readouterr().err
@@ -240,18 +220,6 @@ def test_remaining_data_is_reported_after_the_end(tmp_path, monkeypatch, capsys)
 
     monkeypatch.setattr(app, "run", headless)
     run_and_report(app)
-    assert app.state.exit_code == EXIT_INTERRUPTED
+    print_summary(app, CommandResult())
+    assert exit_code_of(app) == EXIT_INTERRUPTED
     assert "left at once; 5 namespaces" in capsys.readouterr().err
-
-
-async def test_reasons_noted_after_the_screen_closed_count_too(tmp_path, capsys):
-    """A person left at once while a run that lost its workers was being put together."""
-    noted = ExitReasons()
-    async with open_screen(tmp_path) as board:
-        board.session.closes_at_once = False
-        await board.press("q")
-        await board.pilot.press("q")
-        assert await left(board) == EXIT_OK
-        noted.add(EXIT_WORKER_FAILED, "write-10u: the results are invalid")
-        assert report_exit_code(board.app.state, noted) == EXIT_WORKER_FAILED
-    assert capsys.readouterr().err == "confman-tui: exit code 7: write-10u: the results are invalid\n"

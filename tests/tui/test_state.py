@@ -4,11 +4,9 @@ from dataclasses import replace
 
 from confman_tui.cluster.elections import FaultKind, WriteWindow
 from confman_tui.cluster.states import NodeState
-from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_NO_CLUSTER, EXIT_OK
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import (
     ClusterChanged,
-    DrillEnded,
     LeftoversFound,
     Level,
     NoticeGiven,
@@ -113,16 +111,11 @@ def test_scenarios_asked_for_wait_in_a_queue_that_ends_with_the_series():
     assert state.rows["read-1u"].status is RowStatus.DONE
 
 
-def test_the_exit_code_speaks_of_lost_writes_for_good():
+def test_the_cluster_is_missing_until_it_is_found():
     state = initial_state(CATALOGUE)
-    assert state.exit_code == EXIT_NO_CLUSTER
+    assert state.misses_cluster
     apply(state, PhaseChanged(Phase.IDLE, T), T)
-    assert state.exit_code == EXIT_OK
-    lost = Verification(acknowledged=10, checked=10, lost=1)
-    apply(state, ScenarioEnded(replace(screen_story.result("write-1u", 1, T, T + 9), verification=lost)), T)
-    assert state.exit_code == EXIT_DATA_LOSS
-    apply(state, DrillEnded((), None, "all good"), T)
-    assert state.exit_code == EXIT_DATA_LOSS
+    assert not state.misses_cluster
 
 
 def test_a_verification_that_was_stopped_is_no_pass_anywhere():
@@ -134,7 +127,6 @@ def test_a_verification_that_was_stopped_is_no_pass_anywhere():
     assert line.level is Level.WARNING
     ended = replace(screen_story.result("write-10u", 10, T + 15, T + 29), verification=stopped)
     apply(state, ScenarioEnded(ended), T + 30)
-    assert state.exit_code == EXIT_INCONCLUSIVE
     assert str(state.rows["write-10u"].verdict) == "inconclusive: writes not checked"
 
 
@@ -149,7 +141,6 @@ def test_an_inconclusive_check_is_never_shown_as_a_pass():
     state = played(until=29)
     apply(state, VerificationEnded("read-1u", Verification(note="no acknowledged write")), T + 30)
     assert state.log.lines[-1].text == "read-1u: durability warning: no acknowledged write"
-    assert state.exit_code == EXIT_OK
 
 
 def test_the_log_is_bounded_and_can_be_narrowed():

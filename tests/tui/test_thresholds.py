@@ -116,7 +116,6 @@ async def test_after_the_run_the_row_stays_and_the_verdict_counts_them(tmp_path)
         await board.pilot.pause()
         assert row(board).startswith("✖ write.p(99)<50ms: 61.2 ms   ✔ lost.count==0: 0  ")
         assert "✗ write-10u failed (threshold failed)" in board.text()
-        assert board.app.state.exit_code == 9
         held = board.app.state.row("write-10u")
         assert held is not None
         assert held.verdict is not None

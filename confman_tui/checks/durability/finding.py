@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.statement import Statement, StatementKind, scalar_fields
 from confman_tui.history.write_verdict import Verification
 
 CHECK = "durability"
@@ -12,32 +14,19 @@ CHECK = "durability"
 
 def durability_finding(verification: Verification) -> Finding:
     v = verification
-    counts, note = _counts_text(v), f"; {v.note}" if v.note else ""
+    statements = (Statement(StatementKind.DURABILITY, values=scalar_fields(v)),)
     if v.failed:
-        brief = _violation_phrases(v, "write", "different")[0]
-        finding = Finding(CHECK, FindingStatus.FAILED, f"{violations_text(v)} ({counts}){note}", brief=brief)
+        finding = Finding(CHECK, FindingStatus.FAILED, brief=_violation_phrases(v, "write", "different")[0])
     elif v.inconclusive:
-        summary = f"acknowledged writes could not be checked: {v.note or 'nothing was read back'} ({counts})"
-        finding = Finding(CHECK, FindingStatus.INCONCLUSIVE, summary, brief="writes not judged")
+        finding = Finding(CHECK, FindingStatus.INCONCLUSIVE, brief=Reason.WRITES_NOT_CHECKED)
     elif v.conclusive:
-        status = FindingStatus.WARNING if v.stale or v.without or v.read_errors else FindingStatus.PASSED
-        finding = Finding(CHECK, status, f"0 lost ({counts}){note}")
-    else:
-        return Finding(
-            CHECK, FindingStatus.WARNING, v.note or ("no acknowledged write to check" if v.asked else "not verified")
+        finding = Finding(
+            CHECK, FindingStatus.WARNING if v.stale or v.without or v.read_errors else FindingStatus.PASSED
         )
+    else:
+        return Finding(CHECK, FindingStatus.WARNING, statements=statements)
     names = ("acknowledged", "checked", "lost", "diverged", "phantom")
-    return replace(finding, metrics={name: getattr(v, name) for name in names})
-
-
-def _counts_text(v: Verification) -> str:
-    nodes = f" from {v.nodes_read} of {v.nodes} node{'' if v.nodes == 1 else 's'}" if v.nodes else ""
-    rejected = f", {v.refused:,} rejected" if v.refused > 0 and v.checked > v.acknowledged else ""
-    keys = " keys" if v.conclusive and 1 < v.checked < v.acknowledged else ""  # overwrites share a key
-    counts = f"{v.acknowledged:,} acknowledged{rejected}, {v.checked:,}{keys} read back{nodes}"
-    more = {"stale": v.stale, "on too few nodes": v.unproven, "not caught up": v.not_caught_up, "late": v.late}
-    counts += "".join(f", {count:,} {what}" for what, count in more.items() if count)
-    return f"{counts}; {v.unknown:,} indeterminate, {v.recovered:,} applied" if v.unknown else counts
+    return replace(finding, metrics={name: getattr(v, name) for name in names}, statements=statements)
 
 
 def violations_text(result: Verification) -> str:

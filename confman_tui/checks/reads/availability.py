@@ -101,7 +101,7 @@ class ReadAvailability:
     ) -> tuple[NodeAvailability, ...]:
         """Return each node's availability in the observed part of a period. Pass `Basis.READS` only if all nodes were
         read throughout."""
-        without = {node: _merge_and_clip(self._unserved_periods(node, end), start, end) for node in self._nodes}
+        without = {node: _merge_and_clip(self._unserved_periods(node, end, basis), start, end) for node in self._nodes}
         nowhere = [(start, end)]
         for periods in without.values():
             nowhere = _intersection(nowhere, periods)
@@ -114,8 +114,10 @@ class ReadAvailability:
             found.append(NodeAvailability(node, max(0.0, alone), times, basis))
         return tuple(found)
 
-    def _unserved_periods(self, node: str, end: float) -> list[Period]:
-        clients = [self._polls[node], *(reader for (at, _), reader in self._readers.items() if at == node)]
+    def _unserved_periods(self, node: str, end: float, basis: Basis) -> list[Period]:
+        clients = [self._polls[node]]
+        if basis is Basis.READS:  # otherwise the few reads that time a recovery would count as polls
+            clients += [reader for (at, _), reader in self._readers.items() if at == node]
         return [period for client in clients for period in client.periods_until(end)]
 
 

@@ -10,9 +10,9 @@ from confman_tui.checks.reads.evidence import violation_evidence
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
-from confman_tui.core.text.plural import plural_s
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.statement import Statement, StatementKind, Value, scalar_fields
 from confman_tui.systems.interface import Facts
 
 CHECK = "reads"
@@ -64,22 +64,11 @@ def check_reads(
 
 def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:
     """Return the finding. A violation is a warning in the verdict, and a failure only if ``strict``."""
-    parts = [f"{verdict.stale:,} of {verdict.reads:,} reads stale"]
-    if verdict.stale:
-        nodes = short_names(tuple(verdict.stale_by_node))
-        about = [f"up to {format_age(verdict.oldest_s, verdict.oldest_uncertainty_s)} old"] * bool(verdict.oldest_s)
-        about += [f"{count:,} from {nodes[node]}" for node, count in verdict.stale_by_node.items()]
-        about += [f"{verdict.stale_unready:,} before the node was ready"] * bool(verdict.stale_unready)
-        parts[-1] += f" ({', '.join(about)})"
-    violations = {"read-your-writes": verdict.read_your_writes_broken, "monotonic-read": verdict.monotonic_broken}
-    parts += [f"{count:,} {what} violation{plural_s(count)}" for what, count in violations.items() if count]
-    parts += [f"{verdict.wrong:,} returned a value that was never written"] * bool(verdict.wrong)
-    parts += [f"{verdict.refused:,} reads failed"] * bool(verdict.refused)
-    order = "not linearizable" if verdict.unexplained else "linearizable" if verdict.conclusive else "undecided"
-    summary = f"{order}, {', '.join(parts)}" + (f"; {verdict.note}" if verdict.note else "")
+    stale_by_node = {f"stale@{node}": count for node, count in verdict.stale_by_node.items()}
+    statement = Statement(StatementKind.READS, tuple(verdict.stale_by_node), scalar_fields(verdict) | stale_by_node)
+    metrics: dict[str, Value] = {"reads": verdict.reads, "stale": verdict.stale}
+    finding = Finding(CHECK, FindingStatus.WARNING, metrics=metrics, statements=(statement,))
     violated = verdict.unexplained or verdict.stale > 0
-    summary += f"; {verdict.promise}" if violated and bool(verdict.promise) else ""
-    finding = Finding(CHECK, FindingStatus.WARNING, summary, metrics={"reads": verdict.reads, "stale": verdict.stale})
     if verdict.unexplained and strict:
         return replace(finding, status=FindingStatus.FAILED, exit_code=EXIT_NOT_LINEARIZABLE, brief="reads unexplained")
     if violated and verdict.promise:  # runs saved up to 0.3.0 have none, and keep their verdict

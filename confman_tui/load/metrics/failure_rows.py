@@ -2,21 +2,30 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
+from typing import Protocol
 
 from confman_tui.load.run_model import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES, Cause
 
 _MAX_ROWS_PER_CAUSE = 5
-_STATUS_TEXT_PATTERN = re.compile(r"\d{3} from ")
 
 
-def failure_rows(failed: Mapping[Cause, int], texts: Mapping[str, int]) -> list[tuple[str, int]]:
-    """Return (label, count) rows, given the failure counts by cause (``failed``) and by error text (``texts``)."""
+class HasErrorTexts(Protocol):
+    """The failed requests of a second or a run."""
+
+    @property
+    def error_texts(self) -> Mapping[str, int]: ...
+
+    @property
+    def error_causes(self) -> Mapping[str, Cause]: ...
+
+
+def failure_rows(failed: Mapping[Cause, int], errors: HasErrorTexts) -> list[tuple[str, int]]:
+    """Return (label, count) rows, given the failure counts by cause (``failed``) and by error text."""
     rows = []
     for cause, count in sorted(failed.items(), key=lambda item: list(Cause).index(item[0])):
         if cause in (Cause.ERROR_STATUS, Cause.THIS_MACHINE, Cause.OTHER, *NOT_THE_CLUSTERS_CAUSES):
-            own = sorted(texts_of_cause(cause, texts).items(), key=lambda item: -item[1])
+            own = sorted(texts_of_cause(cause, errors).items(), key=lambda item: -item[1])
             rows += own[:_MAX_ROWS_PER_CAUSE]
             count -= sum(number for _text, number in own[:_MAX_ROWS_PER_CAUSE])
         if count > 0:
@@ -24,12 +33,6 @@ def failure_rows(failed: Mapping[Cause, int], texts: Mapping[str, int]) -> list[
     return rows
 
 
-def texts_of_cause(cause: Cause, texts: Mapping[str, int]) -> dict[str, int]:
-    """Return the counts of those error texts that give the details of this cause."""
-    return {text: count for text, count in texts.items() if _text_matches_cause(cause, text)}
-
-
-def _text_matches_cause(cause: Cause, text: str) -> bool:
-    return text.startswith(f"{CAUSE_TEXT[cause]}: ") or (
-        cause is Cause.ERROR_STATUS and bool(_STATUS_TEXT_PATTERN.match(text))
-    )
+def texts_of_cause(cause: Cause, errors: HasErrorTexts) -> dict[str, int]:
+    """Return the counts of this cause's error texts."""
+    return {text: count for text, count in errors.error_texts.items() if errors.error_causes.get(text) is cause}

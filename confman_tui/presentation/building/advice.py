@@ -2,7 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import shlex
+from pathlib import Path
+
+from confman_tui.checks.durability.finding import CHECK as DURABILITY
+from confman_tui.core.errors import EXIT_DATA_LOSS
+from confman_tui.history.finding import Finding
+from confman_tui.history.statement import StatementKind
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.verdict import label_of
+from confman_tui.settings.options.results import DEFAULT_OUTPUT_DIR
+from confman_tui.settings.setting import PROGRAM, REPORT
+from confman_tui.storage.runs.run_folder import RUNS_FOLDER
 
 _KEEP_THE_RUN = "keep the run's folder, and report it with the evidence"
 _RUN_STATUS = "run `confman-tui status`, and read the nodes' logs"
@@ -18,7 +29,7 @@ _ADVICE = {
     "watches": _KEEP_THE_RUN,
     "leases": _KEEP_THE_RUN,
     "history": "run for less time to keep the whole history",
-    "threshold failed": "look at the graphs of `confman-tui report latest`",
+    "threshold failed": "look at the graphs of the run's report",
     "threshold without data": "choose a scenario that has such requests or elections",
     "generator-bound": "add --workers, or use an idle machine",
     "not steady": "add --warmup if it climbed; if it fell, try `confman-tui sweep`",
@@ -58,14 +69,39 @@ _ADVICE = {
     "writes did not resume": _RUN_STATUS,
     "keys removed": "use another tier than other runs on this cluster",
     "no results": "wait for the run, or run it again",
-    "failed": "`confman-tui runs show ID` says why",
+    "failed": "see why with `confman-tui runs show`, and a failed run's ID",
+    "node out of service": "read that node's log for those seconds",
+    "keys left behind": "check the credentials' right to delete, and run `confman-tui clean`",
+    "late check cut short": "let the program end by itself, with every node up",
     "not comparable": "run both sides with the same settings",
     "verdict": _RUN_STATUS,
 }
 KINDS = tuple(_ADVICE)
+_KIND_BY_STATEMENT: dict[str, str] = {StatementKind.NO_SUCCESS: "no request succeeded"}
+"""For the findings whose short form has counts in it."""
 
 
-def kind_and_advice(candidates: Iterable[str]) -> tuple[str, str]:
-    """Return the first of the candidate words that is a kind, with its advice; else the general kind ``verdict``."""
-    kind = next((word for word in candidates if word in _ADVICE), "verdict")
+def kind_and_advice(finding: Finding) -> tuple[str, str]:
+    """Return the glossary's word for the finding, with its advice; the general kind ``verdict`` if it has no other."""
+    is_loss = finding.check == DURABILITY and finding.exit_code == EXIT_DATA_LOSS
+    of_statement = "lost writes" if is_loss else _KIND_BY_STATEMENT.get(finding.kind, "")
+    kind = next((word for word in (of_statement, label_of(finding.brief), finding.check) if word in _ADVICE), "verdict")
     return kind, _ADVICE[kind]
+
+
+def advice_on(kind: str) -> str:
+    return _ADVICE[kind]
+
+
+def command_line(*words: str, output_dir: Path) -> str:
+    """Return a command of this program on the saved runs in this folder."""
+    flags = [] if output_dir == Path(DEFAULT_OUTPUT_DIR) else [f"--output-dir={output_dir}"]
+    return shlex.join([PROGRAM, *words, *flags])
+
+
+def report_command(run: ScenarioResult) -> str:
+    """Return the command that writes the saved run's report."""
+    folder = min((Path(file).parent for file in run.files), key=lambda path: len(path.parts), default=None)
+    if folder is not None and folder.parent.name == RUNS_FOLDER:
+        folder = folder.parents[1]
+    return command_line(REPORT, run.run_id, output_dir=folder or Path(DEFAULT_OUTPUT_DIR))

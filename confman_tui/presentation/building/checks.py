@@ -8,43 +8,39 @@ from dataclasses import replace
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.downtime import reasons_text
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
-from confman_tui.checks.durability.finding import violations_text
+from confman_tui.checks.durability.finding import durability_finding, violations_text
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.tiles import acknowledged_text
-from confman_tui.results.findings import AnyResult, findings_of
+from confman_tui.results.findings import measured_runs
 from confman_tui.results.formatting import counted
-from confman_tui.results.model import RunSeries, ScenarioResult, downtime_events
+from confman_tui.results.model import ScenarioResult, downtime_events
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
+from confman_tui.results.tree import AnyResult, runs_in
+from confman_tui.wording.finding_text import finding_text
 
 
-def worded_findings(
-    results: Sequence[AnyResult], names: NodeNames, loads: Sequence[ScenarioResult] = ()
-) -> list[tuple[Finding, Finding]]:
-    """Return each check's finding as it is stored, and as it is shown. ``loads`` has a drill's background load."""
-    runs = [run for one in results for run in (one.results if isinstance(one, RunSeries) else [one])]
-    scenarios = [*loads, *(run for run in runs if isinstance(run, ScenarioResult))]
-    verification = merge_verifications(run.verification for run in runs)
-    reads = merge_reads_verdicts(run.reads_verdict for run in runs)
-    pairs = []
-    for finding in findings_of(*results):
-        summary = names.resolve(finding.summary)
-        if finding.check == DURABILITY and verification is not None:
-            summary = durability_text(verification, names, scenarios) or summary
-        elif finding.check == DOWNTIME and finding.status is FindingStatus.WARNING:
-            summary = _downtime_text(scenarios, verification)
-        elif (
-            finding.check == READS and reads is not None and not (reads.conclusive or reads.unexplained or reads.stale)
-        ):
-            summary = f"{reads.note or 'too few reads'}, so linearizability is undecided"
-        shown = finding
-        if len(scenarios) == 1 and len(scenarios[0].repeats) < 2:  # early versions saved no origin
-            shown = finding.with_axis_origin(scenarios[0].outcome.started - scenarios[0].warmup_s)
-        pairs.append((finding, replace(shown, summary=summary, evidence=named_evidence(shown.evidence, names))))
-    return pairs
+def shown_finding(finding: Finding, results: Sequence[AnyResult], names: NodeNames) -> Finding:
+    """Return a finding of these results with the text and evidence that people see."""
+    measured = [run for result in results for run in measured_runs(result)]
+    runs = [run for result in results for run in runs_in(result)]
+    verification = merge_verifications(run.verification for run in measured)
+    reads = merge_reads_verdicts(run.reads_verdict for run in measured)
+    summary = finding_text(finding, names)
+    if finding.check == DURABILITY and verification is not None:
+        # of repeats, the totals may have a worse finding than this one
+        is_of_totals = durability_finding(verification).status is finding.status
+        summary = (durability_text(verification, names, runs) if is_of_totals else "") or summary
+    elif finding.check == DOWNTIME and finding.status is FindingStatus.WARNING and results:
+        summary = _downtime_text(runs, verification)
+    elif finding.check == READS and reads is not None and not (reads.conclusive or reads.unexplained or reads.stale):
+        summary = f"{reads.note or 'too few reads'}, so linearizability is undecided"
+    if len(runs) == 1 and len(runs[0].repeats) < 2:  # early versions saved no origin
+        finding = finding.with_axis_origin(runs[0].outcome.started - runs[0].warmup_s)
+    return replace(finding, summary=summary, evidence=named_evidence(finding.evidence, names))
 
 
 def durability_text(v: Verification, names: NodeNames, results: Sequence[ScenarioResult] = ()) -> str:

@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import compress
 
-from confman_tui.core.errors import EXIT_OK, EXIT_REGRESSION
-from confman_tui.presentation.building.advice import kind_and_advice
-from confman_tui.presentation.building.ci_cases import failed_case
+from confman_tui.core.errors import EXIT_REGRESSION
+from confman_tui.presentation.building.advice import advice_on
+from confman_tui.presentation.building.ci_cases import cases_of_failures
 from confman_tui.presentation.building.headline import TONE_BY_STATE
-from confman_tui.presentation.building.remarks import remark_fields, remarks_of
+from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
 from confman_tui.presentation.page import NO_TABLE, Badge, Headline, Remark, ResultPage, Section, Table, TestCase, Tone
 from confman_tui.results.comparison import text as words
@@ -20,8 +20,7 @@ from confman_tui.results.comparison.experiment_answer import UNDECIDED
 from confman_tui.results.comparison.experiment_text import LEGEND
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
 from confman_tui.results.formatting import one_line
-from confman_tui.results.shown_names import NO_NAMES
-from confman_tui.results.verdict import label_of, short_reason, verdict_from_reasons
+from confman_tui.results.verdict import State, label_of, verdict_from_reasons
 
 _DIFFERENCE_KIND_LABELS = {
     DifferenceKind.CLUSTER: "cluster",
@@ -48,7 +47,7 @@ def comparison_page(comparisons: Sequence[RunComparison], problems: Sequence[str
     ]
     doubts += [("not comparable", "", text) for text in problems]
     warnings = [
-        Remark(kind, "warning", text, kind_and_advice([kind])[1], where=where * (len(comparisons) > 1))
+        Remark(kind, "warning", text, _advice(kind, comparisons), where=where * (len(comparisons) > 1))
         for kind, where, text in doubts
     ]
     tone = _TONES.get(words.overall_verdict(comparisons), "warn")
@@ -66,6 +65,12 @@ def comparison_page(comparisons: Sequence[RunComparison], problems: Sequence[str
         **remark_fields(warnings),
         sections=(*sections, Section(_runs_table(comparisons), place="wide"), Section.main(legend)),
     )
+
+
+def _advice(kind: str, comparisons: Sequence[RunComparison]) -> str:
+    runs = (run for one in comparisons for side in (one.new, one.old) for run in side.manifests)
+    failed = next((run.id for run in runs if run.metrics.state == State.FAILED), None)
+    return f"`confman-tui runs show {failed}` says why" if kind == "failed" and failed else advice_on(kind)
 
 
 def _metrics_section(comparison: RunComparison, lead: tuple[str, ...], *, with_graphs: bool = True) -> Section:
@@ -108,7 +113,8 @@ def _runs_table(comparisons: Sequence[RunComparison]) -> Table:
 def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunComparison] = ()) -> ResultPage:
     """Build an experiment's page. It has latency graphs if its comparisons are given ``with_histograms``."""
     experiment, decision = result.experiment, result.decision
-    remarks = remarks_of((*experiment.troubles, *result.sample_reasons), (), NO_NAMES)
+    reasons = verdict_from_reasons((*experiment.troubles, *result.sample_reasons)).reasons
+    remarks = remarks_of(reasons, (), RemarkContext())
     tone: Tone = "good" if decision.better else "plain"
     if decision.worse or any(reason.code for reason in result.sample_reasons):
         tone = "bad"
@@ -142,14 +148,17 @@ def _samples_table(result: ExperimentResult) -> Table:
 
 
 def _experiment_cases(result: ExperimentResult) -> tuple[TestCase, ...]:
-    """Return a case for each load, which fails if B is worse, and one for each other failure."""
+    """Return a case for each load, which fails if B is worse and ``--fail-on`` was given, and one for each other
+    failure."""
     comparisons, cases = {one.name: one for one in result.comparisons}, []
     for load in result.experiment.loads:
         case, compared = TestCase(load.name, "B is not worse than A"), comparisons.get(load.name)
         if compared is None or not compared.is_tested:
             case = replace(case, outcome="skipped", message="too few pairs were measured")
+        elif compared.is_worse and not result.experiment.fail_on_worse:
+            case = replace(case, outcome="skipped", message=f"without --fail-on: {words.summary_line(compared)}")
         elif compared.is_worse:
             case = replace(case, outcome="failure", message=words.summary_line(compared), type="worse")
         cases.append(case)
-    others = [reason for reason in result.verdict.reasons if reason.code not in (EXIT_OK, EXIT_REGRESSION)]
-    return (*cases, *(failed_case("samples", short_reason(reason), reason) for reason in others))
+    others = (reason for reason in result.verdict.reasons if reason.code != EXIT_REGRESSION)
+    return (*cases, *cases_of_failures("samples", others))

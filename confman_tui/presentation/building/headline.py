@@ -9,9 +9,11 @@ from confman_tui.checks.counters import CHECK as COUNTERS
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.core.errors import EXIT_OK, ExitReason, Reason
+from confman_tui.core.errors import Reason
+from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.tiles import capacity_tile, drill_tiles, impact_tiles, lost_tile, speed_tiles
 from confman_tui.presentation.page import Badge, Headline, Tile, Tone
+from confman_tui.results.command import CommandResult
 from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
 from confman_tui.results.formatting import counted
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
@@ -20,7 +22,8 @@ from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.series_text import series_headline_metrics
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.repeats import merge_verifications
-from confman_tui.results.verdict import State, Verdict, label_of, verdict_from_reasons, verdict_of
+from confman_tui.results.tree import runs_in
+from confman_tui.results.verdict import State, Verdict, label_of, verdict_of
 from confman_tui.settings.faults.kinds import PAST_TENSE
 
 TONE_BY_STATE: dict[State, Tone] = {**dict.fromkeys(State, "warn"), State.PASSED: "good", State.FAILED: "bad"}
@@ -47,32 +50,18 @@ def badge_of(verdict: Verdict, tiles: Sequence[Tile] = (), where: str = "") -> B
     return Badge(glyph, label_of(verdict.state.value), TONE_BY_STATE[verdict.state], reason, short)
 
 
-def headline_of(result: AnyResult, drill_load: ScenarioResult | None = None) -> Headline:
+def headline_of(result: AnyResult) -> Headline:
     if isinstance(result, DrillEnded):
-        return _drill_headline(result, drill_load)
+        return _drill_headline(result)
     return series_headline(result) if isinstance(result, RunSeries) else scenarios_headline([result])
 
 
-def reasons_outside(results: Sequence[AnyResult], session_reasons: Sequence[ExitReason]) -> list[ExitReason]:
-    """Return the session's reasons that none of the results has, since the session repeats theirs."""
-    known = {reason.code for result in results for reason in verdict_of(result).reasons}
-    outside = [reason for reason in session_reasons if reason.code not in known]
-    # one run reads as it is saved: a warning of the session is not one of the run
-    return [reason for reason in outside if reason.code != EXIT_OK or len(results) > 1]
-
-
-def _verdict_with(results: Sequence[AnyResult], outside: Sequence[ExitReason]) -> Verdict:
-    if len(results) == 1 and not outside:
-        return verdict_of(results[0])
-    return verdict_from_reasons([*(reason for one in results for reason in verdict_of(one).reasons), *outside])
-
-
 def scenarios_headline(
-    results: Sequence[ScenarioResult], outside: Sequence[ExitReason] = (), labels: Sequence[str] = ()
+    results: Sequence[ScenarioResult], outside: Sequence[Finding] = (), labels: Sequence[str] = ()
 ) -> Headline:
-    """Summarize one scenario or several. ``outside`` is from `reasons_outside`; ``labels`` replace the names."""
+    """Summarize one scenario or several. ``outside`` are findings that none has; ``labels`` replace the names."""
     labels, several = labels or [one.name for one in results], len(results) > 1
-    verdict = _verdict_with(results, outside)
+    verdict = CommandResult(tuple(results), tuple(outside)).verdict if several or outside else verdict_of(results[0])
     blamed = (
         label for label, one in zip(labels, results, strict=True) if verdict_of(one).main_reason == verdict.main_reason
     )
@@ -95,8 +84,10 @@ def scenarios_headline(
     return Headline(badge, ", ".join(subject), (*speed, *impact), tuple(phrases))
 
 
-def _drill_headline(drill: DrillEnded, load: ScenarioResult | None) -> Headline:
-    verdict, progress, tiles = verdict_of(drill), drill_headline_metrics(drill.rounds)[0], drill_tiles(drill, load)
+def _drill_headline(drill: DrillEnded) -> Headline:
+    verdict = verdict_of(drill)
+    progress = drill_headline_metrics(drill.rounds)[0]
+    tiles = drill_tiles(drill)
     # a drill is about its faults, so a narrow line drops its speed first
     phrases = [
         one._replace(topic=Topic.OTHER) if one.topic in (Topic.THROUGHPUT, Topic.P99) else one
@@ -107,8 +98,9 @@ def _drill_headline(drill: DrillEnded, load: ScenarioResult | None) -> Headline:
     )
 
 
-def series_headline(series: RunSeries, outside: Sequence[ExitReason] = ()) -> Headline:
-    verdict, results = _verdict_with([series], outside), series.results
+def series_headline(series: RunSeries) -> Headline:
+    verdict = verdict_of(series)
+    results = series.results
     if (capacity := series.capacity) is None:
         shape, tiles = series_headline_metrics(series), impact_tiles(results) if results else []
         subject = "; ".join(phrase.text for phrase in shape)
@@ -132,7 +124,7 @@ def _affected_clients(tiles: Sequence[Tile]) -> bool:
 
 
 def _operation_counts(result: ScenarioResult) -> Iterator[Phrase]:
-    for finding in result.findings:
+    for finding in runs_in(result)[-1].findings:
         labels = _COUNT_LABELS_BY_CHECK.get(finding.check, {})
         counts = ((finding.metrics.get(name), label) for name, label in labels.items())
         if parts := [f"{count:,} {label}" for count, label in counts if isinstance(count, int)]:
@@ -153,12 +145,19 @@ def _election_cause_text(election: Election) -> str:
 
 
 def _failed_checks(verdict: Verdict, results: Sequence[AnyResult]) -> Iterator[Phrase]:
-    """Yield the failed checks that neither the verdict's main reason nor a tile names."""
+    """Yield the failed checks that neither the verdict's main reason nor a tile names, and that follow from none."""
+    consequences = [reason.finding.check for reason in verdict.reasons if reason.cause is not None]
     for finding in findings_of(*results):
         is_main = bool(finding.brief) and finding.brief == verdict.main_reason
         if finding.check == READS and (reads := first_non_linearizable_reads(*results)) is not None:
             if reads.promised is not None or not is_main:
                 suffix = _PROMISE_SUFFIXES[reads.promised]
                 yield Phrase.with_detail(Topic.LINEARIZABILITY, "reads not linearizable", suffix)
-        elif finding.exit_code and finding.brief and finding.check != DURABILITY and not is_main:
+        elif (
+            finding.exit_code
+            and finding.brief
+            and finding.check != DURABILITY
+            and not is_main
+            and finding.check not in consequences
+        ):
             yield Phrase(Topic.LOST_WRITES if finding.check == COUNTERS else Topic.OTHER, label_of(finding.brief))

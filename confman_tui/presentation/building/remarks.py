@@ -1,57 +1,64 @@
-"""Builds a result's warnings, notes and passed checks. Every reason of the verdict is a warning, and nothing else is,
-so a new check or exit reason needs no change here."""
+"""Builds a result's warnings, notes and passed checks. Every reason of the verdict is a warning, or is named in that of
+its cause, and nothing else is. So a new check or reason needs no change here."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Any
 
 from confman_tui.checks.client_stall import CHECK as STALL
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
-from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, ExitReason, Reason
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, Reason
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.presentation.building.advice import kind_and_advice
-from confman_tui.presentation.building.checks import named_evidence
+from confman_tui.history.statement import StatementKind
+from confman_tui.presentation.building.advice import kind_and_advice, report_command
+from confman_tui.presentation.building.checks import shown_finding
 from confman_tui.presentation.page import STATUS_MARKS, Remark, Status
 from confman_tui.presentation.tables import result_notes
 from confman_tui.results.findings import LOCUSTFILE_CHECK
+from confman_tui.results.formatting import name_list
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
-from confman_tui.results.verdict import label_of, run_note, short_reason, text_without_drill_prefix
+from confman_tui.results.tree import AnyResult
+from confman_tui.results.verdict import VerdictReason, label_of
 
 _BRIEF_EVIDENCE_LINES, _BRIEF_TRACEBACK_LINES = 2, 33
 _TILE_CHECKS = (DURABILITY, DOWNTIME, STALL)
 
 
+@dataclass(frozen=True, slots=True)
+class RemarkContext:
+    """What findings are worded with."""
+
+    names: NodeNames = NO_NAMES
+    runs: Sequence[ScenarioResult] = ()
+    """The runs that advice may refer to."""
+    results: Sequence[AnyResult] = ()
+    """The results whose counts the findings are of."""
+
+
 def remarks_of(
-    reasons: Iterable[ExitReason],
-    findings: Sequence[tuple[Finding, Finding]],
-    names: NodeNames,
-    run: ScenarioResult | None = None,
+    reasons: Sequence[VerdictReason], findings: Iterable[Finding], context: RemarkContext, *, with_parts: bool = False
 ) -> list[Remark]:
-    """Return a warning for each reason, a note or passed check for each other finding, and the ``run``'s own notes.
-    ``findings`` are from `worded_findings`."""
-    remarks, others = [], list(findings)
-    for reason in reasons:
-        if pair := next((pair for pair in others if _is_reason_of(reason, pair[0])), None):
-            others.remove(pair)
-            remarks.append(_finding_remark(pair[1], _status_of(reason)))
-        else:
-            remarks.append(_reason_remark(reason, names, run))
-    for _, shown in others:
-        if shown.summary and shown.check != STALL:
+    """Return a warning for each reason, and a note or passed check for each of ``findings`` that is none.
+    ``with_parts``: each warning names the part that has it."""
+    remarks = [
+        _reason_remark(reason, consequences, context, with_part=with_parts)
+        for reason, consequences in _causes_with_consequences(reasons)
+    ]
+    reported = {reason.finding.check for reason in reasons}
+    for finding in findings:
+        shown = shown_finding(finding, context.results, context.names)
+        if finding.check and finding.check not in (*reported, STALL) and shown.summary:
             remarks.append(_finding_remark(shown, "passed" if shown.status is FindingStatus.PASSED else "note"))
-    return [*remarks, *(run_notes(run, names) if run is not None else ())]
+    return remarks
 
 
 def finding_remarks(findings: Iterable[Finding]) -> list[Remark]:
     """Return findings as they are, for a check of a history without its run."""
-    return [
-        _finding_remark(replace(one, evidence=named_evidence(one.evidence, NO_NAMES)), one.status.value)
-        for one in findings
-    ]
+    return [_finding_remark(shown_finding(finding, (), NO_NAMES), finding.status.value) for finding in findings]
 
 
 def remark_fields(remarks: Iterable[Remark]) -> dict[str, Any]:
@@ -70,29 +77,34 @@ def remark_fields(remarks: Iterable[Remark]) -> dict[str, Any]:
 
 def of_run(label: str, remarks: Iterable[Remark]) -> list[Remark]:
     """Return one run's warnings and notes for a page of several runs."""
-    return [replace(one, where=label) for one in remarks if one.status != "passed"]
+    return [
+        replace(remark, where=f"{label}, {remark.where}" if remark.where else label)
+        for remark in remarks
+        if remark.status != "passed"
+    ]
 
 
-def _is_reason_of(reason: ExitReason, finding: Finding) -> bool:
-    own = finding.exit_reason
-    return own is not None and (
-        own.text == text_without_drill_prefix(reason) or (own.code, own.word) == (reason.code, reason.word)
-    )
+def _causes_with_consequences(reasons: Sequence[VerdictReason]) -> Iterator[tuple[VerdictReason, list[VerdictReason]]]:
+    """Yield each reason that follows from none of the others, with those that follow from it."""
+    by_identity = {(reason.part, reason.finding.identity): reason for reason in reasons}
+
+    def first_cause(reason: VerdictReason) -> VerdictReason:
+        cause = None if reason.cause is None else by_identity.get((reason.part, reason.cause.identity))
+        return reason if cause is None else first_cause(cause)
+
+    for reason in reasons:
+        if first_cause(reason) is reason:
+            yield reason, [other for other in reasons if other is not reason and first_cause(other) is reason]
 
 
-def _status_of(reason: ExitReason) -> Status:
-    return (
-        "inconclusive"
-        if reason.code in (EXIT_INCONCLUSIVE, EXIT_INTERRUPTED)
-        else "failed"
-        if reason.code
-        else "warning"
-    )
+def _status_of(exit_code: int) -> Status:
+    if exit_code in (EXIT_INCONCLUSIVE, EXIT_INTERRUPTED):
+        return "inconclusive"
+    return "failed" if exit_code else "warning"
 
 
 def _finding_remark(finding: Finding, status: Status) -> Remark:
-    is_loss = finding.check == DURABILITY and finding.exit_code == EXIT_DATA_LOSS
-    kind, advice = kind_and_advice(("lost writes" * is_loss, label_of(finding.brief), finding.check))
+    kind, advice = kind_and_advice(finding)
     lines = _BRIEF_TRACEBACK_LINES if finding.check == LOCUSTFILE_CHECK else _BRIEF_EVIDENCE_LINES
     return Remark(
         finding.check if status == "passed" else kind,
@@ -101,32 +113,44 @@ def _finding_remark(finding: Finding, status: Status) -> Remark:
         "" if status in ("passed", "note") else advice,
         finding.check,
         evidence=finding.evidence,
-        brief_evidence_lines=lines * (finding.status is FindingStatus.FAILED),
+        brief_evidence_lines=lines if finding.status is FindingStatus.FAILED else 0,
         has_tile=finding.check in _TILE_CHECKS,
     )
 
 
-def _reason_remark(reason: ExitReason, names: NodeNames, run: ScenarioResult | None) -> Remark:
-    kind, advice = kind_and_advice((label_of(short_reason(reason)),))
-    cause = names.resolve(text_without_drill_prefix(reason))
-    if reason.word == Reason.GENERATOR_BOUND and run is not None and (bound := run.generator_bound) is not None:
-        advice = f"try {bound.advice}" if bound.advice else advice
-    if reason.word == Reason.STOPPED_EARLY and run is not None and _note_on_stop(run):
-        advice = "remove the cause that the note names, or run for less time"
-    return Remark(kind, _status_of(reason), cause, advice)
+def _reason_remark(
+    reason: VerdictReason, consequences: Sequence[VerdictReason], context: RemarkContext, *, with_part: bool
+) -> Remark:
+    status = min((_status_of(found.code) for found in (reason, *consequences)), key=list(STATUS_MARKS).index)
+    remark = _finding_remark(shown_finding(reason.finding, context.results, context.names), status)
+    repeats = f"run {name_list(map(str, reason.repeats))}" if reason.repeats else ""
+    run = next((run for run in context.runs if run.run_id == reason.run_id), None)
+    return replace(
+        remark,
+        where=", ".join(filter(None, (reason.part if with_part else "", repeats))),
+        advice=_advice_for_run(reason, run) or remark.advice,
+        consequences=tuple(dict.fromkeys(label_of(consequence.word) for consequence in consequences)),
+    )
 
 
-def _note_on_stop(run: ScenarioResult) -> str:
-    """Return the run's note if it names a cause, such as the quota. Otherwise it only repeats the verdict's reasons."""
-    return "" if run.aborted or run.note == run_note(run.outcome, "", run.trend) else run.note
+def _advice_for_run(reason: VerdictReason, run: ScenarioResult | None) -> str:
+    """Return advice that is better than that on the reason's kind; empty if there is none."""
+    finding = reason.finding
+    if finding.kind == StatementKind.GENERATOR_BOUND and (remedy := finding.statements[0].values.get("advice")):
+        return f"try {remedy}"
+    if run is not None and reason.word == Reason.STOPPED_EARLY and run.caveat:
+        return "remove the cause that the note names, or run for less time"
+    if run is not None and reason.word == Reason.THRESHOLD_FAILED and run.run_id:
+        return f"look at the graphs of `{report_command(run)}`"
+    return ""
 
 
 def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Remark]:
     """Yield what is worth knowing of a run, and is neither a finding nor a reason of its verdict."""
-    faulted = {fault.node for fault in run.faults}
-    unserved = [one for one in run.availability if one.node not in faulted]
+    explained = {fault.node for fault in run.faults}
+    unserved = [availability for availability in run.availability if availability.node not in explained]
     notes = [
-        ("stopped early", _note_on_stop(run)),
+        ("stopped early", run.note if run.caveat else ""),
         ("latency", result_notes.slower_failures_note(run)),
         ("not verified", result_notes.unverified_writes_note(run)),
         ("redirected", result_notes.unfollowed_redirects_note(run)),

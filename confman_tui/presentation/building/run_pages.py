@@ -1,17 +1,15 @@
-"""Builds the page of scenarios, a drill or a series, and the pages of a whole session."""
+"""Builds the page of scenarios, a drill or a series."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from itertools import groupby
 from pathlib import Path
 from typing import Any
 
-from confman_tui.core.errors import ExitReason, Reason
-from confman_tui.presentation.building.checks import worded_findings
-from confman_tui.presentation.building.headline import headline_of, reasons_outside, scenarios_headline, series_headline
-from confman_tui.presentation.building.remarks import of_run, remark_fields, remarks_of
+from confman_tui.core.errors import Reason
+from confman_tui.presentation.building.headline import headline_of, scenarios_headline, series_headline
+from confman_tui.presentation.building.remarks import RemarkContext, of_run, remark_fields, remarks_of, run_notes
 from confman_tui.presentation.building.tiles import split_acknowledged
 from confman_tui.presentation.graphs.of_latency import latency_graphs
 from confman_tui.presentation.graphs.of_series import series_graphs
@@ -20,35 +18,33 @@ from confman_tui.presentation.tables import drill_table, result_notes, run_table
 from confman_tui.presentation.tables.election_text import elections_table
 from confman_tui.presentation.tables.results_table import measurement_notes, scenarios_table
 from confman_tui.presentation.tables.series_table import metrics_by_step_table
-from confman_tui.results.findings import AnyResult
+from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
 from confman_tui.results.series_text import insignificant_change_lines, step_value_text
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.timeline.run_timeline import Incident, IncidentKind, incidents_of
-from confman_tui.results.verdict import Verdict, capacity_reasons, stopped_series_reasons, trial_reasons, verdict_of
+from confman_tui.results.tree import runs_in
+from confman_tui.results.verdict import reasons_of_part, verdict_of
 
 _BRIEF_EVENTS, _BRIEF_THRESHOLDS = 8, 4
 _KEY_INCIDENTS = (IncidentKind.FAULT, IncidentKind.ELECTION, IncidentKind.OUTAGE)
 """What a brief page keeps of the events, if not all of them fit."""
-EndedRun = tuple[AnyResult, ScenarioResult | None]
-"""A result and, if it is a drill's, the result of its load."""
 
 
 def names_of(results: Iterable[ScenarioResult]) -> NodeNames:
     return NodeNames({node: name for result in results for node, name in result.node_names.items()})
 
 
-def scenarios_page(
-    results: Sequence[ScenarioResult], session_reasons: Sequence[ExitReason] = (), labels: Sequence[str] = ()
-) -> ResultPage:
+def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()) -> ResultPage:
     """Build the page of one scenario or several. ``labels`` replace their names."""
-    names, outside = names_of(results), reasons_outside(results, session_reasons)
-    labels, several = labels or [one.name for one in results], len(results) > 1
-    remarks = remarks_of(outside, (), names)
+    names = names_of(results)
+    labels = labels or [result.name for result in results]
+    several = len(results) > 1
+    remarks: list[Remark] = []
     for label, result in zip(labels, results, strict=True):
-        own = _scenario_remarks(result, verdict_of(result), names, several=several)
+        own = _scenario_remarks(result, names, several=several)
         remarks += of_run(label, own) if several else own
     remarks += _passed_checks(results, names) if several else []
     events = [
@@ -69,25 +65,26 @@ def scenarios_page(
     ]
     return ResultPage(
         ", ".join(labels),
-        scenarios_headline(results, outside, labels),
+        scenarios_headline(results, labels=labels),
         **_shared_fields(remarks, sections, results, measurement_notes(results, names)),
         events=events_section(events, names),
         graphs=() if several else latency_graphs(results[0].outcome),
     )
 
 
-def drill_page(drill: DrillEnded, load: ScenarioResult | None) -> ResultPage:
-    """Build the page of a drill and its background ``load``."""
-    loads = [load] if load is not None else []
+def drill_page(drill: DrillEnded) -> ResultPage:
+    load = drill.load
+    loads = runs_in(drill)
+    measured = drill.measured
     names = names_of(loads)
-    findings = worded_findings([drill], names, loads)
-    remarks = remarks_of(verdict_of(drill).reasons, findings, names, load and replace(load, availability=()))
+    remarks = remarks_of(verdict_of(drill).reasons, findings_of(drill), RemarkContext(names, loads, [drill]))
+    remarks += run_notes(replace(load, availability=()), names) if load is not None else ()
     # a node that the drill shut down is expected to be out of service
     ended_by_us = {one.fault.node for one in drill.rounds if one.fault and one.fault.kind.ends_process}
     unserved = result_notes.read_outage_texts(
-        [one for one in drill.availability if one.node not in ended_by_us], False, names
+        [one for one in measured.availability if one.node not in ended_by_us], False, names
     )
-    thresholds = drill.thresholds or (load.thresholds if load is not None else ())
+    thresholds = measured.thresholds or (load.thresholds if load is not None else ())
     sections = [
         Section.main(
             drill_table.rounds_table(drill.rounds, names),
@@ -96,23 +93,24 @@ def drill_page(drill: DrillEnded, load: ScenarioResult | None) -> ResultPage:
         ),
         Section.main(*(drill_table.recovery_table(drill.rounds, names, only_notable=brief) for brief in (False, True))),
         _thresholds_section([("", one) for one in thresholds]),
-        *(_run_sections(replace(load, verification=drill.verification), names) if load else ()),
-        *(() if load else [Section(run_tables.verification_table(drill.verification, names))]),
+        *(_run_sections(replace(load, verification=measured.verification), names) if load else ()),
+        *(() if load else [Section(run_tables.verification_table(measured.verification, names))]),
     ]
     events = [(f"{one.at - run.outcome.started:.2f} s", one) for run in loads for one in incidents_of(run, names)]
     return ResultPage(
         "rolling restart" if drill.is_rolling_restart else "election drill",
-        headline_of(drill, load),
+        headline_of(drill),
         **_shared_fields(remarks, sections, loads, [*unserved, *measurement_notes(loads, names)]),
         events=Section(events_section(events, names).table),
         graphs=latency_graphs(load.outcome) if load is not None else (),
     )
 
 
-def series_page(series: RunSeries, session_reasons: Sequence[ExitReason] = ()) -> ResultPage:
-    names, outside, capacity = names_of(series.results), reasons_outside([series], session_reasons), series.capacity
-    own = stopped_series_reasons(series) if capacity is None else capacity_reasons(series, capacity)
-    remarks = remarks_of([*outside, *own], (), names)
+def series_page(series: RunSeries) -> ResultPage:
+    names = names_of(series.results)
+    capacity = series.capacity
+    own = [reason for reason in verdict_of(series).reasons if not reason.part]
+    remarks = remarks_of(own, (), RemarkContext(names))
     if capacity is not None and capacity.generator_bound and (failed := capacity.lowest_failed_trial):
         # the reason's own text starts with the rate that was sustained, which the tile has
         cause, advice = f"at {failed.rate:,} {capacity.unit}, {failed.reason}", "remove that limit, and search again"
@@ -124,11 +122,11 @@ def series_page(series: RunSeries, session_reasons: Sequence[ExitReason] = ()) -
         for result in point.results:
             where = f"{result.name} at {step_value_text(series.kind, point.value)}"
             if capacity is None:
-                remarks += of_run(where, _scenario_remarks(result, verdict_of(result), names, several=True))
+                remarks += of_run(where, _scenario_remarks(result, names, several=True))
                 thresholds += [(where, one) for one in result.thresholds]
             else:  # a search is meant to overload the cluster, so what follows from that is left out
-                found = remarks_of(trial_reasons(result), worded_findings([result], names), names)
-                remarks += of_run(where, (one for one in found if one.status != "note"))
+                reasons = list(reasons_of_part(series, result, ""))
+                remarks += of_run(where, remarks_of(reasons, (), RemarkContext(names, [result], [result])))
     remarks += _passed_checks(series.results, names)
     remarks += [Remark("knee", "note", text) for text in insignificant_change_lines(series) if capacity is None]
     sections = [
@@ -142,53 +140,25 @@ def series_page(series: RunSeries, session_reasons: Sequence[ExitReason] = ()) -
         caveats.append("slopes: least squares over the sizes, ± their 95 % confidence; writers have think time")
     return ResultPage(
         one_line(series.title, 120),
-        series_headline(series, outside),
+        series_headline(series),
         **_shared_fields(remarks, sections, series.results, caveats),
         graphs=tuple(series_graphs(series)),
     )
-
-
-def session_pages(
-    ended: Sequence[EndedRun], reasons: Sequence[ExitReason] = (), *, numbered: bool = False
-) -> list[ResultPage]:
-    """Return the pages of all that a session ran, in order. Scenarios that follow one another share a page.
-    The session's ``reasons`` that no result has go to the first page that can have them."""
-    pages, outside = [], reasons_outside([result for result, _ in ended], reasons)
-    for is_scenario, group in groupby(enumerate(ended, 1), lambda one: isinstance(one[1][0], ScenarioResult)):
-        runs = [(f"#{number} " * numbered, result, load) for number, (result, load) in group]
-        if is_scenario:
-            results = [(f"{mark}{one.name}", one) for mark, one, _ in runs if isinstance(one, ScenarioResult)]
-            pages.append(scenarios_page([one for _, one in results], outside, [label for label, _ in results]))
-            outside = []
-        for mark, result, load in runs:
-            if isinstance(result, DrillEnded):
-                pages.append(_marked(drill_page(result, load), f"{mark}drill: " * numbered))
-            elif isinstance(result, RunSeries):
-                is_named = result.capacity is not None or (len(ended) == 1 and not numbered)
-                pages.append(_marked(series_page(result, outside), mark + f"{result.title}: " * (not is_named)))
-                outside = []
-    return [*(replace(page, footer=(), brief_caveats=()) for page in pages[:-1]), *pages[-1:]]
-
-
-def _marked(page: ResultPage, mark: str) -> ResultPage:
-    return replace(page, head=replace(page.head, subject=mark + page.head.subject))
 
 
 def _first_start(result: ScenarioResult) -> float:
     return result.repeats[0].started if result.repeats else result.outcome.started
 
 
-def _scenario_remarks(result: ScenarioResult, verdict: Verdict, names: NodeNames, *, several: bool) -> list[Remark]:
-    reasons = list(verdict.reasons)
-    if (bound := result.generator_bound) is not None:
-        # several runs share one warning, and have their own percentages among the caveats
-        how = (
-            ", not the cluster's limit"
-            if several
-            else f" for {bound.seconds} s, not the cluster's limit: {bound.reason}"
-        )
-        reasons = [replace(one, text=one.word + how) if one.word == Reason.GENERATOR_BOUND else one for one in reasons]
-    return remarks_of(reasons, worded_findings([result], names), names, result)
+def _scenario_remarks(result: ScenarioResult, names: NodeNames, *, several: bool) -> list[Remark]:
+    context = RemarkContext(names, runs_in(result), [result])
+    remarks = [*remarks_of(verdict_of(result).reasons, findings_of(result), context), *run_notes(result, names)]
+    if (bound := result.generator_bound) is None:
+        return remarks
+    # several runs share one warning, and have their own percentages among the caveats
+    how = ", not the cluster's limit" if several else f" for {bound.seconds} s, not the cluster's limit: {bound.reason}"
+    cause = Reason.GENERATOR_BOUND + how
+    return [replace(remark, cause=cause) if remark.kind == Reason.GENERATOR_BOUND else remark for remark in remarks]
 
 
 def _verification_table(results: Sequence[ScenarioResult], names: NodeNames) -> Table:
@@ -198,7 +168,8 @@ def _verification_table(results: Sequence[ScenarioResult], names: NodeNames) -> 
 
 
 def _passed_checks(results: Sequence[ScenarioResult], names: NodeNames) -> list[Remark]:
-    return [one for one in remarks_of((), worded_findings(results, names), names) if one.status == "passed"]
+    remarks = remarks_of((), findings_of(*results), RemarkContext(names, results=results))
+    return [remark for remark in remarks if remark.status == "passed"]
 
 
 def _shared_fields(
@@ -246,9 +217,10 @@ def _run_sections(result: ScenarioResult, names: NodeNames) -> list[Section]:
         run_tables.warmup_comparison_table(result),
         run_tables.repeats_table(result),
         _verification_table([result], names),
-        run_tables.failures_table(outcome.failures_by_cause, outcome.error_texts, outcome.requests),
+        run_tables.failures_table(outcome.failures_by_cause, outcome, outcome.requests),
         run_tables.node_requests_table(result, names),
         run_tables.member_requests_table(result),
+        run_tables.node_times_table(result, names),
         run_tables.resource_usage_table(result.generator, names),
     )
     return [Section(elections_table(result.elections, names), place="wide"), *map(Section, columns)]

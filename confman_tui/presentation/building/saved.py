@@ -9,7 +9,7 @@ from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.presentation.building import ci_cases
 from confman_tui.presentation.building.conditions import caveats_of, cluster_text, setup_tables
 from confman_tui.presentation.building.headline import badge_of
-from confman_tui.presentation.building.remarks import remark_fields, remarks_of
+from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
 from confman_tui.presentation.building.run_pages import (
     drill_page,
     events_section,
@@ -22,6 +22,7 @@ from confman_tui.presentation.graphs.time_charts import election_waterfall, time
 from confman_tui.presentation.page import Headline, Remark, ResultPage, Section, TestCase
 from confman_tui.presentation.tables.election_text import elections_table
 from confman_tui.presentation.tables.health_tables import findings_history_table, health_headline, members_table
+from confman_tui.results.command import CommandResult
 from confman_tui.results.formatting import clock_time, one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import Outage
@@ -44,11 +45,19 @@ def watch_page(watched: WatchSummary, verdict: Verdict, now: float) -> ResultPag
     nodes = [node.node for node in watched.view.nodes] if watched.view is not None else []
     names = NodeNames(display_names(nodes, watched.health.latest))
     seen = monitoring_headline_text(watched, now) if watched.view is not None else ""
-    remarks = remarks_of(verdict.reasons, (), names)
+    remarks = remarks_of(verdict.reasons, (), RemarkContext(names))
     if why := watched.last_spurious_evidence:
         remarks.append(Remark("election", "note", f"at the last spurious election, {names.resolve(why)}"))
     head = Headline(badge_of(verdict), seen, (), (HeadlineMetric(HeadlineTopic.ELECTIONS, seen),) * bool(seen))
     return ResultPage("watch", head, **remark_fields(remarks), sections=_health_sections(watched))
+
+
+def command_of(runs: Sequence[RunData]) -> CommandResult:
+    """Return the root over saved runs: it holds them, and the findings of the commands that ended with them."""
+    return CommandResult(
+        tuple(data.final_result or data for data in runs),
+        tuple(finding for data in runs for finding in data.command_findings),
+    )
 
 
 def saved_page(data: RunData) -> ResultPage:
@@ -94,23 +103,21 @@ def _page_and_test_cases(data: RunData) -> tuple[ResultPage, list[TestCase]]:
     if data.series is not None:
         return series_page(data.series), ci_cases.series_cases(data.series)
     if data.drill is not None:
-        return drill_page(data.drill, data.result), ci_cases.drill_cases(data.drill, data.result)
+        return drill_page(data.drill), ci_cases.drill_cases(data.drill)
     if data.result is not None:
         return scenarios_page([data.result]), ci_cases.scenario_cases(data.result, data.result.name)
     watched, verdict = data.run_timeline.watched, data.verdict
     if data.kind == "watch" and watched.view is not None:
         page = watch_page(watched, verdict, data.ended or watched.view.at)
         return page, ci_cases.watch_cases(verdict, watched.health, page.head.subject)
-    remarks = remark_fields(remarks_of(verdict.reasons, (), data.run_timeline.node_names))
+    remarks = remark_fields(remarks_of(verdict.reasons, (), RemarkContext(data.run_timeline.node_names)))
     return ResultPage(one_line(data.kind, 60), Headline(badge_of(verdict)), **remarks), [
         ci_cases.incomplete_run_case(data.kind)
     ]
 
 
 def _properties(data: RunData) -> tuple[tuple[str, str], ...]:
-    verdict = data.verdict
-    found: dict[str, object] = {"label": data.label or None, "state": verdict.state, "reason": verdict.main_reason}
-    found["exit_code"] = verdict.exit_code
+    found: dict[str, object] = {"label": data.label or None, **dict(ci_cases.verdict_properties(data.verdict))}
     if data.result is not None:
         outcome = data.result.outcome
         found |= {"requests": outcome.requests, "failures": outcome.failures}

@@ -21,6 +21,7 @@ from confman_tui.results.model import DrillEnded, Outage, ScenarioResult, downti
 from confman_tui.results.number import NOT_MEASURED, Certainty, Number, duration, format_number
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of
+from confman_tui.results.tree import runs_in
 
 
 def speed_tiles(results: Sequence[ScenarioResult], labels: Sequence[str] = ()) -> list[Tile]:
@@ -78,15 +79,16 @@ def impact_tiles(results: Sequence[ScenarioResult]) -> list[Tile]:
     ]
 
 
-def drill_tiles(drill: DrillEnded, load: ScenarioResult | None) -> list[Tile]:
-    """Return the tiles of a drill, whose throughput and latency are those of its background ``load``."""
-    loads, counts = ([load], load.outcome) if load is not None else ([], drill)
-    outages = load.outages if load is not None else ()
+def drill_tiles(drill: DrillEnded) -> list[Tile]:
+    """Return the tiles of a drill, whose throughput and latency are those of its load."""
+    loads = runs_in(drill)
+    counts = drill.load_totals
+    outages = [outage for load in loads for outage in load.outages]
     return [
         _drill_downtime_tile(drill, outages),
         _stall_tile(drill.stall, outages),
         _failed_tile(counts.failures, counts.requests),
-        lost_tile(drill.verification, loads),
+        lost_tile(drill.measured.verification, loads),
         *(speed_tiles(loads) if loads else ()),
     ]
 
@@ -128,7 +130,7 @@ def _drill_downtime_tile(drill: DrillEnded, outages: Sequence[Outage]) -> Tile:
     """Return the downtime of the checked rounds, unless the load met a longer outage outside them."""
     checked = [round_metrics(one) for one in drill.rounds if one.judged]
     gaps = [(one["without_writes_s"] or 0.0, one["uncertainty_s"] or 0.0) for one in checked]
-    failed = any(one.check == DOWNTIME and one.status is FindingStatus.FAILED for one in drill.findings)
+    failed = any(one.check == DOWNTIME and one.status is FindingStatus.FAILED for one in findings_of(drill))
     tone: Tone = "bad" if failed else "warn"
     seconds, margin = (
         map(sum, zip(*gaps, strict=True)) if gaps and drill.is_rolling_restart else max(gaps, default=(0, 0))

@@ -25,13 +25,14 @@ from confman_tui.presentation.renderers.plain_text import remark_lines
 from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, StyledLine
 from confman_tui.results.formatting import one_line
 from confman_tui.results.related_runs import PARENT_KINDS
-from confman_tui.results.verdict import verdict_from_reasons
+from confman_tui.results.verdict import reasons_of, verdict_of_reasons
 from confman_tui.settings import Settings
 from confman_tui.storage.files.formats import to_json
 from confman_tui.storage.files.history_file import read_history
 from confman_tui.storage.files.output_folder import os_error_text, replacing
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.storage.saved_checks import check_saved
+from confman_tui.wording.finding_text import worded
 
 _STDIO_ARGUMENT = "-"
 _JSON_SAFE_MASK = (1 << 53) - 1
@@ -44,9 +45,9 @@ def run_check(settings: Settings) -> tuple[str, int]:
         raise UsageError("check takes one saved run (an ID, latest or a directory) or one history file")
     word = settings.words[0]
     checked = _check_run_or_file(word, RunStore(settings.output_dir))
-    verdict = verdict_from_reasons(filter(None, (one.exit_reason for findings in checked.values() for one in findings)))
+    verdict = verdict_of_reasons(reasons_of(finding for findings in checked.values() for finding in findings))
     if settings.json:
-        rows = [{"source": name, **to_json(one)} for name, findings in checked.items() for one in findings]
+        rows = [{"source": name, **to_json(worded(one))} for name, findings in checked.items() for one in findings]
         document = {"version": __version__, "state": verdict.state, "exit_code": verdict.exit_code, "findings": rows}
         return json.dumps(document, indent=2), verdict.exit_code
     lines: list[StyledLine] = []

@@ -4,25 +4,28 @@ from __future__ import annotations
 
 import contextlib
 import os
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from confman_tui.core.errors import UsageError
+from confman_tui.core.errors import ConfmanTuiError, UsageError
+from confman_tui.presentation.building.command_pages import led_by_verdict
 from confman_tui.presentation.building.comparisons import comparison_page, experiment_page
-from confman_tui.presentation.building.saved import saved_page
+from confman_tui.presentation.building.saved import command_of, saved_page
 from confman_tui.presentation.commands.compare import compare_all
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.renderers.markdown import render_markdown
+from confman_tui.results.command import CommandResult, saved_id_of_part
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.comparison.model import RunComparison, Side
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
+from confman_tui.results.own_findings import unsaved_file_finding
 from confman_tui.settings.options.results import format_of_file
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
 from confman_tui.storage.runs.manifest_file import read_manifest
-from confman_tui.storage.runs.run_data import load_run_data
+from confman_tui.storage.runs.run_data import load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 
 HTML, MARKDOWN, JUNIT = "html", "markdown", "junit"
@@ -30,24 +33,27 @@ FILE_NAMES = {HTML: "report.html", MARKDOWN: "report.md", JUNIT: "report.xml"}
 STEP_SUMMARY_VARIABLE = "GITHUB_STEP_SUMMARY"
 
 
-def report_text(
-    store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False, compares: bool = True
-) -> str:
-    """Render a report on the runs, with a comparison if there are several and it ``compares``. ``anyway`` allows
-    comparing runs whose settings differ. Raises ResultsError if a compared run is unreadable."""
+def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False) -> str:
+    """Render a report on the runs, with a comparison if there are several. ``anyway`` allows comparing runs whose
+    settings differ. Raises ResultsError if a compared run is unreadable."""
+    command, pages = _command_and_pages(store, runs)
+    if len(runs) > 1 and format != JUNIT:
+        pages = [*filter(None, [comparison_of(store, runs, anyway=anyway)]), *pages]
+    return render_pages(led_by_verdict(command, pages), format)
+
+
+def _command_and_pages(store: RunStore, runs: Sequence[StoredRun]) -> tuple[CommandResult, list[ResultPage]]:
     if (experiment := _only_experiment(runs)) is not None:
         result = ExperimentResult(experiment)
         comparisons = [_with_histograms(one, runs[0].folder.parent) for one in result.comparisons]
-        return render_pages([experiment_page(result, comparisons)], format)
-    comparison = comparison_of(store, runs, anyway=anyway) if compares and format != JUNIT else None
-    return render_pages([*filter(None, [comparison]), *(page_of_run(store, run) for run in runs)], format)
+        return CommandResult((result,), runs[0].command_findings), [experiment_page(result, comparisons)]
+    loaded = [load_with_earlier_repeats(run) for run in runs]
+    return command_of(loaded), list(map(saved_page, loaded))
 
 
 def page_of_run(store: RunStore, run: StoredRun) -> ResultPage:
     """Return the page of a saved run, with its earlier repeats."""
-    return saved_page(
-        load_run_data(run, [one for one in store.repeats(run) if one.manifest.repeat < run.manifest.repeat])
-    )
+    return saved_page(load_with_earlier_repeats(run))
 
 
 def render_pages(pages: Sequence[ResultPage], format: str) -> str:
@@ -143,27 +149,67 @@ def append_github_summary(text: str, environ: Mapping[str, str]) -> Path | None:
     return path
 
 
-def write_reports_for_own_runs(
-    output_dir: Path, formats: Sequence[str], began: float, environ: Mapping[str, str]
-) -> Iterator[str]:
-    """Write reports on this process's runs since the epoch time ``began``: one per run for each of ``formats``, or one
-    of all runs where that is a file's name. Yield status lines. Raises ResultsError."""
-    store = RunStore(output_dir)
-    own = [StoredRun(one, store.folder / one.id) for one in _runs_of_this_process(store.runs(since=began))]
-    wanted = dict.fromkeys(formats)
-    reports: list[tuple[list[StoredRun], str, Path | None]] = [
-        ([run], format, None) for run in own for format in wanted if format in FILE_NAMES
-    ]
-    reports += [(own, format, path) for path in map(Path, wanted) if own and (format := format_of_file(path))]
-    for runs, format, path in reports:
-        if path is not None:
-            with contextlib.suppress(OSError):  # saving names the cause
-                path.parent.mkdir(parents=True, exist_ok=True)
-        text = report_text(store, runs, format, compares=False)
-        yield f"report: {save_report_text(text, store, runs, format, path)}"
-        is_new_markdown = format == MARKDOWN and (path is None or MARKDOWN not in wanted)
-        if is_new_markdown and append_github_summary(text, environ):
-            yield f"report: appended to {STEP_SUMMARY_VARIABLE}"
+def write_command_reports(
+    output_dir: Path, formats: Sequence[str], began: float, environ: Mapping[str, str], command: CommandResult
+) -> tuple[CommandResult, list[str]]:
+    """Write the reports of a command that began at this epoch time: one per run for each of ``formats``, or one of all
+    runs where that is a file's name. Return the command, with a finding for each report that could not be written, and
+    status lines."""
+    reports = _CommandReports(RunStore(output_dir), formats, began, command)
+    reports.write_all()
+    if reports.command is not command:  # the other reports must not pass
+        reports.write_all()
+    lines = [f"report: {path}" for path in reports.written]
+    try:
+        lines += [
+            f"report: appended to {STEP_SUMMARY_VARIABLE}"
+            for text in reports.job_summaries
+            if append_github_summary(text, environ)
+        ]
+    except ResultsError as error:
+        reports.command = reports.command.with_finding(unsaved_file_finding(str(error)))
+        reports.write_all()
+    return reports.command, lines
+
+
+class _CommandReports:
+    def __init__(self, store: RunStore, formats: Sequence[str], began: float, command: CommandResult) -> None:
+        self.command = command
+        self.written: list[Path] = []
+        self.job_summaries: list[str] = []
+        """The Markdown texts for GitHub's job summary."""
+        self._store = store
+        self._formats = dict.fromkeys(formats)
+        self._runs: list[StoredRun] = []
+        with contextlib.suppress(ResultsError):  # without an output folder, the command has failed already
+            self._runs = [
+                StoredRun(run, store.folder / run.id) for run in _runs_of_this_process(store.runs(since=began))
+            ]
+
+    def write_all(self) -> None:
+        self.written = []
+        self.job_summaries = []
+        for run in self._runs:
+            for format in filter(FILE_NAMES.__contains__, self._formats):
+                self._write([run], format, None)
+        for path in map(Path, self._formats):
+            if file_format := format_of_file(path):
+                with contextlib.suppress(OSError):  # saving names the cause
+                    path.parent.mkdir(parents=True, exist_ok=True)
+                self._write(self._runs, file_format, path)
+
+    def _write(self, runs: Sequence[StoredRun], format: str, path: Path | None) -> None:
+        command = self.command
+        shown_ids = {run.id for run in runs}
+        absent = [part for part in command.parts if saved_id_of_part(part) not in shown_ids]
+        try:
+            text = render_pages(led_by_verdict(command, _command_and_pages(self._store, runs)[1], absent), format)
+            self.written.append(save_report_text(text, self._store, runs, format, path))
+        except ConfmanTuiError as error:
+            self.command = command.with_finding(unsaved_file_finding(str(error)))
+            return
+        if format == MARKDOWN and (path is None or MARKDOWN not in self._formats):
+            self.job_summaries.append(text)
 
 
 def _runs_of_this_process(runs: Sequence[Manifest]) -> list[Manifest]:

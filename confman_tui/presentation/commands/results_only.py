@@ -9,9 +9,11 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any
 
+from confman_tui.presentation.building.command_pages import led_by_verdict
 from confman_tui.presentation.building.run_pages import scenarios_page, series_page
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import terminal_of
+from confman_tui.results.command import CommandResult
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.settings import scenarios
@@ -104,6 +106,7 @@ def results_only(directory: Path, *, as_json: bool = False) -> str:
         series = [series_document(one) for one in loaded.series]
         document = json_document(loaded.cluster, tier, loaded.results, loaded.problems, series)
         return json.dumps(document, indent=2)
+    command = CommandResult((*loaded.results, *loaded.series))
     pages = [scenarios_page(list(group)) for _, group in groupby(loaded.results, key=lambda result: result.tier)]
-    text = render_text([*pages, *map(series_page, loaded.series)], terminal_of(sys.stdout))
+    text = render_text(led_by_verdict(command, [*pages, *map(series_page, loaded.series)]), terminal_of(sys.stdout))
     return "\n".join([text, *(one_line(problem, 300) for problem in loaded.problems)])

@@ -10,13 +10,15 @@ from typing import Any
 
 import msgspec
 
+from confman_tui.presentation.building.command_pages import led_by_verdict
 from confman_tui.presentation.building.comparisons import experiment_page
 from confman_tui.presentation.building.headline import TONE_BY_STATE
-from confman_tui.presentation.building.saved import saved_page
+from confman_tui.presentation.building.saved import command_of, saved_page
 from confman_tui.presentation.commands.run_table import RunCells, run_table_lines
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.table import Table
 from confman_tui.presentation.tables.terminal import terminal_of
+from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds
 from confman_tui.results.manifest import Manifest
@@ -37,8 +39,9 @@ from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.series_files import series_document
 from confman_tui.storage.runs.loader import open_run
-from confman_tui.storage.runs.run_data import load_run_data
+from confman_tui.storage.runs.run_data import load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
+from confman_tui.wording.finding_text import finding_text
 
 METRIC_COLUMNS: dict[str, tuple[str, Callable[[Any], str]]] = {
     "req/s": ("rps", rate),
@@ -113,12 +116,12 @@ def _row_of(run: Manifest, texts: dict[str, str], steps: str = "") -> RunCells:
             title for title, (field, _) in METRIC_COLUMNS.items() if not getattr(run.metrics, field)
         ),
         verdict=one_line(run_state_text(run), 60) + (f" ({steps})" if steps else ""),
-        tone=_TONES.get(run.metrics.state, "plain") if run.complete else "warn",
+        tone=_TONES.get(run.listed_metrics.state, "plain") if run.complete else "warn",
     )
 
 
 def run_state_text(run: Manifest) -> str:
-    metrics = run.metrics
+    metrics = run.listed_metrics
     if metrics.state == State.OVER_LIMIT:
         return metrics.state
     if run.complete and run.kind == EXPERIMENT and metrics.state != State.FAILED:
@@ -129,8 +132,12 @@ def run_state_text(run: Manifest) -> str:
 
 
 def run_details_text(run: StoredRun) -> str:
-    experiment = open_run(run).experiment if run.manifest.kind == EXPERIMENT else None
-    page = experiment_page(ExperimentResult(experiment)).brief("") if experiment else saved_page(load_run_data(run))
+    if (experiment := open_run(run).experiment if run.manifest.kind == EXPERIMENT else None) is not None:
+        result = ExperimentResult(experiment)
+        (page,) = led_by_verdict(CommandResult((result,), run.command_findings), [experiment_page(result).brief("")])
+    else:
+        data = load_with_earlier_repeats(run)
+        (page,) = led_by_verdict(command_of([data]), [saved_page(data)])
     return f"{run_details_table(run).text()}\n\n{render_text([replace(page, footer=())], terminal_of(sys.stdout))}"
 
 
@@ -169,6 +176,7 @@ def run_details_table(run: StoredRun) -> Table:
         ("label", one.label),
         ("what", ", ".join(filter(None, (f"{one.kind}: {one.scenario}", one.tier and f"tier {one.tier}", load)))),
         ("state", run_state_text(one)),
+        ("command", "; ".join(map(finding_text, run.command_findings))),
         ("began", iso(one.started, "seconds")),
         ("lasted", f"{one.duration_s:.1f} s" if one.duration_s is not None and one.ended is not None else ""),
         ("repeat", f"{one.repeat} of {one.repeats}" if one.repeats > 1 else ""),

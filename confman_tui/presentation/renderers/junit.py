@@ -17,7 +17,7 @@ def render_junit(pages: Sequence[ResultPage]) -> str:
     document = junitparser.JUnitXml(_PROGRAM_NAME)
     # CI servers tell cases apart by class and name, and count one of two with the same names
     taken = set[tuple[str, str]]()
-    for page in pages:
+    for page in (page for page in pages if page.test_cases):
         suite = junitparser.TestSuite(_xml_safe(page.id or page.title))
         shown = [
             ("verdict", page.head.badge.text),

@@ -69,7 +69,7 @@ def _items(texts: Sequence[str], limit: int, indent: str = "") -> list[str]:
 
 
 def _remark(remark: Remark, max_rows: int) -> str:
-    below = [*_items(remark.evidence.notes, max_rows, "  "), *_items([remark.next_step], 1, "  ")]
+    below = [*_items(remark.evidence.notes, max_rows, "  "), *_items([remark.aftermath, remark.next_step], 2, "  ")]
     return "\n".join([f"- {_EMOJI[remark.tone]}{escape_markdown(remark.text)}", *below])
 
 

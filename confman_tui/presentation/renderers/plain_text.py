@@ -89,6 +89,7 @@ def remark_lines(remarks: Iterable[Remark], width: int) -> list[StyledLine]:
         lines += [line for note in remark.evidence.notes for line in paragraph(note, width, first="  ", hang="    ")]
         chart = evidence_chart_lines(remark.evidence, width - 2)
         lines += [[(f"  {text}", "bad" if is_violation else "plain")] for text, is_violation in chart]
+        lines += paragraph(remark.aftermath, width, first="  ", hang="    ")
         lines += paragraph(remark.next_step, width, "dim", "  → ")
     return lines
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.formatting import one_line
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
+from confman_tui.wording.finding_text import finding_text
 
 STATUS_GLYPHS = {
     FindingStatus.PASSED: "✓",
@@ -13,5 +15,6 @@ STATUS_GLYPHS = {
 }
 
 
-def finding_line(finding: Finding, scenario: str = "") -> str:
-    return one_line(f"{finding.check}{f' of {scenario}' if scenario else ''} {finding.status}: {finding.summary}", 600)
+def finding_line(finding: Finding, scenario: str = "", names: NodeNames = NO_NAMES) -> str:
+    text = finding_text(finding, names)
+    return one_line(f"{finding.check}{f' of {scenario}' if scenario else ''} {finding.status}: {text}", 600)

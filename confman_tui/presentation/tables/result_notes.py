@@ -8,6 +8,7 @@ from datetime import datetime
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
 from confman_tui.core.text.plural import plural_s
+from confman_tui.load.metrics.failure_rows import texts_of_cause
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
 from confman_tui.results.formatting import (
     counted,
@@ -126,7 +127,7 @@ def unfollowed_redirects_note(result: ScenarioResult) -> str:
     if not count:
         return ""
     label = f"{CAUSE_TEXT[Cause.REDIRECTED_AWAY]}: "
-    targets = {text.removeprefix(label): n for text, n in result.outcome.error_texts.items() if text.startswith(label)}
+    targets = {text.removeprefix(label): n for text, n in texts_of_cause(Cause.REDIRECTED_AWAY, result.outcome).items()}
     some = "1 request" if count == 1 else f"{count:,} requests"
     most = f", most by {max(targets, key=lambda one: targets[one])}" if targets else ""
     return f"{some} redirected to none of the nodes and not sent there{most}"

@@ -55,7 +55,7 @@ def _breakdown_rows(result: ScenarioResult) -> list[tuple[str, ...]]:
     if (actual := outcome.uncorrected) is not None:
         latencies = (actual.p50_us, actual.p95_us, actual.p99_us, actual.max_us)
         rows.append(("  uncorrected", "", "", "", *(milliseconds(us) for us in latencies), ""))
-    for met, count in failure_rows(outcome.failures_by_cause, outcome.error_texts):
+    for met, count in failure_rows(outcome.failures_by_cause, outcome):
         rows.append((f"  {one_line(met, 40)}", "", _failure_count_text(count, outcome.requests), *[""] * 6))
     return rows
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 
 from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles
 from confman_tui.history.write_verdict import Verification
-from confman_tui.load.metrics.failure_rows import failure_rows
+from confman_tui.load.metrics.failure_rows import HasErrorTexts, failure_rows
 from confman_tui.load.metrics.generator_use import GeneratorUse
 from confman_tui.load.run_model import Cause, NodeOutcome, RunOutcome, SecondSample
 from confman_tui.presentation.tables.result_notes import METRIC_LABELS, READ_TARGET_LABELS, read_outage_text, users_note
@@ -158,10 +158,19 @@ def confidence_margin_text(result: ScenarioResult, metric: str) -> str:
     return f"{(one.ci95_high / one.mean - 1) * 100:.1f} %" if one and one.ci95_high and one.mean else UNKNOWN_TEXT
 
 
-def failures_table(cause_counts: Mapping[Cause, int], error_counts: Mapping[str, int], total_requests: int) -> Table:
-    found = dict(failure_rows(cause_counts, error_counts))
+def node_times_table(result: ScenarioResult, name_of: NodeNamer) -> Table:
+    rows = [
+        (name_of(time.node), *(f"{time_s:.1f}" for time_s in (time.down_s, time.not_ready_s, time.behind_s)))
+        for time in result.node_times
+    ]
+    return Table("Seconds out of service", ("node", "down", "not ready", "behind") if rows else (), rows)
+
+
+def failures_table(cause_counts: Mapping[Cause, int], errors: HasErrorTexts, total_requests: int) -> Table:
+    found = dict(failure_rows(cause_counts, errors))
     rows = [(cause, count(many), per_cent(many, total_requests)) for cause, many in found.items()]
-    notes = [f"{n:,} × {text}" for text, n in sorted(error_counts.items(), key=lambda e: -e[1]) if text not in found]
+    by_frequency = sorted(errors.error_texts.items(), key=lambda item: -item[1])
+    notes = [f"{many:,} × {text}" for text, many in by_frequency if text not in found]
     heading = ("cause", "requests", "of all")
     return Table("Failures by cause", heading, rows, notes, tones=["bad"] * len(rows)).first(
         _MAX_TABLE_NOTES, "the run's _summary.json"

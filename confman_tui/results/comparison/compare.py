@@ -9,7 +9,7 @@ from typing import Protocol
 
 from confman_tui.core.errors import SkippedFileError, UsageError
 from confman_tui.core.text.plural import plural_s
-from confman_tui.results.client_findings import client_findings
+from confman_tui.load.run_model import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES
 from confman_tui.results.comparison.comparability import blocking_differences, cluster_differences, minor_differences
 from confman_tui.results.comparison.disturbances import had_unplanned_incident, interventions
 from confman_tui.results.comparison.drift import compare_samples, independent_samples
@@ -37,7 +37,8 @@ from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.related_runs import EXPERIMENT, SERIES_KINDS
 from confman_tui.results.statistics.joint_test import has_enough_runs
-from confman_tui.results.verdict import State, label_of, not_steady_text
+from confman_tui.results.statistics.trend import not_steady_text
+from confman_tui.results.verdict import State, label_of
 from confman_tui.settings.setting import PROGRAM
 
 
@@ -197,15 +198,18 @@ def _pool_drill(pooled: _PooledSamples, run: SavedRun) -> None:
         raise UsageError(f"{run.id} has no round that could be checked")
     pooled.add(run, [round_sample(one, run.manifest.started, run.manifest.entries_before) for one in rounds])
     pooled.faults |= {one.fault.name if one.fault else "" for one in rounds}
-    if ended.verification is not None:
-        pooled.lost += ended.verification.lost + ended.verification.diverged
+    if (verification := ended.measured.verification) is not None:
+        pooled.lost += verification.lost + verification.diverged
 
 
 def _unreliable_result_notes(run_id: str, result: ScenarioResult) -> list[str]:
     notes = []
     if result.generator_bound is not None:
         notes.append(f"{run_id}: the generator, not the cluster, was the limit: {result.generator_bound.reason}")
-    notes += [f"{run_id}: {finding.summary}" for finding in client_findings([result.outcome])]
+    for cause in sorted(NOT_THE_CLUSTERS_CAUSES):
+        if count := result.outcome.failures_by_cause.get(cause):
+            failed = f"{count:,} of {result.outcome.requests:,} requests failed ({CAUSE_TEXT[cause]})"
+            notes.append(f"{run_id}: {failed}, so the run did not measure the cluster alone")
     if result.outcome.invalid:
         notes.append(f"{run_id}: the results are invalid: {result.outcome.invalid}")
     if result.trend is not None:

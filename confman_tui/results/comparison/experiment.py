@@ -9,6 +9,7 @@ from typing import Any
 
 from confman_tui import __version__
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, EXIT_REGRESSION, ExitReason, Reason
+from confman_tui.history.finding import Finding
 from confman_tui.results.comparison import experiment_answer as answers
 from confman_tui.results.comparison import experiment_text as words
 from confman_tui.results.comparison.documents import comparison_document
@@ -18,9 +19,10 @@ from confman_tui.results.comparison.experiment_text import LEGEND as LEGEND
 from confman_tui.results.comparison.model import SMALL_CHANGE, ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.comparison.paired import compare_experiment
 from confman_tui.results.comparison.text import worse_metrics_text
+from confman_tui.results.excuses import as_counted_by
 from confman_tui.results.formatting import rounded, to_json
 from confman_tui.results.manifest import verdict_fields
-from confman_tui.results.verdict import State, Verdict, short_reason, verdict_from_reasons
+from confman_tui.results.verdict import State, Verdict, reasons_of, verdict_from_reasons, verdict_of_reasons
 
 _AA_TEST = Reason("A/A test")
 
@@ -71,19 +73,24 @@ class ExperimentResult:
 
     @cached_property
     def verdict(self) -> Verdict:
-        return verdict_from_reasons([*self.experiment.troubles, *self.sample_reasons, *self._own_reasons()])
+        of_samples = verdict_from_reasons([*self.experiment.troubles, *self.sample_reasons]).reasons
+        own = (as_counted_by(self.experiment, None, Finding.of_saved_reason(reason)) for reason in self._own_reasons())
+        return verdict_of_reasons([*of_samples, *reasons_of(filter(None, own))])
+
+    @property
+    def run_id(self) -> str:
+        return self.experiment.run_id
 
     def _own_reasons(self) -> Iterator[ExitReason]:
         """Yield what the comparison adds to the verdict. ``--fail-on worse`` applies to every metric, also beside the
         answer, and needs two different sides and enough pairs to pass."""
         experiment, decision = self.experiment, self.decision
         # a failed side has an exit code of its own, which "inconclusive" would outrank
-        unproven = EXIT_INCONCLUSIVE if experiment.fail_on_worse and decision.failure is None else EXIT_OK
+        unproven = EXIT_INCONCLUSIVE if decision.failure is None else EXIT_OK
         worse = [row.metric for one in self.comparisons for row in one.metrics_with_verdict(ComparisonVerdict.WORSE)]
         if worse:
             word = self.short_answer if decision.worse else f"{words.metrics_text(worse)} worse"
-            code = EXIT_REGRESSION if experiment.fail_on_worse else EXIT_OK
-            yield ExitReason(code, f"worse: {worse_metrics_text(self.comparisons)}", Reason(word))
+            yield ExitReason(EXIT_REGRESSION, f"worse: {worse_metrics_text(self.comparisons)}", Reason(word))
         if experiment.is_aa_test and not experiment.same_spec:
             yield ExitReason(unproven, words.differences_text(experiment), _AA_TEST)
         if len(experiment.pairs) < experiment.planned_pairs:
@@ -144,7 +151,8 @@ class ExperimentResult:
             "state": str(verdict.state),
             "exit_code": verdict.exit_code,
             "reasons": [
-                {"exit_code": one.code, "word": short_reason(one), "text": one.text} for one in verdict.reasons
+                {"exit_code": reason.code, "word": reason.word, "text": reason.finding.summary}
+                for reason in verdict.reasons
             ],
             "comparisons": [comparison_document(one) for one in self.comparisons],
             **to_json(self.experiment),

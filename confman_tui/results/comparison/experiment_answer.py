@@ -8,10 +8,11 @@ from enum import StrEnum
 
 from confman_tui.core import errors
 from confman_tui.core.errors import ExitReason, Reason
+from confman_tui.history.finding import Finding
 from confman_tui.results.comparison.experiment_model import SIDES, Experiment, ExperimentSample, MeasuredLoad, SideName
 from confman_tui.results.comparison.model import ComparedMetric, ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.statistics.drill_rounds import DURATION_METRICS
-from confman_tui.results.verdict import short_reason, verdict_from_reasons
+from confman_tui.results.verdict import verdict_from_reasons
 
 _ANSWER_METRICS = (
     "rps",
@@ -80,7 +81,9 @@ def sample_reasons_of(experiment: Experiment) -> tuple[SampleReason, ...]:
     """Count the samples' failures and warnings by kind and side; the most severe kind comes first."""
     by_kind: dict[ExitReason, list[tuple[ExperimentSample, str]]] = {}
     for sample in experiment.samples:
-        for kind, text in {ExitReason(one.code, "", short_reason(one)): one.text for one in sample.reasons}.items():
+        for kind, text in {
+            ExitReason(one.code, "", Finding.of_saved_reason(one).word): one.text for one in sample.reasons
+        }.items():
             by_kind.setdefault(kind, []).append((sample, text))
     counted = [sample.side for sample in experiment.samples if sample.finished or sample.reasons]
     totals = {side: counted.count(side) for side in SIDES}
@@ -92,7 +95,7 @@ def sample_reasons_of(experiment: Experiment) -> tuple[SampleReason, ...]:
             totals,
             *by_kind[kind][0],
         )
-        for kind in verdict_from_reasons(by_kind).reasons
+        for kind in (ExitReason(reason.code, "", reason.word) for reason in verdict_from_reasons(by_kind).reasons)
     )
 
 

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from functools import reduce
 from itertools import chain
 from statistics import median
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
-from confman_tui.history.finding import worst_of_each
+from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.metrics import METRICS
-from confman_tui.results.model import Repetition, ScenarioResult, Spread
+from confman_tui.results.model import NodeTime, Repetition, ScenarioResult, Spread
 from confman_tui.results.statistics.noise import spread
 from confman_tui.results.thresholds.evaluation import merge_worst_results
 
@@ -53,29 +54,47 @@ def repetitions_of(result: ScenarioResult) -> tuple[Repetition, ...]:
     return result.repeats or (repetition_of(result),)
 
 
-def merge_repeats(earlier: ScenarioResult, latest: ScenarioResult) -> ScenarioResult:
-    """Return the latest result with the elections, verdicts and warnings of all runs, so that no problem is lost."""
-    before = repetitions_of(earlier)
+def repeated(parts: Sequence[ScenarioResult]) -> ScenarioResult:
+    """Return the parent of a scenario's repeats, or its only run. The parent's own fields have the shape of
+    ``_summary.json``: the metrics of the last repeat, and the totals of all."""
+    *earlier, last = parts
+    if not earlier:
+        return last
+    backwards = parts[::-1]
+    monitoring = [part.watch for part in backwards if part.watch is not None]
+    repetitions = (repetition for part in parts for repetition in repetitions_of(part))
     return replace(
-        latest,
-        repeats=(*before, repetition_of(latest, len(before) + 1)),
-        elections=(*earlier.elections, *latest.elections),
-        returns=(*earlier.returns, *latest.returns),
-        membership_changes=(*earlier.membership_changes, *latest.membership_changes),
-        outages=(*earlier.outages, *latest.outages),
-        unobserved=(*earlier.unobserved, *latest.unobserved),
-        verification=merge_verifications((earlier.verification, latest.verification)),
-        reads_verdict=merge_reads_verdicts((earlier.reads_verdict, latest.reads_verdict)),
-        watch=latest.watch.plus(earlier.watch) if latest.watch and earlier.watch else latest.watch,
-        generator_bound=latest.generator_bound or earlier.generator_bound,
-        longest_failure_s=max(filter(None, (earlier.longest_failure_s, latest.longest_failure_s)), default=None),
-        trend=latest.trend or earlier.trend,
-        note=latest.note or (earlier.note if earlier.trend else ""),
-        outcome=replace(latest.outcome, invalid=latest.outcome.invalid or earlier.outcome.invalid),
-        findings=worst_of_each((*earlier.findings, *latest.findings)),
-        thresholds=merge_worst_results(earlier.thresholds, latest.thresholds),
-        troubles=tuple(dict.fromkeys((*earlier.troubles, *latest.troubles))),
+        last,
+        parts=tuple(parts),
+        findings=(),
+        troubles=(),
+        repeats=tuple(replace(repetition, number=number) for number, repetition in enumerate(repetitions, 1)),
+        elections=tuple(election for part in parts for election in part.elections),
+        returns=tuple(recovery for part in parts for recovery in part.returns),
+        membership_changes=tuple(change for part in parts for change in part.membership_changes),
+        outages=tuple(outage for part in parts for outage in part.outages),
+        unobserved=tuple(interval for part in parts for interval in part.unobserved),
+        node_times=_total_node_times(parts),
+        verification=merge_verifications(part.verification for part in parts),
+        reads_verdict=merge_reads_verdicts(part.reads_verdict for part in parts),
+        watch=reduce(MonitoringLoad.plus, monitoring) if monitoring else None,
+        generator_bound=next((part.generator_bound for part in backwards if part.generator_bound), None),
+        longest_failure_s=max(filter(None, (part.longest_failure_s for part in parts)), default=None),
+        trend=next((part.trend for part in backwards if part.trend), None),
+        note=last.note or next((part.note for part in backwards if part.trend), ""),
+        outcome=replace(last.outcome, invalid=next(filter(None, (part.outcome.invalid for part in backwards)), "")),
+        thresholds=reduce(merge_worst_results, (part.thresholds for part in parts)),
     )
+
+
+def _total_node_times(parts: Sequence[ScenarioResult]) -> tuple[NodeTime, ...]:
+    totals: dict[str, NodeTime] = {}
+    for time in (time for part in parts for time in part.node_times):
+        known = totals.get(time.node, NodeTime(time.node))
+        totals[time.node] = NodeTime(
+            time.node, known.down_s + time.down_s, known.not_ready_s + time.not_ready_s, known.behind_s + time.behind_s
+        )
+    return tuple(totals.values())
 
 
 def merge_verifications(verifications: Iterable[Verification | None]) -> Verification | None:

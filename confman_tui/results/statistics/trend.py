@@ -6,7 +6,9 @@ import math
 from array import array
 from statistics import median
 
+from confman_tui.core.errors import Reason
 from confman_tui.load.run_model import SecondSample
+from confman_tui.results.formatting import rate
 from confman_tui.results.model import ScenarioResult, Trend
 
 TREND_FACTOR = 1.5
@@ -63,3 +65,11 @@ def first_seconds_differ(result: ScenarioResult) -> bool:
 
     slower = first.rest_rps > 0 and abs(first.rps / first.rest_rps - 1) > 0.1
     return slower or beyond(first.p50_us, first.rest_p50_us, 1.2) or beyond(first.p99_us, first.rest_p99_us, 2.0)
+
+
+def not_steady_text(trend: Trend) -> str:
+    direction = "climbed" if trend.last_rps > trend.first_rps else "fell"
+    text = f"{Reason.NOT_STEADY}: throughput {direction} from {rate(trend.first_rps)} to {rate(trend.last_rps)} req/s"
+    if trend.piled_up_keys:
+        text += f" as the run's own {trend.piled_up_keys:,} keys piled up; --workload ycsb-a overwrites keys instead"
+    return text

@@ -12,6 +12,7 @@ from itertools import takewhile
 
 from confman_tui.cluster.downtime.write_record import IDLE_S
 from confman_tui.cluster.elections import Election, ElectionCause, Fault, WriteWindow
+from confman_tui.cluster.health.model import ClusterHealth, Problem, Severity
 from confman_tui.cluster.states import Fact
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.cluster.watch_summary import WatchSummary
@@ -37,14 +38,16 @@ from confman_tui.results.timeline.cluster_events import (
     WindowRevised,
     WritesAcknowledged,
 )
-from confman_tui.results.timeline.roles import MAX_RECORDS, Roles
-from confman_tui.results.timeline.waits import WaitLog
+from confman_tui.results.timeline.roles import MAX_RECORDS, Roles, Track
+from confman_tui.results.timeline.waits import Period, WaitLog
 from confman_tui.settings.faults.kinds import ALL_FAULTS, format_fault
 
 NodeNamer = Callable[[str | None], str]
 """Maps a node's base URL (None for an unknown node) to its display name."""
 _DOWNTIME_END_CONFIRMATION_TIMEOUT_S = 1.0
 """A downtime that seems to have ended is dropped unless a `WindowClosed` event confirms it within this time."""
+_ACKNOWLEDGEMENT_HOLDS_S = 1.0
+"""A node counts as serving between two acknowledgements that are less than this apart."""
 _FAULT_TOLERANCE_S = 1.0
 """An outage is attributed to a fault if it began within this time of the fault: requests may be in flight or late."""
 
@@ -66,6 +69,10 @@ class RunTimeline:
         self.watched = WatchSummary()
         """Totals from monitoring: elections, leaderless time and health problems."""
         self.roles = Roles()
+        self._lagging: dict[str, Track[bool]] = {}
+        """Whether each node's log was far behind the leader's."""
+        self._acknowledging: dict[str, Track[bool]] = {}
+        """Whether each node had just acknowledged a write."""
         self._ongoing_downtime: WriteWindow | None = None
         self._downtime_awaiting_close: WriteWindow | None = None
         """Downtime that an acknowledgement has ended, until `WindowClosed` gives its exact length."""
@@ -76,6 +83,8 @@ class RunTimeline:
         clone = copy(self)
         for name in ("faults", "windows", "streams", "waits", "watched", "roles", "_abandoned"):
             setattr(clone, name, getattr(self, name).copy())
+        clone._lagging = {node: track.copy() for node, track in self._lagging.items()}
+        clone._acknowledging = {node: track.copy() for node, track in self._acknowledging.items()}
         return clone
 
     def add_event(self, event: object) -> None:
@@ -99,6 +108,7 @@ class RunTimeline:
                 self._add_acknowledgements(event)
             case HealthChanged(health):
                 self.watched.health.add(health)
+                self._add_lag(health)
             case TimeNotObserved(interval):
                 self.watched.add(interval)
             case StreamsSampled(sample):
@@ -122,6 +132,24 @@ class RunTimeline:
         health = self.watched.health.latest
         return NodeNames(display_names(self.roles.nodes, health) if health is not None else {})
 
+    def _add_lag(self, health: ClusterHealth) -> None:
+        lagging = {
+            finding.subject
+            for finding in health.findings
+            if finding.kind is Problem.LAG and finding.severity is not Severity.WARNING
+        }
+        for member in health.members:
+            if member.endpoint is not None:
+                self._lagging.setdefault(member.endpoint, Track()).set(health.at, member.name in lagging)
+
+    def lagging_periods(self, node: str, start: float, end: float) -> list[Period]:
+        return _periods_of(self._lagging.get(node), start, end)
+
+    def acknowledging_periods(self, node: str, start: float, end: float) -> list[Period]:
+        held = _periods_of(self._acknowledging.get(node), start, end + _ACKNOWLEDGEMENT_HOLDS_S)
+        periods = ((since, until - _ACKNOWLEDGEMENT_HOLDS_S) for since, until in held)
+        return [(since, until) for since, until in periods if since < until]
+
     def _add_ended_downtime(self, window: WriteWindow) -> None:
         self.windows.append(window)
         self._downtime_awaiting_close = None
@@ -131,6 +159,10 @@ class RunTimeline:
         self._drop_cut_off_downtimes(window)
 
     def _add_acknowledgements(self, event: WritesAcknowledged) -> None:
+        for node in event.nodes if event.counts else ():
+            track = self._acknowledging.setdefault(node, Track())
+            track.set(event.counts[0][0], True)
+            track.set(event.at + _ACKNOWLEDGEMENT_HOLDS_S, False)
         before, self._ongoing_downtime = self._ongoing_downtime, event.open_window
         if (
             self._downtime_awaiting_close is not None
@@ -188,6 +220,10 @@ class RunTimeline:
         was_stalled = window.stood_still_s > outage.seconds / 2
         cause = "not caused by the cluster: this program was stalled" if was_stalled else ""
         return replace(outage, fault=fault, cause=cause)
+
+
+def _periods_of(track: Track[bool] | None, start: float, end: float) -> list[Period]:
+    return [(since, until) for since, until, is_so in (track or Track()).between(start, end) if is_so]
 
 
 def _outage_of(window: WriteWindow, now: float) -> Outage:

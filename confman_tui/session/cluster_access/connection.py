@@ -21,7 +21,7 @@ from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core import paths
 from confman_tui.core.child_process.start import start
 from confman_tui.core.clock import Clock
-from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, UsageError
+from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, Reason, UsageError
 from confman_tui.core.machine.file_systems import FileSystem, file_system_of
 from confman_tui.core.secret import Secret
 from confman_tui.faults.control import DemoControl
@@ -29,6 +29,7 @@ from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultTimeLimits
+from confman_tui.history.finding import Finding
 from confman_tui.load.engine import Engine
 from confman_tui.observer.messages import ObserverOptions
 from confman_tui.session.cluster_access.connect_errors import check_access, reject_unusable_endpoints, why_no_leader
@@ -425,15 +426,16 @@ class ClusterConnection:
             unsupported=unsupported_scenarios(self.system),
         )
 
-    async def close(self) -> None:
-        """Resume paused nodes, and end the polls, the connections and the demo cluster's processes."""
+    async def close(self, report: Callable[[Finding], None]) -> None:
+        """Resume paused nodes, and end the polls, the connections and the demo cluster's processes. ``report`` gets a
+        finding for each node that is left impaired."""
         self.incidents.injector.resume_all()
         if self._external_nodes is not None:
-            for down in self.incidents.fault_tracker.exit_reasons_for_down_nodes() if self.demo is None else ():
-                self._emit(NoticeGiven(Level.WARNING, down.text, self._clock(), calls_for=down.code))
+            for down in self.incidents.fault_tracker.left_down_findings() if self.demo is None else ():
+                report(down)
             # while the nodes are still polled, which shows what a command did
             for left in await asyncio.to_thread(self._external_nodes.close):
-                self._emit(NoticeGiven(Level.ERROR, left.warning_text, self._clock(), calls_for=EXIT_UNAVAILABLE))
+                report(Finding.of_reason(EXIT_UNAVAILABLE, Reason.FAULT_NOT_UNDONE, left.warning_text))
         if self._certificate_refresh is not None:
             self._certificate_refresh.cancel()
         if self.node_monitor is not None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable
 from pathlib import Path
 
 from confman_tui.clients.leader_requests import StoppedError
@@ -16,8 +15,9 @@ from confman_tui.results.comparison.experiment_model import Experiment, Measurem
 from confman_tui.results.comparison.metrics import MetricValues, latest_run_sample
 from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.model import DrillEnded, ScenarioResult
+from confman_tui.results.own_findings import troubles_of
 from confman_tui.results.statistics.drill_rounds import round_metrics
-from confman_tui.results.verdict import verdict_of
+from confman_tui.results.tree import saved_id_of
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.events import Event, Sink
 from confman_tui.session.experiment.fingerprint import HIDDEN, shown_value
@@ -28,10 +28,10 @@ from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.settings.setting import DRILL
+from confman_tui.wording.verdicts import saved_reason_of
 
 _ALWAYS_VALID = (errors.EXIT_DATA_LOSS, errors.EXIT_NOT_LINEARIZABLE, errors.EXIT_SAVE_FAILED)
 """The failures that a stop, a pause or a crash does not explain away."""
-_NODE_CRASHED = Reason("node crashed")
 _UNPLANNED_INCIDENT = ExitReason(
     errors.EXIT_OK, "an election, downtime or a change of nodes", Reason.UNPLANNED_INCIDENT
 )
@@ -121,12 +121,12 @@ class SampleTaker:
 
     def _values_by_run(self) -> list[tuple[str, str, MetricValues]]:
         """Return (load, run's ID, metrics) for each load that ran."""
-        session = self.session
-        if session.drill is not None and session.drill_load is not None:
-            return [(DRILL_NAME, session.drill_load.run_id, _worst_of_rounds(session.drill))]
+        command = self.session.result
+        if command.drill is not None:
+            return [(DRILL_NAME, saved_id_of(command.drill), _worst_of_rounds(command.drill))]
         return [
             (load.name, result.run_id, {} if self._was_cut_short(result) else latest_run_sample(result).values)
-            for load, result in zip(self._experiment.loads, session.results, strict=False)
+            for load, result in zip(self._experiment.loads, command.scenarios, strict=False)
         ]
 
     def _was_cut_short(self, result: ScenarioResult) -> bool:
@@ -135,7 +135,7 @@ class SampleTaker:
     def _ended_by_itself(self, result: ScenarioResult) -> bool:
         """Return whether the run was of a locustfile that has done all its work."""
         is_locustfile = self.session.settings.scenario(result.catalogue_name).workload.locustfile
-        return bool(is_locustfile) and not (result.aborted or result.troubles)
+        return bool(is_locustfile) and not (result.aborted or troubles_of(result))
 
     @property
     def is_measured(self) -> bool:
@@ -153,24 +153,20 @@ class SampleTaker:
     def reasons(self, *, is_valid: bool = True) -> tuple[ExitReason, ...]:
         """Return the sample's failures and warnings, without those that a stop, crash or disturbance may explain."""
         session = self.session
-        ended: Iterable[ScenarioResult | DrillEnded] = [session.drill] if session.drill else session.results
+        command = session.result
+        complete = [result.name for result in command.scenarios if not self._was_cut_short(result)]
         reasons = [
-            reason
-            for result in ended
-            for reason in verdict_of(result).reasons
-            if not (reason.word is Reason.STOPPED_EARLY and self._is_complete(result))
+            saved_reason_of(reason.finding)
+            for reason in command.verdict.reasons
+            if not (reason.word is Reason.STOPPED_EARLY and reason.part in complete)
         ]
-        reasons += [reason for reason in session.exit_reasons if reason.code not in {one.code for one in reasons}]
-        if any(map(had_unplanned_incident, session.results)):
+        if any(map(had_unplanned_incident, command.scenarios)):
             reasons.append(_UNPLANNED_INCIDENT)
         if self.crashes or not is_valid or (session.user_quit.is_set() and not self.finished):
             reasons = [reason for reason in reasons if reason.code in _ALWAYS_VALID]
         if self.crashes:
-            reasons.append(ExitReason(errors.EXIT_UNAVAILABLE, self.crashes[0].reason, _NODE_CRASHED))
+            reasons.append(ExitReason(errors.EXIT_UNAVAILABLE, self.crashes[0].reason, Reason.NODE_CRASHED))
         return tuple(reasons)
-
-    def _is_complete(self, result: ScenarioResult | DrillEnded) -> bool:
-        return isinstance(result, ScenarioResult) and not self._was_cut_short(result)
 
 
 def _worst_of_rounds(drill: DrillEnded) -> MetricValues:

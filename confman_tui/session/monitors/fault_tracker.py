@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from confman_tui.cluster.downtime.causes import why_no_leader_is_seen
-from confman_tui.cluster.elections import BY_USER, DowntimeReason, Fault, FaultKind
+from confman_tui.cluster.elections import DowntimeReason, Fault, FaultKind
 from confman_tui.cluster.states import ClusterView
-from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, ExitReason, Reason
+from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
 from confman_tui.faults import report
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.faults.fault_log import external_undo
@@ -17,9 +17,12 @@ from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle, FaultTransition
 from confman_tui.faults.power_cut import cut_power
 from confman_tui.faults.recovery_timer import RecoveryTimer
+from confman_tui.history.finding import Finding
+from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.session.events import FaultCaused, Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings.faults.kinds import ALL_FAULTS, UNDONE_BY
+from confman_tui.wording.finding_text import statement_text
 
 COMMAND_LIMIT_S = 60.0
 """The max time to wait for a fault or undo command to finish and take effect."""
@@ -88,7 +91,7 @@ class FaultTracker:
     def on_crash(self, crash: EndedNode) -> None:
         for cycle in self.log.unrecovered():
             if cycle.node == crash.node:
-                cycle.record_crash(crash.cause)
+                cycle.record_crash()
 
     def on_view(self, view: ClusterView) -> None:
         self.log.observe(view)
@@ -113,9 +116,7 @@ class FaultTracker:
         for cycle in active:
             if cycle.leaderless_s is None:
                 cycle.leaderless_s, cycle.downtime_reason = leaderless_s, self._downtime_reason(view)
-                # A drill or a schedule fails through its verdict, but a key may be pressed outside any run.
-                code = EXIT_UNAVAILABLE if cycle.fault.by == BY_USER else EXIT_OK
-                self._emit(NoticeGiven(Level.ERROR, report.leaderless_text(cycle), view.at, code))
+                self._emit_statement(report.cut_short(cycle), Level.ERROR)
             if cycle.ended_at is None:
                 with suppress(FaultRefusedError):  # its command is still running, or there is no way to undo it
                     self.inject(UNDONE_BY[cycle.fault.kind], cycle.node, cycle.fault.by)
@@ -136,13 +137,21 @@ class FaultTracker:
         """Return the faults whose effect or recovery is still expected."""
         return [cycle for cycle in self.log.unrecovered() if cycle.effect_pending or cycle.recovering]
 
-    def exit_reasons_for_down_nodes(self) -> list[ExitReason]:
-        """Return an exit reason for each node whose process this program ended and that is not running again."""
+    def cut_short_findings(self) -> list[Finding]:
+        """Return a finding for each fault that was cut short outside any run, as after a key press."""
         return [
-            ExitReason(
+            Finding.of_reason(EXIT_UNAVAILABLE, Reason(report.cut_short_label(cycle)), report.cut_short(cycle))
+            for cycle in self.log.cycles
+            if cycle.leaderless_s is not None and not cycle.is_cut_short_in_verdict
+        ]
+
+    def left_down_findings(self) -> list[Finding]:
+        """Return a finding for each node whose process this program ended and that is not running again."""
+        return [
+            Finding.of_reason(
                 EXIT_UNAVAILABLE if report.failed_to_recover(cycle) else EXIT_OK,
-                report.left_down_text(cycle, self.injector.recovery_advice),
-                Reason.NOT_RECOVERED,
+                Reason.NOT_RECOVERED if report.failed_to_recover(cycle) else Reason(report.left_down_label(cycle)),
+                report.left_down(cycle, self.injector.recovery_advice),
             )
             for cycle in self.log.unrecovered()
             if cycle.fault.kind.ends_process and not cycle.in_verdict
@@ -154,7 +163,11 @@ class FaultTracker:
         if request.command is None:
             self._on_fault_took_effect(request)
             return
-        self._emit_notice(f"{request.kind} {self.injector.short_name(request.node)}: running {request.command.line}")
+        name = self.injector.short_name(request.node)
+        running = Statement.of(
+            StatementKind.FAULT_COMMAND, request.node, subject=name, action=str(request.kind), line=request.command.line
+        )
+        self._emit_statement(running, Level.INFO)
         if any(cycle.undo is request for cycle in self.log.unrecovered()):
             self._start_recovery_timer(request)
 
@@ -177,7 +190,7 @@ class FaultTracker:
                 case FaultTransition.CONFIRMED:
                     self._on_fault_took_effect(cycle.observed_fault)
                 case FaultTransition.NO_EFFECT:
-                    self._emit_notice(report.no_effect_text(cycle), warn=True)
+                    self._emit_statement(report.without_effect(cycle))
                     self.injector.undo_unconfirmed(cycle)
                 case FaultTransition.UNDONE if cycle.undo is not None:
                     self._emit(FaultCaused(cycle.undo))
@@ -185,9 +198,12 @@ class FaultTracker:
                     self._emit_notice(f"{cycle.undo.kind} {name}: {cycle.undo_error}", warn=True)
                 case FaultTransition.RETURNED_EARLY if (undo := external_undo(cycle)) is not None:
                     self._on_fault_took_effect(undo)
-                    self._emit_notice(report.external_undo_text(cycle), warn=True)
+                    self._emit_statement(report.returned_early(cycle))
                 case FaultTransition.OVERDUE:
-                    self._emit_notice(report.left_down_text(cycle, self.injector.recovery_advice), warn=True)
+                    self._emit_statement(report.left_down(cycle, self.injector.recovery_advice))
+
+    def _emit_statement(self, statement: Statement, level: Level = Level.WARNING) -> None:
+        self._emit(NoticeGiven(level, statement_text(statement), self._monitor.view.at, statement=statement))
 
     def _emit_notice(self, text: str, *, warn: bool = False) -> None:
         self._emit(NoticeGiven(Level.WARNING if warn else Level.INFO, text, self._monitor.view.at))

@@ -17,7 +17,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.recovery_timer import RecoveryTimer
-from confman_tui.faults.report import graceful_kill_text
+from confman_tui.faults.report import graceful_kill
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.run_model import SecondSample
 from confman_tui.results.timeline.run_timeline import elected_at
@@ -26,6 +26,7 @@ from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.monitors.election_strain import ElectionOverloadExplainer
 from confman_tui.session.monitors.fault_tracker import FaultTracker
 from confman_tui.session.monitors.stall_log import StallLog
+from confman_tui.wording.finding_text import statement_text
 
 
 class IncidentTracker:
@@ -158,8 +159,8 @@ class IncidentTracker:
             else:
                 measured = self._overload_explainer.with_overload_evidence(measured)
             election = self._stalled_write_counter.with_stalled_writes(measured)
-            if (text := graceful_kill_text(election)) and all(one.origin != election.origin for one in self.elections):
-                self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+            if (warning := graceful_kill(election)) and all(one.origin != election.origin for one in self.elections):
+                self._emit(NoticeGiven(Level.WARNING, statement_text(warning), self._clock(), statement=warning))
             known_stall = any(one.origin == election.origin and one.client_stall_s for one in self.elections)
             if known_stall:
                 election = self.stalls.with_client_stall(election, final=True)

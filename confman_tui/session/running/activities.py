@@ -10,9 +10,10 @@ from typing import Any
 
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.cluster.elections import BY_USER, FaultKind
-from confman_tui.core.errors import EXIT_USAGE, ClusterError, ConfmanTuiError, UsageError
+from confman_tui.core.errors import EXIT_USAGE, ClusterError, ConfmanTuiError, Reason, UsageError
 from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.history.finding import Finding
 from confman_tui.session.events import (
     ConfirmationNeeded,
     DeferredRunDropped,
@@ -188,8 +189,10 @@ class ActivityRunner:
                 self._sink(PhaseChanged(Phase.OFFLINE, self._session.clock(), str(error)))
                 return
             # A failed preparation can be requested again, and wrong usage was reported: neither affects the exit code.
-            missed = not self._latest_activity.prepares_data and error.exit_code != EXIT_USAGE
-            self._emit_notice(str(error), Level.ERROR, error.exit_code if missed else 0)
+            if self._latest_activity.prepares_data or error.exit_code == EXIT_USAGE:
+                self._emit_notice(str(error), Level.ERROR)
+            else:
+                session.report_finding(Finding.of_reason(error.exit_code, Reason.ERROR, str(error)))
         else:
             self._report_crash(error)
         session.report_idle()
@@ -198,5 +201,5 @@ class ActivityRunner:
         self.crash = self.crash or error
         self._emit_notice(exit_reason_of(error).text, Level.ERROR)
 
-    def _emit_notice(self, text: str, level: Level = Level.INFO, exit_code: int = 0) -> None:
-        self._sink(NoticeGiven(level, text, self._session.clock(), exit_code))
+    def _emit_notice(self, text: str, level: Level = Level.INFO) -> None:
+        self._sink(NoticeGiven(level, text, self._session.clock()))

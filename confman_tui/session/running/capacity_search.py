@@ -14,7 +14,6 @@ from confman_tui.clients.errors import RETRYABLE, ThrottledError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_WORKER_FAILED, ConfmanTuiError
 from confman_tui.results.capacity import Capacity, TrialOutcome
-from confman_tui.results.late_phantoms import step_file_stem
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint, ThresholdState
 from confman_tui.results.thresholds.objective import CapacityObjective
 from confman_tui.results.thresholds.selection import configured_thresholds
@@ -24,11 +23,12 @@ from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import SeriesStepEnded
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import SeriesStep, plan_for, planned_writes, run_scenario
-from confman_tui.session.running.series import SeriesSaver
+from confman_tui.session.running.series import SeriesSaver, step_file_stem
 from confman_tui.session.saving.run_saver import manifest_fields_of_plan
 from confman_tui.session.session import Session
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.values import MAX_RATE
+from confman_tui.wording.finding_text import finding_text
 from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.data.space import stored_bytes
 
@@ -274,7 +274,7 @@ def _round_to_3_digits(rate: float) -> int:
 def _reason_to_end_search(result: ScenarioResult, capacity: Capacity) -> str:
     for reason in verdict_of(result).reasons:
         if reason.code in (EXIT_DATA_LOSS, EXIT_WORKER_FAILED):
-            return reason.text
+            return finding_text(reason.finding)
     if sum(one.outcome is TrialOutcome.ELECTION for one in capacity.trials) >= MAX_TRIALS_WITH_ELECTION:
         return f"the search ended after {MAX_TRIALS_WITH_ELECTION} elections"
     if result.outcome.stopped_early:

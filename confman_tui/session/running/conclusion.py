@@ -9,7 +9,7 @@ from confman_tui.checks.claim import is_accusation, without_accusations
 from confman_tui.checks.counters import read_counters
 from confman_tui.checks.crashes import crashes_finding
 from confman_tui.checks.data_location import data_location_finding
-from confman_tui.checks.end_state import end_state_finding, gray_failures, member_problems
+from confman_tui.checks.end_state import absences_finding, end_state_finding, gray_failures, member_problems
 from confman_tui.checks.failed_requests import AFTERMATH_S, failed_requests_finding
 from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.reads.finding import check_reads, read_promise
@@ -18,10 +18,13 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.cluster.observation import MIN_UNOBSERVED_S
 from confman_tui.cluster.unobserved import Blindness
+from confman_tui.faults.report import late_recoveries_finding
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import OperationLog
+from confman_tui.history.statement import Statement
 from confman_tui.load.run_model import RunOutcome, RunPlan
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.timeline.node_times import unexplained_absences
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.events import CheckEnded, Phase
@@ -75,7 +78,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
         members += gray_failures(run.timeline.watched.health)
     cluster.monitor.conclude_observation()
     await run.record_downtime(session.stop_verifying)
-    findings += filter(None, _cluster_findings(run, started, outcome.ended, members))
+    findings += filter(None, _cluster_findings(run, started, outcome.ended, session.clock(), members))
     findings += filter(None, [failed_requests_finding(run.unexplained_failures(), outcome.requests)])
     findings += [finding_on_locustfile(run, outcome)] if run.plan.workload.locustfile else []
     reads = None
@@ -100,7 +103,8 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
         cluster.dataset.registry_files,
         reads_verdict=reads,
         planned_stop=open_ended and not session.stop_requested.is_set(),
-        interrupted=session.interrupted,
+        # quitting the dashboard stops a run as its key does
+        interrupted=session.interrupted and not session.interactive,
     )
 
 
@@ -113,8 +117,8 @@ async def _conclude_local_nodes(session: Session, run: ScenarioRun, started: flo
     if run.folder is not None:
         with reporting_errors(run.report_write_error):
             await asyncio.to_thread(run.nodes.save_log, run.folder.path, started)
-    reasons = [crash.reason for crash in monitor.crashes_since(run.nodes.began)]
-    crashes = crashes_finding(reasons, launched=session.settings.launch_spec is not None)
+    is_launched = session.settings.launch_spec is not None
+    crashes = crashes_finding(monitor.crashes_since(run.nodes.began), len(session.cluster.nodes), launched=is_launched)
     return list(filter(None, [crashes, data_location_finding(session.cluster.file_system)]))
 
 
@@ -126,8 +130,8 @@ def _note_what_was_written(dataset: Dataset, plan: RunPlan, outcome: RunOutcome,
 
 def _member_problems(
     cluster: ClusterConnection, run: ScenarioRun, load_started_at: float, *, had_faults: bool = False
-) -> list[tuple[str, str]]:
-    """Return (short reason, message) for each current problem of a member, except problems from injected faults."""
+) -> list[tuple[str, Statement]]:
+    """Return (short reason, statement) for each current problem of a member, except problems from injected faults."""
     view, unrecovered = cluster.monitor.view, cluster.incidents.fault_tracker.log.unrecovered()
     faulted = {
         node for cycle in (*unrecovered, *run.faults.cycles) if not cycle.no_effect_reason for node in cycle.fault.nodes
@@ -137,7 +141,7 @@ def _member_problems(
 
 
 def _cluster_findings(
-    run: ScenarioRun, started: float, ended: float, member_problem_texts: list[tuple[str, str]]
+    run: ScenarioRun, started: float, ended: float, now: float, members: list[tuple[str, Statement]]
 ) -> list[Finding | None]:
     """Return the findings that come from monitoring the cluster rather than from the operations."""
     # If our own faults took every node away, we know what the cluster did meanwhile.
@@ -146,15 +150,21 @@ def _cluster_findings(
         for one in run.timeline.unobserved(started, ended)
         if one.cause is not Blindness.UNREACHABLE or not run.faults.took_all_nodes_by(one.start + MIN_UNOBSERVED_S)
     ]
+    run.timeline.extend_to(now)
+    end_state = _end_state_finding(run, ended, members)
+    absences = unexplained_absences(run.timeline, started, now, run.faults.periods_affecting)
+    relapses, others = run.faults.relapses_among(absences)
     return [
-        run.faults.finding(run.timeline.elections),
+        run.faults.finding(run.timeline.elections, relapses),
+        late_recoveries_finding(run.faults.cycles, ended),
         alarms_finding(run.timeline.watched.health),
-        _end_state_finding(run, ended, member_problem_texts),
+        end_state,
+        absences_finding(others, end_state),
         unobserved_finding(gaps, ended - started),
     ]
 
 
-def _end_state_finding(run: ScenarioRun, ended: float, members: list[tuple[str, str]]) -> Finding | None:
+def _end_state_finding(run: ScenarioRun, ended: float, members: list[tuple[str, Statement]]) -> Finding | None:
     down = run.faults.unexplained_down_nodes()
     last = next((outage for outage in run.outages if outage.lasting or outage.latest_end > ended + _LATE_ACK_S), None)
     if last is None:

@@ -7,26 +7,19 @@ import contextlib
 from dataclasses import replace
 
 from confman_tui.checks.client_stall import ClientStall
-from confman_tui.checks.downtime import downtime_finding
-from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.states import STATE_TEXT
-from confman_tui.core.errors import EXIT_WORKER_FAILED, ClusterError, UsageError
+from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.faults.confirmation import confirmation_required_error, preview_drill, restart_order
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.quorum import why_never_safe
-from confman_tui.faults.report import FAULTS_CHECK_NAME as FAULTS
-from confman_tui.history.finding import Finding
-from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.formatting import name_list
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.thresholds.text import pass_fail_count_text
-from confman_tui.results.verdict import drill_load_reasons, generator_bound_reasons, verdict_from_reasons, verdict_of
 from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import DrillEnded, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
 from confman_tui.session.running.conclusion import verify_and_build_result
@@ -72,9 +65,8 @@ async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillEnded | Non
         cluster = SessionDrillHost(session, run)
         with as_current_run(session, run):
             ended = await _drill_under_load(cluster, plan, session.stop_requested, run.plan.warmup_s)
-        ended = with_load_verdict(ended, cluster.load_result)
-        run.writer.write_drill(ended)
-        session.drill, session.drill_load = ended, cluster.load_result
+        ended = run.writer.write_drill(ended)
+        session.tree.add_part(ended)
         session.emit(ended)
     session.report_idle()
     return ended
@@ -139,7 +131,6 @@ class SessionDrillHost:
     """Gives a drill's rounds access to the session's cluster and load. `DrillHost` documents the methods."""
 
     def __init__(self, session: Session, run: ScenarioRun) -> None:
-        self.load_result: ScenarioResult | None = None
         self._session = session
         self._run = run
         self._monitor = session.cluster.monitor
@@ -205,18 +196,15 @@ class SessionDrillHost:
     def round_ended(self, round_: DrillRound) -> None:
         self._session.emit(DrillRoundEnded(round_))
 
-    async def finish(self, skipped: list[str]) -> tuple[Verification | None, Finding | None]:
-        """Stop the load and save its result. Return (write verification, finding of the fault check). ``skipped`` has a
-        message for each round whose fault could not be injected."""
+    async def finish(self, skipped: list[str]) -> ScenarioResult:
         session, run = self._session, self._run
         await self.end_load()
         self._monitor.observer.scrape_all()
         run.faults.skipped += skipped
-        result = await verify_and_build_result(session, run, open_ended=True)
-        self.load_result = run.save(result)
-        session.emit(ScenarioEnded(self.load_result))
-        faults = next((finding for finding in result.findings if finding.check == FAULTS), None)
-        return result.verification if session.settings.verify.mode != "off" else None, faults
+        result = run.save(await verify_and_build_result(session, run, open_ended=True))
+        session.tree.add_part(result)
+        session.emit(ScenarioEnded(result))
+        return result
 
 
 async def _drill_under_load(
@@ -230,36 +218,3 @@ async def _drill_under_load(
     finally:
         with contextlib.suppress(ClusterError):
             await cluster.end_load()
-
-
-def _downtime_with_a_leader_findings(load: ScenarioResult) -> list[Finding]:
-    """Explain the downtime that an election does not: the rounds show only its length."""
-    led = [one for one in load.outages if one.reason is not None and one.reason.had_leader]
-    finding = downtime_finding([one.seconds for one in led], [one.reason for one in led], load.verification)
-    return [replace(finding, check="downtime with a leader")] if led else []
-
-
-def with_load_verdict(drill_result: DrillEnded, load: ScenarioResult | None) -> DrillEnded:
-    """Return the drill's result extended by the metrics, findings and verdict of the load that ran during it."""
-    if load is None:
-        return drill_result
-    found = drill_load_reasons(load)
-    parts = [drill_result.verdict]
-    parts += [f"{one.check}: {one.summary}" for one in load.findings if one.check == READS]
-    parts += [one.text for one in verdict_of(load).reasons if one.code == EXIT_WORKER_FAILED]
-    parts += [one.text for one in generator_bound_reasons(load)]
-    parts += [counts] if (counts := pass_fail_count_text(load.thresholds)) else []
-    return replace(
-        drill_result,
-        requests=load.outcome.requests,
-        failures=load.outcome.failures,
-        thresholds=load.thresholds,
-        client_stall_s=load.outcome.client_stall_s,
-        protocol=load.protocol,
-        stalled_users=load.outcome.stalled_users,
-        findings=(*drill_result.findings, *load.findings, *_downtime_with_a_leader_findings(load)),
-        reads_verdict=load.reads_verdict,
-        availability=load.availability,
-        verdict="; ".join(parts),
-        reasons=verdict_from_reasons([*drill_result.reasons, *found]).reasons,
-    )

@@ -20,32 +20,34 @@ from confman_tui.faults.lifecycle import EFFECT_WITHIN_S, FaultCycle
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.faults.report import (
+    cut_short,
     failed_to_recover,
     has_failed_to_restart,
-    leaderless_text,
-    no_effect_text,
-    no_recovery_text,
+    why_not_recovered,
+    without_effect,
 )
-from confman_tui.history.finding import Finding
-from confman_tui.history.write_verdict import Verification
+from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.results.model import ScenarioResult
 from confman_tui.session.events import DrillEnded, DrillRound
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
 from confman_tui.session.running.drill_rules import (
     WRITES_LAG_S,
     DrillPlan,
-    downtime_limit_finding,
-    drill_verdict,
+    drill_findings,
     is_downtime_too_uncertain,
     nodes_down,
     why_not_steady,
 )
 from confman_tui.settings.faults.kinds import UNDONE_BY
 from confman_tui.settings.scenarios import DRILL_NAME
+from confman_tui.wording.finding_text import statement_text
 
 _ONLY_REFUSED_S = 12.0
 """Longer than a probe write can hang, so that a cluster which fails shows at least one real failure in this time."""
 _REFUSED_TEXT = "the writes were throttled or denied, which says nothing about the cluster"
 _CHECK_EVERY_S = 0.05
+_HANGING_WRITES_WAIT_S = 10.0
+"""How long a round waits for the writes that hang in its downtime: they decide how long it was."""
 IMPAIRED_LINK_ELECTION_WAIT_S = 10.0
 """After a fault that only impairs network links, no election is expected once the leader has lasted this long."""
 RECOVERY_IMPACT_WAIT_S = 10.0
@@ -89,9 +91,9 @@ class DrillHost(Protocol):
 
     def round_ended(self, round_: DrillRound) -> None: ...
 
-    async def finish(self, skipped: list[str]) -> tuple[Verification | None, Finding | None]:
-        """Stop the load, and return (write verification, finding of the fault check). ``skipped`` has a message for
-        each round whose fault could not be injected."""
+    async def finish(self, skipped: list[str]) -> ScenarioResult:
+        """Stop the load, check it, and return its result. ``skipped`` has a message for each round whose fault could
+        not be injected."""
 
 
 async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:
@@ -104,13 +106,9 @@ async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:
     while len(drill.results) < plan.rounds and not (host.stopping or drill.halted):
         drill.results.append(replace(await drill.run(len(drill.results) + 1), rolling=bool(plan.members)))
         host.round_ended(drill.results[-1])
-    rounds, unrecovered, between_s = drill.results, drill.unrecovered_rounds, drill.longest_outage_between_rounds_s
-    verification, faults = await host.finish(drill.skipped)
-    verdict, reasons = drill_verdict(
-        rounds, verification, plan, drill.lost_node_text, unrecovered, host.stopping, faults, between_s
-    )
-    limit = downtime_limit_finding(rounds, plan, unrecovered, between_s)
-    return DrillEnded(tuple(rounds), verification, verdict, tuple(reasons), findings=(limit,) if limit else ())
+    load = await host.finish(drill.skipped)
+    ended = DrillEnded(tuple(drill.results), load=load, stopped=host.stopping)
+    return replace(ended, own_findings=drill_findings(ended, plan, drill.lost_node, drill.unrecovered_rounds))
 
 
 class _RoundRunner:
@@ -121,11 +119,10 @@ class _RoundRunner:
         self.skipped: list[str] = []
         """A sentence for each round whose fault could not be injected, with the reason."""
         self.halted = False
-        self.lost_node_text: str | None = None
-        """A sentence about a node that went down without an injected fault and stayed down; None if there is none."""
+        self.lost_node: Statement | None = None
+        """Says that a node went down without an injected fault and stayed down; None if there is none."""
         self.unrecovered_rounds = 0
         """Number of rounds in which writes did not resume within the limit."""
-        self.longest_outage_between_rounds_s = 0.0
         self._host = host
         self._log = host.tracker.log
         self._plan = plan
@@ -136,13 +133,10 @@ class _RoundRunner:
         try:
             cycle, *others = cycles = await self._inject_when_steady()
         except FaultRefusedError as error:
-            if not (self._host.stopping or self.lost_node_text):
+            if not (self._host.stopping or self.lost_node):
                 self.skipped.append(f"round {number} was skipped: {error}")
             self.halted = self.halted or bool(self._plan.members)
             return DrillRound(number, self._plan.rounds, None, False, str(error), None)
-        if self.results and (last_ended := self.results[-1].ended) is not None:
-            outage_s, _ = self._longest_outage_since(last_ended)
-            self.longest_outage_between_rounds_s = max(self.longest_outage_between_rounds_s, outage_s)
         try:
             await self._wait_for(lambda: not cycle.effect_pending, COMMAND_LIMIT_S)
             if self._plan.power_cut:
@@ -159,6 +153,7 @@ class _RoundRunner:
         self.halted = harmful or any(one.recovered_at is None for one in cycles)
         still_down = await self._why_writes_are_down_again() if resumed else ""
         stall = await self._host.stall_since(cycle.fault.at, wait=not self.halted)
+        await self._wait_for(lambda: not self._host.writes.has_undecided_gap(cycle.fault.at), _HANGING_WRITES_WAIT_S)
         result = self._round_result(number, cycle, resumed, back)
         if still_down:
             result = replace(result, judged=False, reason=still_down)
@@ -179,9 +174,9 @@ class _RoundRunner:
                     return sorted(host.tracker.cut_power(plan.kind, DRILL_NAME), key=lambda one: not one.was_leader)
                 host.tracker.inject(plan.kind, self._next_target_node(), DRILL_NAME)
                 return self._log.cycles[-1:]
-            self.lost_node_text = self._node_down_too_long_text(began)
-            if self.lost_node_text or host.now() - began >= plan.steady_limit_s:
-                self.halted = self.lost_node_text is not None
+            self.lost_node = self._node_down_too_long(began)
+            if self.lost_node or host.now() - began >= plan.steady_limit_s:
+                self.halted = self.lost_node is not None
                 raise FaultRefusedError(f"no steady state within {host.now() - began:.0f} s: {why}")
             await host.sleep(_CHECK_EVERY_S)
         raise FaultRefusedError("stopped")
@@ -198,12 +193,12 @@ class _RoundRunner:
             return unsteady
         return quorum_risk(self._log, self._plan.kind, self._next_target_node())
 
-    def _node_down_too_long_text(self, wait_began_at: float) -> str | None:
-        """Describe a node that has been down for `DrillPlan.down_limit_s` since ``wait_began_at``; None if none has."""
+    def _node_down_too_long(self, wait_began_at: float) -> Statement | None:
+        """State that a node has been down for `DrillPlan.down_limit_s` since ``wait_began_at``; None if none has."""
         for node in nodes_down(self._log.view):
             down_s = self._host.now() - max(wait_began_at, node.since or wait_began_at)
             if down_s >= self._plan.down_limit_s:
-                return f"{node.node} did not come back: {STATE_TEXT[node.state]} for {down_s:.0f} s"
+                return Statement.of(StatementKind.NODE_LOST, node.node, state=STATE_TEXT[node.state], seconds=down_s)
         return None
 
     async def _restart_after_power_cut(self, cycles: list[FaultCycle]) -> bool:
@@ -318,7 +313,7 @@ class _RoundRunner:
         result = DrillRound(number, self._plan.rounds, fault, not reason, reason, election, graph, back=recovery)
         result = replace(result, began=cycle.fault.at, ended=host.now(), was_leader=cycle.was_leader)
         if failed_to_recover(cycle):
-            result = replace(result, no_return=no_recovery_text(cycle))
+            result = replace(result, no_return=f"did not come back: {why_not_recovered(cycle)}")
         elif cycle.recovered_at is not None and cycle.caught_up_at is not None and cycle.ended_at is not None:
             return_s = (recovery.total_s if recovery else None) or cycle.caught_up_at - cycle.ended_at
             votes_s = max(return_s, cycle.recovered_at - cycle.ended_at) if cycle.was_voter else None
@@ -349,17 +344,17 @@ class _RoundRunner:
     def _why_inconclusive(self, cycle: FaultCycle, election: Election | None, writes_resumed: bool) -> str:
         plan = self._plan
         if writes_resumed:
-            if election is None or not is_downtime_too_uncertain(election):
+            if election is None or not is_downtime_too_uncertain(election, plan.max_unavailable_s):
                 return ""
             return f"too few writes to measure: the downtime is known only to ± {election.write_uncertainty_s:.1f} s"
         if cycle.leaderless_s is not None:
-            return leaderless_text(cycle)
+            return statement_text(cut_short(cycle))
         if self._host.stopping:
             return "stopped"
         if self._has_failed_to_restart():
             return "the cluster did not start again"
         if cycle.effect_at is None:
-            return no_effect_text(cycle)
+            return statement_text(without_effect(cycle))
         if election is None and plan.kind.is_partial:
             return f"no election within {IMPAIRED_LINK_ELECTION_WAIT_S:g} s: the leader was kept despite impaired links"
         if self._writes_are_refused():

@@ -1,31 +1,30 @@
-"""The rules of the election drill: when the cluster is steady, which rounds count, and the verdict. No I/O."""
+"""The rules of the election drill: when the cluster is steady, which rounds count, and its findings. No I/O."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
+from itertools import pairwise
 
 from confman_tui.checks.downtime import CHECK as DOWNTIME
-from confman_tui.checks.durability.finding import durability_finding, violations_text
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeView
-from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE, ExitReason, Reason
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE, Reason
+from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.write_verdict import Verification
-from confman_tui.results.statistics.drill_rounds import downtimes, drill_headline_metrics
-from confman_tui.session.events import DrillRound
-from confman_tui.settings.scenarios import DRILL_NAME
+from confman_tui.history.statement import Statement, StatementKind, Value
+from confman_tui.results.findings import findings_of
+from confman_tui.results.statistics.drill_rounds import downtimes
+from confman_tui.session.events import DrillEnded, DrillRound
 
 MIN_WRITES_PER_S = 5.0
 """The minimum rate of acknowledged writes for a steady state, without which no fault is injected."""
 MAX_STEADY_RATE_DEVIATION = 0.4
 """The rate of writes is steady if no second before the fault differs from the mean by more than this share."""
-MAX_UNCERTAINTY_S = 1.0
-"""A round is inconclusive if its shortest and longest possible write downtime differ by more than this."""
 MAX_UNCERTAINTY_SHARE = 0.4
-"""A round is also inconclusive if its downtime uncertainty exceeds this share of its write downtime."""
+"""A round is too imprecise if its shortest and longest possible write downtime differ by more than this share."""
 ALWAYS_ALLOWED_UNCERTAINTY_S = 0.3
 """Uncertainty up to this is always accepted, because retrying clients pause for this long anyway."""
 WRITES_LAG_S = 0.3
@@ -85,91 +84,72 @@ def why_not_steady(view: ClusterView, writes: WriteStream, plan: DrillPlan, now:
     return ""
 
 
-def is_downtime_too_uncertain(election: Election) -> bool:
-    allowed = max(ALWAYS_ALLOWED_UNCERTAINTY_S, MAX_UNCERTAINTY_SHARE * (election.without_writes_s or 0.0))
-    return 2 * election.write_uncertainty_s > min(MAX_UNCERTAINTY_S, allowed)
+def is_downtime_too_uncertain(election: Election, limit_s: float | None = None) -> bool:
+    """Return whether the write downtime is too imprecise to be a result. It is one if it decides the limit."""
+    downtime_s = election.without_writes_s or 0.0
+    if limit_s is not None and abs(downtime_s - limit_s) > election.write_uncertainty_s and downtime_s:
+        return False
+    return 2 * election.write_uncertainty_s > max(ALWAYS_ALLOWED_UNCERTAINTY_S, MAX_UNCERTAINTY_SHARE * downtime_s)
 
 
-def _unchecked_round_reasons(rounds: list[DrillRound], *, stopped: bool) -> list[ExitReason]:
+def drill_findings(
+    drill: DrillEnded, plan: DrillPlan, lost_node: Statement | None = None, unrecovered_rounds: int = 0
+) -> tuple[Finding, ...]:
+    """Return the drill's own findings. ``lost_node`` is about a node that failed without an injected fault and stayed
+    down; ``unrecovered_rounds`` counts the rounds in which writes did not resume."""
+    rounds = drill.rounds
+    findings = []
+    if lost_node is not None:
+        findings.append(Finding.of_reason(EXIT_UNAVAILABLE, Reason.NOT_RECOVERED, lost_node))
+    findings += filter(
+        None, [downtime_limit_finding(rounds, plan, unrecovered_rounds, _longest_between_rounds_s(drill))]
+    )
     unchecked = sum(not round_.judged for round_ in rounds)
+    statement = Statement.of(StatementKind.ROUNDS_NOT_CHECKED, rounds=unchecked, of=len(rounds))
     if unchecked == len(rounds):
-        return [
-            ExitReason(
-                EXIT_INCONCLUSIVE if stopped else EXIT_NO_SUCCESS, "no round could be checked", Reason.NO_ROUND_CHECKED
-            )
-        ]
-    if unchecked and not stopped:
-        return [
-            ExitReason(EXIT_OK, f"{unchecked} of {len(rounds)} rounds could not be checked", Reason.ROUNDS_NOT_CHECKED)
-        ]
-    return []
+        code = EXIT_INCONCLUSIVE if drill.stopped else EXIT_NO_SUCCESS
+        findings.append(Finding.of_reason(code, Reason.NO_ROUND_CHECKED, statement))
+    elif unchecked and not drill.stopped:
+        findings.append(Finding.of_reason(EXIT_OK, Reason.ROUNDS_NOT_CHECKED, statement))
+    of_faults = [finding for finding in findings_of(drill) if finding.check == FAULTS_CHECK_NAME]
+    is_explained = drill.stopped or any(finding.exit_code for finding in (*findings, *of_faults))
+    if len(rounds) < plan.rounds and not is_explained:
+        statement = Statement.of(StatementKind.HALTED, rounds=len(rounds), of=plan.rounds)
+        findings.append(Finding.of_reason(EXIT_INCONCLUSIVE, Reason.HALTED, statement))
+    return tuple(findings)
 
 
-def drill_verdict(
-    rounds: list[DrillRound],
-    verification: Verification | None,
-    plan: DrillPlan,
-    lost_node_text: str | None = None,
-    unrecovered_rounds: int = 0,
-    stopped: bool = False,
-    faults_finding: Finding | None = None,
-    between_rounds_s: float = 0.0,
-) -> tuple[str, list[ExitReason]]:
-    """Return (the verdict as one sentence, its exit reasons). ``lost_node_text`` describes a node that failed without
-    an injected fault and stayed down; ``unrecovered_rounds`` counts the rounds in which writes did not resume;
-    ``between_rounds_s`` is the longest outage between two rounds."""
-    progress, *parts = (metric.text for metric in drill_headline_metrics(rounds))
-    limit = downtime_limit_finding(rounds, plan, unrecovered_rounds, between_rounds_s)
-    reasons = [
-        finding.exit_reason
-        for finding in (faults_finding, limit)
-        if finding is not None and finding.exit_reason is not None
-    ]
-    if lost_node_text is not None:
-        reasons.insert(0, ExitReason(EXIT_UNAVAILABLE, lost_node_text, Reason.NOT_RECOVERED))
-    if limit is not None and limit.exit_reason is None:
-        parts.append(limit.summary)
-    parts += [reason.text for reason in reasons]
-    reasons += _unchecked_round_reasons(rounds, stopped=stopped)
-    if len(rounds) < plan.rounds and not stopped and not any(reason.code for reason in reasons):
-        reasons.append(
-            ExitReason(EXIT_INCONCLUSIVE, f"halted after {len(rounds)} of {plan.rounds} rounds", Reason.HALTED)
-        )
-    if verification is not None and (durability := durability_finding(verification).exit_reason):
-        reasons.append(durability)
-    sentence = "; ".join([progress + (" (stopped)" if stopped else ""), *parts, _verification_text(verification)])
-    return sentence, [replace(reason, text=f"{DRILL_NAME}: {reason.text}") for reason in reasons]
+def _longest_between_rounds_s(drill: DrillEnded) -> float:
+    """Return the longest write downtime that ended after one round and before the next."""
+    spans = [(round_.began, round_.ended) for round_ in drill.rounds if round_.began and round_.ended]
+    pauses = [(ended, began) for (_, ended), (began, _) in pairwise(spans)]
+    outages = () if drill.load is None else drill.load.outages
+    between = (outage for outage in outages if any(since < outage.latest_end <= until for since, until in pauses))
+    return max((outage.seconds for outage in between), default=0.0)
 
 
 def downtime_limit_finding(
     rounds: Sequence[DrillRound], plan: DrillPlan, unrecovered_rounds: int, between_rounds_s: float = 0.0
 ) -> Finding | None:
     """Check that writes resumed within ``--max-unavailable`` (inconclusive rounds fail); None if nothing to report."""
-    limit, gaps, brief = plan.max_unavailable_s, downtimes(rounds), Reason.DOWNTIME_OVER_LIMIT
-    of_all = f"of {len(rounds)} rounds"
-    if limit is None:
-        if not unrecovered_rounds:
-            return None
-        text = f"writes did not come back within {plan.recovery_limit_s:g} s in {unrecovered_rounds} {of_all}"
-    elif exceeded := sum(gap > limit for gap in gaps) + unrecovered_rounds:
-        text = f"the limit of {limit:g} s was exceeded in {exceeded} {of_all}"
-    elif between_rounds_s > limit:
-        text = f"the limit of {limit:g} s was exceeded between two rounds ({between_rounds_s:.2f} s)"
-    elif len(gaps) < len(rounds) or not gaps:
-        text = f"the limit of {limit:g} s could not be checked in {len(rounds) - len(gaps)} {of_all}"
-        brief = Reason.DOWNTIME_NOT_CHECKED
-    else:
-        return Finding(DOWNTIME, FindingStatus.PASSED, f"within the limit of {limit:g} s in every round")
-    return Finding(DOWNTIME, FindingStatus.FAILED, text, EXIT_UNAVAILABLE, brief)
+    limit_s = plan.max_unavailable_s
+    gaps = downtimes(rounds)
 
+    def failed(kind: StatementKind, brief: Reason = Reason.DOWNTIME_OVER_LIMIT, **values: Value) -> Finding:
+        statement = Statement(kind, values={"limit_s": limit_s, "of": len(rounds), **values})
+        return Finding(DOWNTIME, FindingStatus.FAILED, exit_code=EXIT_UNAVAILABLE, brief=brief, statements=(statement,))
 
-def _verification_text(verification: Verification | None) -> str:
-    if verification is None:
-        return "writes not verified"
-    among = f" among the {verification.checked} that were read back"
-    if verification.failed:
-        return violations_text(verification)
-    if not verification.conclusive:
-        return f"writes not verified ({verification.note})" if verification.inconclusive else "writes not verified"
-    text = "no acknowledged write lost" if not verification.stale else f"{verification.stale} stale writes"
-    return text + among * (verification.checked < verification.acknowledged)
+    if limit_s is None:
+        return (
+            failed(StatementKind.ROUNDS_WITHOUT_WRITES, rounds=unrecovered_rounds, limit_s=plan.recovery_limit_s)
+            if unrecovered_rounds
+            else None
+        )
+    if exceeded := sum(gap > limit_s for gap in gaps) + unrecovered_rounds:
+        return failed(StatementKind.DOWNTIME_OVER_LIMIT, rounds=exceeded)
+    if between_rounds_s > limit_s:
+        return failed(StatementKind.DOWNTIME_OVER_LIMIT_BETWEEN_ROUNDS, seconds=between_rounds_s)
+    if len(gaps) < len(rounds) or not gaps:
+        return failed(StatementKind.DOWNTIME_NOT_CHECKED, Reason.DOWNTIME_NOT_CHECKED, rounds=len(rounds) - len(gaps))
+    passed = Statement.of(StatementKind.DOWNTIME_WITHIN_LIMIT, limit_s=limit_s)
+    return Finding(DOWNTIME, FindingStatus.PASSED, statements=(passed,))

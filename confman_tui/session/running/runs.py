@@ -15,9 +15,9 @@ from confman_tui.history.operation import Operation
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import default_open_loop_users
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.selection import configured_thresholds, thresholds_for_run
+from confman_tui.results.tree import runs_in
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted
 from confman_tui.session.running.conclusion import verify_and_build_result
@@ -160,11 +160,9 @@ async def run_scenario(session: Session, scenario: Scenario, step: SeriesStep | 
                 async with running_fault_schedule(session, run):
                     run.outcome = await asyncio.wrap_future(future)
             latest = await _finish_run(session, run)
-        whole = latest if done is None else merge_repeats(done, latest)
-        whole = replace(whole, run_id=run.folder.id if run.folder is not None else "")
-        done = run.save(whole if previous is None else previous.with_comparison(whole), latest if number > 1 else None)
-        if step is None:
-            session.store_result(done)
+        earlier = [] if done is None else runs_in(session.tree.with_amendments(done))
+        done = run.save(latest, earlier) if previous is None else run.save(latest, earlier, previous.with_comparison)
+        session.tree.add_part(done)
         session.emit(ScenarioEnded(done, trial=done.is_trial))
         if done.aborted:
             break
@@ -250,6 +248,7 @@ async def new_run(
         session.cluster,
         session.emit,
         session.clock,
+        report_finding=session.report_finding,
         stem=step.stem if step is not None else sample_stem,
         thresholds=step.objective if step is not None and step.objective else thresholds,
         schedule=schedule,

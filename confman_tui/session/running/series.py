@@ -9,7 +9,6 @@ from typing import Any
 
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.results.formatting import name_list
-from confman_tui.results.late_phantoms import step_file_stem
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.series_text import step_value_text
 from confman_tui.results.statistics.repeats import repetitions_of
@@ -29,6 +28,11 @@ KEY_COUNT_TOLERANCE, KEY_COUNT_TOLERANCE_SHARE = 5, 0.01
 number of keys, and a share of the wanted count. Smaller differences come from leftover probe and run keys."""
 MAX_KEY_COUNT_RATIO = 1.1
 """A tier with more than this many times the wanted keys can't be measured at that size."""
+
+
+def step_file_stem(kind: SeriesKind, scenario: str, value: int) -> str:
+    """Return the base name of the files of one run in a series, without the prefix for the data set size."""
+    return f"sweep-{scenario}-{value}" if kind is SeriesKind.ENTRIES else f"{scenario}-{kind}-{value}"
 
 
 def _step_label(number: int, total: int, value: str = "") -> str:
@@ -61,14 +65,15 @@ class SeriesSaver:
         return self
 
     def __exit__(self, *_: object) -> None:
-        session, measured = self._session, self.series
+        session = self._session
+        measured = session.tree.with_amendments(self.series)
         if not measured.points:
             session.saver.discard_series()
             return
         short = len(measured.points) < len(measured.wanted)
         ended = replace(measured, stopped_early=short or session.stopping())
         ended = session.saver.end_series(ended, effective_settings(session))
-        session.series = (*session.series, ended)
+        session.tree.add_part(ended)
         session.emit(SeriesEnded(ended))
         session.saver.close_series_recording()
 
@@ -80,7 +85,7 @@ class SeriesSaver:
     def add_step(self, value: int, results: tuple[ScenarioResult, ...]) -> None:
         if results:
             self.series = replace(self.series, points=(*self.series.points, SeriesPoint(value, results)))
-            self._session.emit(SeriesStepEnded(self.series))
+            self._session.emit(SeriesStepEnded(self._session.tree.with_amendments(self.series)))
 
 
 async def run_scenarios_in_turn(session: Session, names: Sequence[str]) -> tuple[ScenarioResult, ...]:
@@ -266,7 +271,7 @@ def _with_key_count_note(result: ScenarioResult, wanted_keys: int) -> ScenarioRe
         return result
     why = "others wrote" if off > wanted_keys else "others removed some"
     note = f"ran with {off:,} keys, not {wanted_keys:,}: {why} meanwhile"
-    return replace(result, note="; ".join(filter(None, [result.note, note])))
+    return replace(result, note="; ".join(filter(None, [result.note, note])), caveat=note)
 
 
 async def _measure_sweep_step(
@@ -288,6 +293,7 @@ async def _measure_sweep_step(
         if result is None:
             return tuple(results)
         results.append(_with_key_count_note(result, key_count))
+        session.tree.add_part(results[-1])
         if result.aborted:
             break
     if not session.stopping():

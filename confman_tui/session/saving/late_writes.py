@@ -4,52 +4,65 @@ writes before the runs' data is removed and at shutdown, and corrects the saved 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Sequence
+import contextlib
+from collections.abc import Sequence
+from dataclasses import replace
 from typing import Protocol
 
 from confman_tui.checks.durability.late_phantoms import LatePhantomResult, RefusedWrites
+from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.clock import Clock
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_OK, Reason
 from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.core.text.plural import plural_s
+from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
+from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.history.write_verdict import BrokenKey
-from confman_tui.results.late_phantoms import drill_with_phantoms, result_with_phantoms, series_with_phantoms
-from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.late_phantoms import amended_by_late_writes
+from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.session.cluster_access.connection import ClusterConnection
-from confman_tui.session.events import LateWritesFound, Level, NoticeGiven, Phase, PhaseChanged, Sink
+from confman_tui.session.events import Event, LateWritesFound, Phase, PhaseChanged, RunAmended
+from confman_tui.session.result_tree import ResultTree
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.saving.run_saver import RunSaver
-from confman_tui.settings.scenarios import DRILL_NAME
+from confman_tui.wording.verdicts import late_phantoms_text
 
 READ_TIMEOUT_ON_QUIT_S = 1.0
 
-AddPhantoms = Callable[[ScenarioRun, Sequence[BrokenKey]], None]
-"""Adds late phantoms to a run's results. For a repeated scenario, the run is its last repeat."""
+
+class LateWritesHost(Protocol):
+    """What `LateWriteCheck` needs from `confman_tui.session.session.Session`."""
+
+    tree: ResultTree
+    saver: RunSaver
+    user_quit: asyncio.Event
+    clock: Clock
+
+    def emit(self, event: Event) -> None: ...
+
+    def report_finding(self, finding: Finding) -> None: ...
 
 
 class LateWriteCheck:
     """Re-reads one cluster's rejected writes to find any that were applied late. Used on the session's loop."""
 
-    def __init__(
-        self, cluster: ClusterConnection, emit: Sink, add_phantoms: AddPhantoms, user_quit: asyncio.Event, clock: Clock
-    ) -> None:
-        """``add_phantoms`` is called at shutdown, when the results are complete."""
+    def __init__(self, cluster: ClusterConnection, session: LateWritesHost) -> None:
         self._cluster = cluster
-        self._emit = emit
-        self._add_phantoms_to_results = add_phantoms
-        self._user_quit = user_quit
-        self._clock = clock
+        self._session = session
         self._rejected_writes = RefusedWrites()
         self._runs: dict[str, ScenarioRun] = {}
-        self._phantoms_by_run: dict[str, list[BrokenKey]] = {}
+        """The runs that have rejected writes, by the name under which these are remembered."""
 
     async def add_run(self, run: ScenarioRun, log: OperationLog, phantoms: set[str]) -> None:
         """Remember a just verified run's rejected writes. ``phantoms`` are their keys already known to be applied."""
+        name = f"run {len(self._runs)}"
+        known_count = len(self._rejected_writes)
         await self._rejected_writes.add_run(
-            run.stem, log, run.plan.payload_bytes, run.entries_before, phantoms, run.plan.warmup_keys
+            name, log, run.plan.payload_bytes, run.entries_before, phantoms, run.plan.warmup_keys
         )
-        if len(self._rejected_writes):
-            self._runs[run.stem] = run
+        if len(self._rejected_writes) > known_count:
+            self._runs[name] = run
 
     async def check_before_removal(self) -> None:
         """Read the remaining rejected writes now, because the runs' data is about to be removed."""
@@ -58,84 +71,65 @@ class LateWriteCheck:
 
     async def check_at_shutdown(self, late_s: float) -> None:
         """Re-read all rejected writes for the last time, at least ``late_s`` seconds after the last rejection."""
-        if not len(self._rejected_writes):
+        if not (count := len(self._rejected_writes)):
             return
-        if (
-            wait_s := self._rejected_writes.last_write_ended_at + late_s - self._clock()
-        ) > 0 and not self._user_quit.is_set():
+        wait_s = self._rejected_writes.last_write_ended_at + late_s - self._session.clock()
+        if wait_s > 0 and not self._session.user_quit.is_set():
             self._report_phase(f"waiting {wait_s:.0f} s for late effects of rejected writes")
-            await sleep_or_until_set(wait_s, self._user_quit)
-        count = len(self._rejected_writes)
+            await sleep_or_until_set(wait_s, self._session.user_quit)
         self._report_phase(f"{count:,} rejected write{plural_s(count)} again, for late effects")
         await self._reread_rejected_writes()
         self._rejected_writes = RefusedWrites()
-        for name, keys in self._phantoms_by_run.items():
-            self._add_phantoms_to_results(self._runs[name], keys)
-        self._phantoms_by_run = {}
 
     async def _reread_rejected_writes(self) -> None:
-        monitor, writes = self._cluster.monitor, self._rejected_writes
+        """Report what was found, and how much was not read, even if the reading is cut short."""
+        monitor = self._cluster.monitor
         view = monitor.view
         nodes = (view.write_endpoint,) if monitor.facts.leader_only and view.write_endpoint else view.readable
-        reading, stop = LatePhantomResult(write_count=len(writes)), asyncio.Event()
-        task = asyncio.create_task(
-            writes.reread(
-                self._cluster.client,
-                [node for node in monitor.responding_nodes() if node in nodes],
-                nodes,
-                stop,
-                reading,
-            )
-        )
-        leaving = asyncio.create_task(self._user_quit.wait())
-        await asyncio.wait({task, leaving}, return_when=asyncio.FIRST_COMPLETED)
-        leaving.cancel()
-        if not task.done():
-            _, late = await asyncio.wait({task}, timeout=READ_TIMEOUT_ON_QUIT_S)
-            if late:
-                stop.set()
-                task.cancel()
-        results = await asyncio.gather(task, leaving, return_exceptions=True)
-        for name, keys in reading.phantoms_by_run.items():
-            self._phantoms_by_run.setdefault(name, []).extend(keys)
-            self._emit(LateWritesFound(self._runs[name].name, self._clock(), tuple(keys)))
-        if reading.read_count < reading.write_count:
+        responding = [node for node in monitor.responding_nodes() if node in nodes]
+        reading = LatePhantomResult(write_count=len(self._rejected_writes))
+        stop = asyncio.Event()
+        try:
+            with contextlib.suppress(StoppedError):
+                rereading = self._rejected_writes.reread(self._cluster.client, responding, nodes, stop, reading)
+                await unless_stopped(rereading, self._session.user_quit, READ_TIMEOUT_ON_QUIT_S)
+        finally:
+            stop.set()
+            for name, keys in reading.phantoms_by_run.items():
+                self._amend(self._runs[name], keys)
             unread = reading.write_count - reading.read_count
-            text = f"{unread:,} of {reading.write_count:,} rejected writes could not be checked again"
-            self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
-        if isinstance(results[0], Exception):
-            raise results[0]
+            if unread > 0 and not all(map(self._was_not_read_back, self._runs.values())):
+                statement = Statement.of(StatementKind.REJECTED_WRITES_UNREAD, unread=unread, of=reading.write_count)
+                self._session.report_finding(Finding.of_reason(EXIT_OK, Reason.LATE_CHECK_CUT_SHORT, statement))
+
+    def _result_of(self, run: ScenarioRun) -> ScenarioResult | None:
+        return None if run.outcome is None else self._session.tree.run_begun_at(run.outcome.started)
+
+    def _was_not_read_back(self, run: ScenarioRun) -> bool:
+        """Return whether the run's own verdict says already that its writes were not checked."""
+        result = self._result_of(run)
+        return result is not None and result.verification is not None and result.verification.inconclusive
+
+    def _amend(self, run: ScenarioRun, keys: Sequence[BrokenKey]) -> None:
+        """Add the late phantoms to the run's result, save it and its parents again, and send the front end a copy."""
+        session = self._session
+        session.emit(LateWritesFound(run.name, session.clock(), tuple(keys), is_amended=True))
+        if (result := self._result_of(run)) is None:
+            text = late_phantoms_text(run.name, keys)
+            session.tree.add_finding(Finding.of_reason(EXIT_DATA_LOSS, Reason.LATE_PHANTOMS, text))
+            return
+        result = amended_by_late_writes(result, keys)
+        run.writer.save_scenario(result)
+        holder = session.tree.amend(result)
+        publishes = run.writer.publishes = not session.tree.result.has_later_result_like(holder)
+        if isinstance(holder, ScenarioResult):
+            session.tree.add_part(run.publish(holder))
+        elif isinstance(holder, DrillEnded):
+            session.tree.add_part(run.writer.write_drill(replace(holder, load=run.publish(result))))
+        else:
+            run.publish(result)
+            session.tree.add_part(session.saver.save_series(holder, run.settings, publishes=publishes))
+        session.emit(RunAmended(result))
 
     def _report_phase(self, detail: str) -> None:
-        self._emit(PhaseChanged(Phase.VERIFYING, self._clock(), detail))
-
-
-class SessionResults(Protocol):
-    """What `add_late_phantoms` needs from `confman_tui.session.session.Session`."""
-
-    results: tuple[ScenarioResult, ...]
-    series: tuple[RunSeries, ...]
-    drill: DrillEnded | None
-    drill_load: ScenarioResult | None
-    """The result of the load that ran during the drill."""
-    saver: RunSaver
-
-    def store_result(self, result: ScenarioResult) -> None: ...
-
-
-def add_late_phantoms(session: SessionResults, run: ScenarioRun, keys: Sequence[BrokenKey]) -> None:
-    """Add the late phantoms ``keys`` to the results and files of the run and of its series or drill. With ``--repeat``,
-    ``run`` is the last repeat, and the phantoms of all repeats are saved in its folder."""
-    own = result_with_phantoms(run.unmerged_result, keys) if run.unmerged_result is not None else None
-    for result in session.results:
-        if result.name == run.stem:
-            session.store_result(run.save(result_with_phantoms(result, keys), own, already_saved=True))
-    if session.drill_load is not None and run.stem == DRILL_NAME:
-        session.drill_load = run.save(result_with_phantoms(session.drill_load, keys), own, already_saved=True)
-    if session.drill is not None and run.stem == DRILL_NAME:
-        session.drill = drill_with_phantoms(session.drill, keys)
-        run.writer.write_drill(session.drill)
-    if run.is_series_step and own is not None:
-        run.save_unmerged_result(own)
-    amended = ((series, series_with_phantoms(series, run.stem, keys)) for series in session.series)
-    session.series = tuple(old if new == old else session.saver.save_series(new, run.settings) for old, new in amended)
+        self._session.emit(PhaseChanged(Phase.VERIFYING, self._session.clock(), detail))

@@ -9,8 +9,9 @@ from math import inf
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle
-from confman_tui.faults.report import failed_to_recover, faults_finding, left_down_label, left_down_text
+from confman_tui.faults.report import failed_to_recover, faults_finding, left_down, left_down_label
 from confman_tui.history.finding import Finding
+from confman_tui.history.statement import Statement
 from confman_tui.results.model import CommandRun, RunFault
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.faults.schedule import FaultStep, Schedule
@@ -48,18 +49,30 @@ class RunFaults:
         cycles = (*self._inherited_cycles, *self.cycles)
         return [(cycle.fault.at, cycle.recovered_at or inf) for cycle in cycles if not cycle.no_effect_reason]
 
+    def periods_affecting(self, node: str) -> list[tuple[float, float]]:
+        """Return those `periods` that explain why this node does not serve: of its own faults, and of any on links."""
+        return [
+            (cycle.fault.at, cycle.recovered_at or inf)
+            for cycle in (*self._inherited_cycles, *self.cycles)
+            if not cycle.no_effect_reason and (node in cycle.fault.nodes or cycle.fault.kind.affects_links)
+        ]
+
+    def relapses_among(self, absences: Sequence[Statement]) -> tuple[list[Statement], list[Statement]]:
+        """Divide the statements on nodes that were out of service: (those that had recovered from a fault, others)."""
+        recovered = {cycle.node for cycle in self.cycles if cycle.recovered_at is not None}
+        relapses = [absence for absence in absences if absence.nodes[0] in recovered]
+        return relapses, [absence for absence in absences if absence not in relapses]
+
     def took_all_nodes_by(self, at: float) -> bool:
         """Return whether every endpoint had an injected fault at this time."""
         cycles = [one for one in (*self._inherited_cycles, *self.cycles) if not one.no_effect_reason]
         faulted = {one.node for one in cycles if one.fault.at <= at <= (one.recovered_at or inf)}
         return all(node.node in faulted for node in self._injector.log.view.present)
 
-    def left_down_before(self) -> list[tuple[str, str]]:
-        """Return (short reason, sentence) for each node that an earlier fault has kept down throughout the run."""
+    def left_down_before(self) -> list[tuple[str, Statement]]:
+        """Return (short reason, statement) for each node that an earlier fault has kept down throughout the run."""
         advice = self._injector.recovery_advice
-        return [
-            (left_down_label(cycle), left_down_text(cycle, advice)) for cycle in self._inherited_cycles if cycle.open
-        ]
+        return [(left_down_label(cycle), left_down(cycle, advice)) for cycle in self._inherited_cycles if cycle.open]
 
     def record_scheduled_request(self, request: Fault, step: FaultStep, planned_s: float) -> None:
         """Record that the fault ``request`` was made for this ``step`` of the schedule."""
@@ -73,23 +86,31 @@ class RunFaults:
         if kind is step.kind:
             self.skipped.append(f"'{step}' was skipped: {why}")
 
-    def finding(self, elections: Sequence[Election]) -> Finding | None:
-        """Check that each fault took effect and each node recovered; None without faults."""
+    def finding(self, elections: Sequence[Election], relapses: Sequence[Statement] = ()) -> Finding | None:
+        """Check that each fault took effect and each node recovered; None without faults. ``relapses`` are about the
+        nodes that fell out again after their recovery."""
         log, cycles = self._injector.log, self.cycles
         for cycle in cycles:
             cycle.in_verdict = failed_to_recover(cycle)
+            cycle.is_cut_short_in_verdict = cycle.leaderless_s is not None
         return faults_finding(
-            cycles, self.skipped, elections, self._injector.recovery_advice, self.ended, log.unexpectedly_down()
+            cycles,
+            self.skipped,
+            elections,
+            self._injector.recovery_advice,
+            self.ended,
+            log.unexpectedly_down(),
+            relapses,
         )
 
-    def unexplained_down_nodes(self) -> list[str]:
-        """Return the member names (or URLs) of the nodes that are down. Nodes that had recovered from one of this run's
+    def unexplained_down_nodes(self) -> dict[str, str]:
+        """Return the member name, or "", of each node that is down. Nodes that had recovered from one of this run's
         faults are omitted, because `finding` reports them."""
         log = self._injector.log
         if log.view.blindness is not None:
-            return []  # no member can be blamed
+            return {}  # no member can be blamed
         hit = {cycle.node for cycle in self.cycles if cycle.recovered_at is not None}
-        return [log.member_name(node) or node for node in log.unexpectedly_down() if node not in hit]
+        return {node: log.member_name(node) for node in log.unexpectedly_down() if node not in hit}
 
     def as_results(self, began: float) -> tuple[RunFault, ...]:
         """Return the requested and missed faults in time order. ``began`` is the run's start if no user started."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
@@ -15,9 +15,9 @@ from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.clock import Clock
-from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ExitReason, Reason
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.core.machine.cores import usable_cores
+from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.engine import Engine
@@ -26,11 +26,13 @@ from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
 from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause, RunOutcome, RunPlan, SecondSample
 from confman_tui.results.model import NodeMetrics, Outage, RateChange, ScenarioResult
+from confman_tui.results.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.results.shown_names import display_names
+from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.thresholds.grammar import Threshold
+from confman_tui.results.timeline.node_times import node_times
 from confman_tui.results.timeline.run_timeline import RunTimeline, fault_text, generator_bound_text, rate_change_text
-from confman_tui.results.verdict import run_note
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import (
     ElectionAdvanced,
@@ -52,6 +54,7 @@ from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.session.saving.run_files import RunFiles
 from confman_tui.session.saving.run_nodes import RunNodes, written_bytes_of
 from confman_tui.settings import Settings
+from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.settings.faults.schedule import Schedule, format_schedule
 from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS, USED_PARAMETERS
 from confman_tui.settings.scenarios import Routing, Target, name_with_users
@@ -60,11 +63,11 @@ from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.files.timeline_csv import downtime_mark, election_mark
 from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.storage.runs.writer import ResultWriter
+from confman_tui.wording.verdicts import run_note
 from confman_tui.workloads.data.space import QuotaSpace
 
 MAX_STOP_DELAY_S = 3.0
 """How long writes may go on after a sample shows that the run must stop because the storage quota is nearly full."""
-INTERRUPTED_EXIT_REASON = ExitReason(EXIT_INTERRUPTED, "the program was ended while it ran", Reason.INTERRUPTED)
 
 
 class ScenarioRun:
@@ -72,8 +75,6 @@ class ScenarioRun:
 
     outcome: RunOutcome | None = None
     """Set by the caller within `recording` when the engine's run has ended."""
-    unmerged_result: ScenarioResult | None = None
-    """The saved result of this run alone, not merged with earlier repeats; None until it is saved."""
     outages: tuple[Outage, ...] = ()
     """The write downtime, set by `record_downtime` when every write has ended."""
     name: str
@@ -91,6 +92,7 @@ class ScenarioRun:
         emit: Sink,
         clock: Clock,
         *,
+        report_finding: Callable[[Finding], None],
         stem: str = "",
         thresholds: Sequence[Threshold] = (),
         schedule: Schedule = (),
@@ -124,7 +126,8 @@ class ScenarioRun:
         """Hands a second's sample to the session's loop. Called on the engine's thread; returns at once."""
         self._pending_timeline_notes: list[str] = []
         self._in_write_downtime = False
-        self._reported_errors: set[str] = set()
+        self._write_errors: list[str] = []
+        self._report_finding = report_finding
         self._generator_bound_rule = GeneratorBoundDetector(plan, usable_cores())
         self._generator_use = GeneratorUseTotals()
         self._trend = TrendDetector()
@@ -231,7 +234,7 @@ class ScenarioRun:
         # refusals and errors of the plug-in have findings of their own
         count = sum(number for cause, number in sample.failed.items() if cause not in NOT_THE_CLUSTERS_CAUSES)
         if count and not sample.warmup:
-            others = {text for cause in NOT_THE_CLUSTERS_CAUSES for text in texts_of_cause(cause, sample.error_texts)}
+            others = {text for cause in NOT_THE_CLUSTERS_CAUSES for text in texts_of_cause(cause, sample)}
             texts = {text: number for text, number in sample.error_texts.items() if text not in others}
             # a locustfile's requests are seen only when they end
             age_s = self.plan.request_timeout_s if self.plan.workload.locustfile else self._oldest_in_flight_s
@@ -300,10 +303,10 @@ class ScenarioRun:
         return new
 
     def report_write_error(self, message: str) -> None:
-        """Emit the error message of a failed file write, unless it is empty or was already emitted."""
-        if message and message not in self._reported_errors:
-            self._reported_errors.add(message)
-            self._emit(NoticeGiven(Level.ERROR, message, self._clock(), EXIT_SAVE_FAILED))
+        """Report the error message of a failed file write, unless it is empty or was already reported."""
+        if message and message not in self._write_errors:
+            self._write_errors.append(message)
+            self._report_finding(unsaved_file_finding(message))
 
     # -- the run and its end
 
@@ -354,7 +357,8 @@ class ScenarioRun:
             outcome = replace(outcome, stopped_early=False)
         began = outcome.started - self.plan.warmup_s
         puts = None if self.plan.workload.locustfile else outcome.operations.get(OperationKind.PUT)
-        trend = None if self.faults.cycles else self._trend.trend(self.entries_before, puts.ok if puts else 0)
+        is_disturbed = self.faults.cycles or any(outage.lasting for outage in self.outages)
+        trend = None if is_disturbed else self._trend.trend(self.entries_before, puts.ok if puts else 0)
         written_bytes = self.plan.payload_bytes if outcome.writes_ok else 0
         saved = saved_parameters_of(self.plan)
         result = ScenarioResult(
@@ -369,12 +373,12 @@ class ScenarioRun:
             outcome=outcome,
             elections=tuple(self.timeline.elections),
             membership_changes=self.timeline.watched.member_changes,
-            returns=tuple(self.timeline.recoveries),
+            returns=self._recoveries(),
             outages=self.outages,
             unobserved=self.timeline.unobserved(began, outcome.ended),
             availability=self._read_availability_by_node(outcome, from_read_check=reads_verdict is not None),
             verification=verification,
-            findings=tuple(self.findings),
+            findings=(*self.findings, INTERRUPTION) if interrupted and outcome.stopped_early else tuple(self.findings),
             reads_verdict=reads_verdict,
             files=(*(str(file) for file in outcome.files), *registry),
             workload=self.plan.workload.description,
@@ -398,9 +402,18 @@ class ScenarioRun:
             node_names=display_names(self._monitor.nodes, self._monitor.health.current),
             longest_failure_s=self._longest_failure_s or None,
             strict_reads=self.settings.check_reads == "strict",
-            troubles=(INTERRUPTED_EXIT_REASON,) if interrupted and outcome.stopped_early else (),
+            caveat=self._quota_stop_reason,
+            node_times=node_times(self.timeline, began, self._clock()),
         )
         return replace(result, thresholds=self._thresholds.final_results(result))
+
+    def _recoveries(self) -> tuple[NodeRecovery, ...]:
+        """Return the nodes' recoveries, with the steps so far of those that are still being measured."""
+        undos = (fault for fault in self.timeline.faults if fault.kind not in ALL_FAULTS)
+        known = {(recovery.node, recovery.at): recovery for recovery in self.timeline.recoveries}
+        for recovery in filter(None, map(self._cluster.incidents.recovery_after, undos)):
+            known.setdefault((recovery.node, recovery.at), recovery)
+        return tuple(sorted(known.values(), key=lambda recovery: recovery.at))
 
     def _node_metrics(self, outcome: RunOutcome) -> tuple[NodeMetrics, ...]:
         began, ended = outcome.started - self.plan.warmup_s, outcome.ended
@@ -408,32 +421,29 @@ class ScenarioRun:
         return tuple(NodeMetrics(node, activity) for node, activity in found.items() if activity is not None)
 
     def save(
-        self, result: ScenarioResult, single_run_result: ScenarioResult | None = None, *, already_saved: bool = False
+        self,
+        result: ScenarioResult,
+        earlier: Sequence[ScenarioResult] = (),
+        compare: Callable[[ScenarioResult], ScenarioResult] = lambda result: result,
     ) -> ScenarioResult:
-        """Save the merged result of all repeats so far and return it with its file names; errors become notices.
-        ``single_run_result`` is the result of this run alone, if that differs. With ``already_saved``, the notice about
-        invalid results is not repeated."""
+        """Save the run's result in its folder, and publish it together with its ``earlier`` repeats, as ``compare``
+        returns them. Return what was published, with its file names. A file that can't be written is a finding."""
         result = replace(result, run_id=self.folder.id if self.folder is not None else "")
-        self.save_unmerged_result(replace(single_run_result or result, run_id=result.run_id))
-        reported = len(self._reported_errors)
-        result = self._with_write_errors(self.writer.publish_scenario(result, self.stem if self.is_series_step else ""))
-        if self.unmerged_result is not None and len(self._reported_errors) > reported:
-            self.save_unmerged_result(self.unmerged_result)  # its verdict must say that files are missing
-        invalid = self.outcome.invalid if self.outcome is not None else ""
-        if invalid and not already_saved:
-            text = f"{self.plan.scenario}: the results are invalid: {invalid}"
+        for _ in range(2):  # after an error, the verdict in the other files must say that one is missing
+            errors = tuple(self._write_errors)
+            own = replace(result, findings=(*result.findings, *map(unsaved_file_finding, errors)))
+            whole = compare(repeated([*earlier, own]))
+            self.writer.save_scenario(own if earlier else whole)
+            whole = self.publish(whole)
+            if len(self._write_errors) == len(errors):
+                break
+        if result.outcome.invalid:
+            text = f"{self.plan.scenario}: the results are invalid: {result.outcome.invalid}"
             self._emit(NoticeGiven(Level.ERROR, text, self._clock()))
-        return result
+        return whole
 
-    def _with_write_errors(self, result: ScenarioResult) -> ScenarioResult:
-        unwritten = [
-            ExitReason(EXIT_SAVE_FAILED, text, Reason.FILES_NOT_WRITTEN) for text in sorted(self._reported_errors)
-        ]
-        return replace(result, troubles=tuple(dict.fromkeys((*result.troubles, *unwritten))))
-
-    def save_unmerged_result(self, result: ScenarioResult) -> None:
-        self.unmerged_result = self._with_write_errors(result)
-        self.writer.save_scenario(self.unmerged_result)
+    def publish(self, result: ScenarioResult) -> ScenarioResult:
+        return self.writer.publish_scenario(result, self.stem if self.is_series_step else "")
 
 
 def saved_parameters_of(plan: RunPlan) -> dict[str, Any]:

@@ -5,15 +5,15 @@ series has a folder too, the ``parent`` in its steps' manifests. A drill and its
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any, Protocol
 
 import msgspec
 
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.clock import Clock
-from confman_tui.core.errors import EXIT_OK, EXIT_SAVE_FAILED
 from confman_tui.core.event_loop import threadsafe
+from confman_tui.history.finding import Finding
 from confman_tui.load.run_model import RunPlan
 from confman_tui.results.manifest import (
     ClusterInfo,
@@ -24,6 +24,7 @@ from confman_tui.results.manifest import (
     verdict_fields,
 )
 from confman_tui.results.model import DrillEnded, RunSeries, SeriesKind
+from confman_tui.results.own_findings import unsaved_file_finding
 from confman_tui.results.verdict import Verdict
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.event_log.recording import Recording, StateEvents
@@ -38,6 +39,7 @@ from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.process_info import RunEnvironment, collect_environment
 from confman_tui.storage.runs.run_folder import RunFolder, id_for
 from confman_tui.storage.runs.writer import ResultWriter
+from confman_tui.wording.verdicts import saved_reasons
 
 
 class SavingSession(Protocol):
@@ -50,7 +52,9 @@ class SavingSession(Protocol):
 
     def cluster_summary(self) -> dict[str, object]: ...
 
-    def notice(self, text: str, level: Level, *, exit_code: int) -> None: ...
+    def notice(self, text: str, level: Level) -> None: ...
+
+    def report_finding(self, finding: Finding) -> None: ...
 
 
 class RunSaver:
@@ -106,7 +110,7 @@ class RunSaver:
         # a step of a series has the scenario's plain name, without its number of users
         plan = run.plan
         name = name_with_users(plan.scenario, plan.users) if run.is_series_step and plan.rate is None else run.name
-        folder = self._new_folder(kind, name, run.settings, {**more, **self.run_fields})
+        folder = self._new_folder(kind, name, run.settings, {**more, **self.run_fields}, run.report_write_error)
         if folder is not None and runs > 1 and number == 1:
             self._first_repeat_run_id = folder.id
             self._update_manifest(folder, group=folder.id)
@@ -120,7 +124,7 @@ class RunSaver:
 
     def _close_recording(self, recording: Recording) -> None:
         if warning := recording.close():
-            self._session.notice(warning, Level.WARNING, exit_code=EXIT_OK)
+            self._session.notice(warning, Level.WARNING)
         if not recording.folder.manifest.complete and recording.folder.manifest.ended is None:
             self._update_manifest(recording.folder, ended=self._session.clock())
 
@@ -133,7 +137,9 @@ class RunSaver:
         sweep = series.kind is SeriesKind.ENTRIES
         name = "sweep" if sweep else f"{series.scenarios[0]}-{series.kind}"
         more = {"of_scenario": "" if sweep else series.scenarios[0], "duration_s": None, "reads": settings.reads}
-        folder = self._new_folder("sweep" if sweep else "series", name, settings, {**more, **(fields or {})})
+        folder = self._new_folder(
+            "sweep" if sweep else "series", name, settings, {**more, **(fields or {})}, self._report_error
+        )
         if folder is not None and folder.manifest.repeats > 1:
             self._first_repeat_series_id = folder.id if folder.manifest.repeat == 1 else self._first_repeat_series_id
             self._update_manifest(folder, group=self._first_repeat_series_id)
@@ -148,12 +154,13 @@ class RunSaver:
         at, folder = self._session.clock(), self._series_folders.get(series.run_id)
         return self.save_series(series, settings, ended=at, duration_s=at - folder.manifest.started if folder else None)
 
-    def save_series(self, series: RunSeries, settings: Settings, /, **manifest_changes: Any) -> RunSeries:
+    def save_series(
+        self, series: RunSeries, settings: Settings, /, *, publishes: bool = True, **manifest_changes: Any
+    ) -> RunSeries:
         """Save a series, or save it again after its results were corrected; returns it with the names of its files."""
         folder = self._series_folders.get(series.run_id)
-        return ResultWriter(settings, self._session.cluster_summary, self._report_error, folder).write_series(
-            series, **manifest_changes
-        )
+        writer = ResultWriter(settings, self._session.cluster_summary, self._report_error, folder, publishes)
+        return writer.write_series(series, **manifest_changes)
 
     def close_series_recording(self) -> None:
         """Stop recording the current series' events, and keep its folder."""
@@ -174,27 +181,37 @@ class RunSaver:
         """Create the folder of a ``confman-tui watch`` session (read-only monitoring), and record its events."""
         at = self._session.clock()
         more = {"id": id_for(at, WATCH), "tier": "", "payload_bytes": None}
-        self._series_recording = self._start_recording(self._new_folder("watch", WATCH, settings, more), sparse=True)
+        folder = self._new_folder("watch", WATCH, settings, more, self._report_error)
+        self._series_recording = self._start_recording(folder, sparse=True)
 
-    def end_watch(self, summary: WatchSummary, verdict: Verdict) -> None:
-        if self._series_recording is not None:
-            at, folder = self._session.clock(), self._series_recording.folder
-            metrics = ManifestMetrics(elections=sum(summary.election_counts.values()), **verdict_fields(verdict))
-            duration_s = at - folder.manifest.started
-            self._update_manifest(
-                folder, complete=True, ended=at, duration_s=duration_s, metrics=metrics, watch_reasons=verdict.reasons
-            )
+    def end_watch(self, summary: WatchSummary, verdict: Verdict) -> str:
+        """Save the watch's verdict, and return its ID; empty if it has no folder."""
+        if self._series_recording is None:
+            return ""
+        at = self._session.clock()
+        folder = self._series_recording.folder
+        self._update_manifest(
+            folder,
+            complete=True,
+            ended=at,
+            duration_s=at - folder.manifest.started,
+            metrics=ManifestMetrics(elections=sum(summary.election_counts.values()), **verdict_fields(verdict)),
+            watch_reasons=saved_reasons(verdict),
+        )
+        return folder.id
 
     # -- errors
 
-    def _new_folder(self, kind: RunKind, name: str, settings: Settings, fields: dict[str, Any]) -> RunFolder | None:
+    def _new_folder(
+        self, kind: RunKind, name: str, settings: Settings, fields: dict[str, Any], report_error: Callable[[str], None]
+    ) -> RunFolder | None:
         session = self._session
         here = self._environment or collect_environment()
         manifest = manifest_for(kind, name, session.clock(), settings, session.cluster, here, **fields)
         try:
             return RunFolder(settings.output_dir, manifest)
         except ResultsError as error:
-            self._report_error(error)
+            report_error(str(error))
             return None
 
     def _start_recording(self, folder: RunFolder | None, *, sparse: bool = False) -> Recording | None:
@@ -211,7 +228,7 @@ class RunSaver:
             self._report_error(error)
 
     def _report_error(self, error: ResultsError | str) -> None:
-        self._session.notice(str(error), Level.ERROR, exit_code=EXIT_SAVE_FAILED)
+        self._session.report_finding(unsaved_file_finding(str(error)))
 
     def close(self) -> None:
         self._end_run()

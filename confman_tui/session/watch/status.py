@@ -8,7 +8,8 @@ from shutil import get_terminal_size
 
 from confman_tui.cluster.health.model import ClusterHealth, Health, Role
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState
-from confman_tui.core.errors import EXIT_UNHEALTHY, ClusterError
+from confman_tui.core.errors import EXIT_UNHEALTHY, ClusterError, Reason
+from confman_tui.history.finding import Finding
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.health_tables import (
     HEALTH_TONES,
@@ -56,7 +57,7 @@ async def print_status(session: Session, print_output: Callable[[CommandOutput],
         more = await why_no_leader(settings, cluster.system, view) + ignored_variables_hint(settings)
         raise ClusterError(f"no endpoint reports its status: {cluster.monitor.describe_cluster_state()}{more}")
     if health.state is not Health.HEALTHY:
-        session.exit_reasons.add(EXIT_UNHEALTHY, health_headline(health), printed=True)
+        session.tree.add_finding(Finding.of_reason(EXIT_UNHEALTHY, Reason.UNHEALTHY, health_headline(health)))
 
 
 async def _poll_until_health_known(session: Session, cluster: ClusterConnection) -> ClusterHealth:

@@ -24,6 +24,7 @@ from confman_tui.session.watch.watching import WatchSession
 from confman_tui.storage.files.election_files import election_document
 from confman_tui.storage.files.health_json import health_document, health_finding_document
 from confman_tui.storage.files.scenario_json import unobserved_document
+from confman_tui.wording.verdicts import reason_text
 
 
 def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
@@ -61,8 +62,8 @@ def summary_json_line(session: WatchSession) -> dict[str, Any]:
         unobserved_s=rounded(watched.unobserved_s(now), 3),
         requests=session.requests_sent(),
         health=watched.health.latest and str(watched.health.latest.state),
-        verdict=str(session.verdict.state),
-        reasons=[reason.text for reason in session.verdict.reasons],
+        verdict=str(session.verdict_of_command.state),
+        reasons=[reason_text(reason) for reason in session.verdict_of_command.reasons],
     )
 
 

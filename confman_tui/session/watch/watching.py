@@ -16,17 +16,19 @@ from confman_tui.core.errors import (
     EXIT_OK,
     EXIT_THRESHOLD,
     EXIT_UNHEALTHY,
-    ExitReason,
     Reason,
     UsageError,
 )
+from confman_tui.history.finding import Finding
+from confman_tui.history.statement import Statement
 from confman_tui.presentation.building.saved import watch_page
 from confman_tui.presentation.page import ResultPage
+from confman_tui.results.command import WatchResult
 from confman_tui.results.model import ThresholdState
+from confman_tui.results.own_findings import threshold_statement
 from confman_tui.results.thresholds.evaluation import check_value, election_value
 from confman_tui.results.thresholds.selection import thresholds_for_watch
-from confman_tui.results.thresholds.text import threshold_failure_text
-from confman_tui.results.verdict import Verdict, verdict_from_reasons
+from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.commands import READ_ONLY_TEXT
@@ -56,7 +58,7 @@ def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, **options: 
     return kind(settings, emit, make_demo, **options)
 
 
-def health_reasons(watched: WatchSummary, now: float) -> Iterator[ExitReason]:
+def health_findings(watched: WatchSummary, now: float) -> Iterator[Finding]:
     """Yield failures for critical alarms and for members that contradict each other, and warnings for other problems
     and for time that was not observed. Brief past leaderless periods, as in a normal election, are ignored."""
     gaps = unobserved_finding(watched.unobserved.of_cluster(end=now), now - (watched.started_at or now))
@@ -65,14 +67,14 @@ def health_reasons(watched: WatchSummary, now: float) -> Iterator[ExitReason]:
         brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
         passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY)
         said = gaps is not None and finding.kind is Problem.UNREACHABLE
-        text = finding.text + (", since cleared" if seen.cleared else "")
+        quote = Statement.quote(finding.text + (", since cleared" if seen.cleared else ""))
         if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
-            yield ExitReason(EXIT_UNHEALTHY, text, Reason(f"{finding.subject} alarm"))
+            yield Finding.of_reason(EXIT_UNHEALTHY, Reason(f"{finding.subject} alarm"), quote)
         elif finding.kind in CONTRADICTIONS:
-            yield ExitReason(EXIT_UNHEALTHY, text, word)
+            yield Finding.of_reason(EXIT_UNHEALTHY, word, quote)
         elif finding.severity in (Severity.CRITICAL, Severity.DEGRADED) and not (passing or said):
-            yield ExitReason(EXIT_OK, text, word)
-    yield from filter(None, [gaps and gaps.exit_reason])
+            yield Finding.of_reason(EXIT_OK, word, quote)
+    yield from filter(None, [gaps and replace(gaps, check="")])
 
 
 class WatchSession(Session):
@@ -82,18 +84,18 @@ class WatchSession(Session):
         super().__init__(settings, emit, make_demo, **options)
         self.watched = WatchSummary()
         """A summary of the elections, leaderless time and health observed so far."""
+        self.final_page: ResultPage | None = None
+        """What the watch has shown, once the session is closed; None if it never began."""
         self._unlisted_members = UnlistedMembers()
         self._unlisted_task: asyncio.Task[None] | None = None
         self._prometheus_endpoint: MetricsEndpoint | None = None
 
-    def emit_without_exit_code(self, event: Event) -> None:
-        """Add the event to `watched`, and emit it without letting it affect the program's exit code."""
+    def _record_for_result(self, event: Event) -> None:
         match event:
             case ClusterChanged(news) | FactObserved(news) | ElectionMeasured(news) | TimeNotObserved(news):
                 self.watched.add(news)
             case HealthChanged(health):
                 self.watched.health.add(health)
-        super().emit_without_exit_code(event)
 
     async def open(self, *, demo: bool = False) -> None:
         """Find the nodes and start polling. Raises UsageError for an unusable address, output folder or ``--listen``,
@@ -124,20 +126,29 @@ class WatchSession(Session):
     @property
     def verdict(self) -> Verdict:
         """The verdict on the cluster's health and on the election thresholds. Thresholds about load are ignored."""
-        return verdict_from_reasons((*self._threshold_exit_reasons(), *health_reasons(self.watched, self.clock())))
+        return verdict_of_reasons(
+            reasons_of((*self._threshold_findings(), *health_findings(self.watched, self.clock())))
+        )
 
-    def _threshold_exit_reasons(self) -> Iterator[ExitReason]:
+    @property
+    def verdict_of_command(self) -> Verdict:
+        """The verdict if the command ended now, which also counts a file that could not be saved."""
+        return self.result.with_part(WatchResult("", self.verdict)).verdict
+
+    def _threshold_findings(self) -> Iterator[Finding]:
         # a cluster that is gone holds no elections, and must not pass for that
         view = self.cluster.monitor.view
         if view.leader_is_hidden or (view.majority_refuses and thresholds_for_watch(self.settings)):
             text = f"the nodes refuse the polls: {self.cluster.monitor.describe_cluster_state()}"
-            yield ExitReason(EXIT_NO_CLUSTER, text, Reason("polls refused"))
+            yield Finding.of_reason(EXIT_NO_CLUSTER, Reason("polls refused"), text)
         elif view.leader is None and (thresholds_for_watch(self.settings) or not self.watched.leader_ever_seen):
             hint = "" if self.watched.leader_ever_seen else ignored_variables_hint(self.settings)
             what, word = ("no leader", Reason.NO_LEADER)
             if view.blindness is not None:
                 what, word = view.why_no_leader, Reason(Problem.UNREACHABLE)
-            yield ExitReason(EXIT_NO_CLUSTER, f"{what}: {self.cluster.monitor.describe_cluster_state()}{hint}", word)
+            yield Finding.of_reason(
+                EXIT_NO_CLUSTER, word, f"{what}: {self.cluster.monitor.describe_cluster_state()}{hint}"
+            )
         elections = self.cluster.incidents.elections
         for threshold in thresholds_for_watch(self.settings):
             value = election_value(threshold, elections)
@@ -145,7 +156,7 @@ class WatchSession(Session):
                 continue  # none of them took too long
             result = check_value(threshold, value, "no election showed this step")
             if result.state is not ThresholdState.PASSED:
-                yield ExitReason(EXIT_THRESHOLD, threshold_failure_text(result), Reason.THRESHOLD_FAILED)
+                yield Finding.of_reason(EXIT_THRESHOLD, Reason.THRESHOLD_FAILED, threshold_statement(result))
 
     def requests_sent(self) -> int:
         """Return the number of requests sent to all nodes so far: polls, scrapes and liveness checks."""
@@ -156,11 +167,9 @@ class WatchSession(Session):
         """Bring `watched` up to date for a final verdict."""
         self.cluster.monitor.conclude_observation()
 
-    def page(self) -> ResultPage:
-        self.conclude()
-        return replace(
-            watch_page(self.watched, self.verdict, self.clock()), footer=(f"{self.requests_sent():,} requests sent",)
-        )
+    def page(self, verdict: Verdict) -> ResultPage:
+        page = watch_page(self.watched, verdict, self.clock())
+        return replace(page, footer=(f"{self.requests_sent():,} requests sent",))
 
     async def close(self, *, within_s: float = CLEANUP_TIMEOUT_S) -> None:
         if self._unlisted_task is not None:
@@ -171,8 +180,6 @@ class WatchSession(Session):
         if self.is_open and self.connection is not None:
             self.conclude()
             verdict = self.verdict
-            for reason in verdict.reasons:
-                if reason.code != EXIT_OK:
-                    self.exit_reasons.add(reason.code, reason.text)
-            self.saver.end_watch(self.watched, verdict)
+            self.final_page = self.page(verdict)
+            self.tree.add_part(WatchResult(self.saver.end_watch(self.watched, verdict), verdict))
         await super().close(within_s=within_s)

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from confman_tui import __version__
 from confman_tui.results.formatting import from_iso, iso, rounded
-from confman_tui.results.model import DrillEnded, DrillRound
+from confman_tui.results.model import DrillEnded, DrillRound, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import (
     RECOVERY_STEPS,
     distributions,
@@ -36,7 +37,8 @@ from confman_tui.storage.files.formats import (
     write_rows,
 )
 from confman_tui.storage.files.output_folder import SkippedFileError
-from confman_tui.storage.files.scenario_json import verdict_document
+from confman_tui.storage.files.scenario_json import findings_document, verdict_and_findings_document
+from confman_tui.wording.verdicts import drill_sentence
 
 _COLUMNS = (
     *("round", "fault", "node", "judged", "reason", "detect_s", "claim_s", "elect_s", "agree_s", "first_write_s"),
@@ -66,19 +68,27 @@ def _round_document(round_: DrillRound) -> dict[str, Any]:
 def drill_document(
     drill: DrillEnded, cluster: Mapping[str, Any] | None = None, tier: str | None = None
 ) -> dict[str, Any]:
+    measured = drill.measured
+    verification = measured.verification
     return {
         "version": __version__,
         "cluster": None if cluster is None else cluster_document(cluster),
         "tier": tier,
         "rounds": [_round_document(round_) for round_ in drill.rounds],
         "rolling_restart": _rolling_restart_document(drill) if drill.is_rolling_restart else None,
-        **copied_fields(drill, "protocol", "requests", "failures", "client_stall_s", "stalled_users", "verdict"),
+        "protocol": measured.protocol,
+        **copied_fields(drill.load_totals, "requests", "failures", "client_stall_s", "stalled_users"),
+        "verdict": drill_sentence(drill),
+        "stopped": drill.stopped,
         "spread": distributions(drill.rounds),
-        "verification": verification_document(drill.verification),
-        "reads_verdict": reads_document(drill.reads_verdict),
-        "availability": to_json(drill.availability, 3),
-        "thresholds": to_json(drill.thresholds),
-        **verdict_document(drill),
+        "verification": verification_document(
+            verification if verification is not None and verification.asked else None
+        ),
+        "reads_verdict": reads_document(measured.reads_verdict),
+        "availability": to_json(measured.availability, 3),
+        "thresholds": to_json(measured.thresholds),
+        **verdict_and_findings_document(drill),
+        "own_findings": None if drill.is_saved_verdict else findings_document(drill.own_findings),
     }
 
 
@@ -119,7 +129,8 @@ def _round_fields_only_in_json(round_: DrillRound) -> dict[str, Any]:
     }
 
 
-def read_drill(path: Path) -> DrillEnded:
+def read_drill(path: Path, load: ScenarioResult | None = None) -> DrillEnded:
+    """Read a drill. With the result of its ``load``, its verdict follows from that as it did when the drill ended."""
     try:
         document = read_json(path, "drill")
         verdict = document["verification"]
@@ -129,9 +140,12 @@ def read_drill(path: Path) -> DrillEnded:
             "verification": verification_fields(verdict) if verdict is not None else None,
             "reasons": [{**one, "code": one["exit_code"]} for one in document["reasons"]],
         }
-        return from_json(fields, DrillEnded)
+        drill = from_json({**fields, "own_findings": document.get("own_findings") or (), "load": None}, DrillEnded)
     except INVALID_DOCUMENT_ERRORS as error:
         raise SkippedFileError(f"{path} is not a drill of confman-tui") from error
+    if load is None or document.get("own_findings") is None:
+        return replace(drill, load=load)
+    return DrillEnded(drill.rounds, load=load, own_findings=drill.own_findings, stopped=drill.stopped)
 
 
 def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str, Any]:

@@ -14,9 +14,11 @@ import msgspec
 
 from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.text.encoding import decode_text
-from confman_tui.results.formatting import round_floats
+from confman_tui.results.comparison.experiment_model import Experiment, ExperimentSample
+from confman_tui.results.formatting import one_line, round_floats
 from confman_tui.results.formatting import to_json as to_json
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesPoint
+from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
 
 INVALID_DOCUMENT_ERRORS = (
@@ -92,15 +94,21 @@ def from_json(fields: object, model_class: type[_T]) -> _T:
 
 
 def with_legacy_reasons_fixed(loaded: Any) -> Any:
-    """Fix the short labels of a loaded result's exit reasons, which releases up to 0.2.0 omitted or saved wrongly."""
+    """Bring the reasons of a loaded result, which are saved as text, into the form of findings: each with its short
+    label, which early releases omitted or saved wrongly, and without the name of its drill."""
     match loaded:
         case ExitReason(text=text, word=saved) if saved in ("", Reason.NO_SUCCESS, Reason.DOWNTIME_OVER_LIMIT):
             word = next((word for part, word in _SHORT_REASONS_BY_OLD_TEXT.items() if part in text), saved)
-            return replace(loaded, word=word)
+            return replace(loaded, word=word or Reason(one_line(text.partition(": ")[0], 40)))
         case DrillEnded():
-            return replace(loaded, reasons=tuple(map(with_legacy_reasons_fixed, loaded.reasons)))
+            reasons = (replace(reason, text=reason.text.removeprefix(f"{DRILL_NAME}: ")) for reason in loaded.reasons)
+            return replace(loaded, reasons=tuple(map(with_legacy_reasons_fixed, reasons)))
         case ScenarioResult():
             return replace(loaded, troubles=tuple(map(with_legacy_reasons_fixed, loaded.troubles)))
+        case Experiment():
+            return msgspec.structs.replace(loaded, samples=tuple(map(with_legacy_reasons_fixed, loaded.samples)))
+        case ExperimentSample():
+            return msgspec.structs.replace(loaded, reasons=tuple(map(with_legacy_reasons_fixed, loaded.reasons)))
         case SeriesPoint():
             return replace(loaded, results=tuple(map(with_legacy_reasons_fixed, loaded.results)))
         case RunSeries():

@@ -17,6 +17,7 @@ from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import MAX_SAVED_OPERATIONS, RECORD, OperationLog
 from confman_tui.history.operation import Kind
+from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.storage.files.output_folder import ResultsError, replacing
 
 HISTORY_FILE_NAME = "history.bin.gz"
@@ -65,8 +66,8 @@ class SavedHistory:
 
 def truncation_finding(status: FindingStatus) -> Finding:
     """Return the check result that says that the history had too many operations to be saved in full."""
-    summary = f"truncated at {MAX_SAVED_OPERATIONS:,} operations, so the run can't be checked again in full"
-    return Finding(HISTORY_CHECK, status, summary, metrics={"saved": MAX_SAVED_OPERATIONS})
+    statement = Statement.of(StatementKind.HISTORY_TRUNCATED, saved=MAX_SAVED_OPERATIONS)
+    return Finding(HISTORY_CHECK, status, metrics=statement.values, statements=(statement,))
 
 
 def save_history(folder: Path, history: RunHistory) -> bool:

@@ -4,6 +4,7 @@ model's field names, but times are ISO texts and derived metrics are added. The 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import fields, replace
 from typing import Any
@@ -13,16 +14,18 @@ from confman_tui.cluster.elections import cause_counts
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.percentiles import PERCENTILES, AllPercentiles
+from confman_tui.history.finding import Finding
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
-from confman_tui.load.run_model import Cause, NodeOutcome, OperationOutcome
+from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome, OperationOutcome
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import DrillEnded, NodeMetrics, RunSeries, ScenarioResult
+from confman_tui.results.own_findings import troubles_of
 from confman_tui.results.statistics.repeats import spread_by_metric
 from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.timeline.run_timeline import outages_from_elections
-from confman_tui.results.verdict import short_reason, verdict_of
+from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.settings.options.run_parameters import USED_PARAMETERS
 from confman_tui.storage.files.election_files import (
     election_document,
@@ -34,6 +37,8 @@ from confman_tui.storage.files.election_files import (
     verification_fields,
 )
 from confman_tui.storage.files.formats import copied_fields, from_json, to_json
+from confman_tui.wording.finding_text import worded
+from confman_tui.wording.verdicts import run_note, saved_reason_of, saved_reasons
 
 _DEFAULTS_FOR_EARLY_VERSIONS = {"error_texts": {}, "per_node": {}, "redirected": 0, "stopped_early": False}
 
@@ -66,9 +71,10 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "reads_verdict": reads_document(result.reads_verdict),
         **copied_fields(result, "files", "tier", "workload", "protocol", "fsync", *USED_PARAMETERS),
         **copied_fields(result, "request_timeout_s", "fault_schedule", "note", "run_id", "written_bytes"),
-        **copied_fields(result, "strict", "strict_reads", "remarks", "troubles", "node_names"),
+        **copied_fields(result, "strict", "strict_reads", "remarks", "node_names", "caveat"),
+        "troubles": to_json([saved_reason_of(finding) for finding in troubles_of(result)]),
         "longest_failure_s": rounded(result.longest_failure_s, 3),
-        **copied_fields(outcome, "reads_ok", "writes_ok", "per_node", "error_texts", "stopped_early"),
+        **copied_fields(outcome, "reads_ok", "writes_ok", "per_node", "error_texts", "error_causes", "stopped_early"),
         **copied_fields(outcome, "redirected", "redirect_p50_us", "redirect_max_us"),
         "payload_bytes": result.payload_bytes or None,
         "read_rps": _requests_per_second(outcome.reads_ok, result),
@@ -92,12 +98,14 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "node_metrics": [metrics_document(node) for node in result.node_metrics],
         "node_resources": to_json(result.node_resources),
         "thresholds": to_json(result.thresholds),
-        **verdict_document(result),
+        **verdict_and_findings_document(result),
         "outages": [
             {**_with_iso_time(one, "start"), "fault": _with_iso_time(one.fault, "at")} for one in result.outages
         ],
         "unobserved": [unobserved_document(one) for one in result.unobserved],
+        "node_times": to_json(result.node_times, 3),
         **{metric.name: to_json(value) for metric, value in values_in(result, lambda metric: metric.is_further)},
+        "parts": [scenario_document(part) for part in result.parts],
     }
 
 
@@ -125,12 +133,20 @@ def _with_parsed_time(document: Mapping[str, Any] | None, key: str) -> Any:
     return {**document, key: from_iso(document[key]) if document.get(key) else None}
 
 
-def verdict_document(result: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
-    """Serialize the verdict: its state, exit code, reasons (most severe first) and findings."""
-    verdict = verdict_of(result)
-    reasons = [{"exit_code": one.code, "word": short_reason(one), "text": one.text} for one in verdict.reasons]
-    findings = to_json(findings_of(result))
-    return {"state": str(verdict.state), "exit_code": verdict.exit_code, "reasons": reasons, "findings": findings}
+def verdict_document(verdict: Verdict) -> dict[str, Any]:
+    """Serialize a verdict: its state, exit code and reasons, most severe first."""
+    reasons = [
+        {"exit_code": reason.code, "word": reason.word, "text": reason.text} for reason in saved_reasons(verdict)
+    ]
+    return {"state": str(verdict.state), "exit_code": verdict.exit_code, "reasons": reasons}
+
+
+def findings_document(findings: Iterable[Finding]) -> Any:
+    return to_json([worded(finding) for finding in findings])
+
+
+def verdict_and_findings_document(result: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
+    return {**verdict_document(verdict_of(result)), "findings": findings_document(findings_of(result))}
 
 
 def _requests_per_second(count: int, result: ScenarioResult) -> float | None:
@@ -259,6 +275,7 @@ def _monitoring_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 def result_from(document: Mapping[str, Any]) -> ScenarioResult:
     """Parse JSON written by `scenario_document`. If it is invalid, raise one of `formats.INVALID_DOCUMENT_ERRORS`."""
     result = from_json(result_fields(document), ScenarioResult)
+    result = result if "caveat" in document else _with_caveat_of_old_note(result)
     return result if "outages" in document else replace(result, outages=outages_from_elections(result.elections))
 
 
@@ -271,6 +288,7 @@ def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         uncorrected = {**uncorrected, "histogram": histograms.get("uncorrected", "")}
     outcome = {
         **_DEFAULTS_FOR_EARLY_VERSIONS,
+        "error_causes": _causes_of_old_error_texts(document.get("error_texts", ())),
         **document,
         "started": from_iso(document["start"]),
         "ended": from_iso(document["end"]),
@@ -298,6 +316,20 @@ def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     for last in document.get("repeats", ())[-1:]:  # the document itself has the worst stall of all
         outcome |= {name: last[name] for name in ("client_stall_s", "stalled_users") if name in last}
     return outcome
+
+
+def _causes_of_old_error_texts(texts: Iterable[str]) -> dict[str, Cause]:
+    """Return each error text's cause, which releases up to 0.6.0 saved only as the beginning of the text."""
+    by_text = {text: cause for cause, text in CAUSE_TEXT.items()}
+    causes = {text: by_text.get(text.partition(": ")[0]) for text in texts}
+    causes |= {text: Cause.ERROR_STATUS for text in texts if re.match(r"\d{3} from ", text)}
+    return {text: cause for text, cause in causes.items() if cause is not None}
+
+
+def _with_caveat_of_old_note(result: ScenarioResult) -> ScenarioResult:
+    """Take the note as the caveat if it says more than the findings; releases up to 0.6.0 saved no caveat."""
+    says_more = not result.aborted and result.note != run_note(result.outcome, "", result.trend)
+    return replace(result, caveat=result.note) if says_more else result
 
 
 def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
@@ -328,6 +360,7 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "generator": _convert_if_present(document, "generator", _generator_fields),
         "watch": _convert_if_present(document, "watch", _monitoring_fields),
         "node_metrics": [metrics_fields(node) for node in document.get("node_metrics", ())],
+        "parts": [result_fields(part) for part in document.get("parts", ())],
     }
 
 

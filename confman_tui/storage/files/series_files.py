@@ -25,7 +25,12 @@ from confman_tui.storage.files.formats import (
     write_rows,
 )
 from confman_tui.storage.files.output_folder import SkippedFileError
-from confman_tui.storage.files.scenario_json import result_fields, scenario_document, verdict_document
+from confman_tui.storage.files.scenario_json import (
+    findings_document,
+    result_fields,
+    scenario_document,
+    verdict_and_findings_document,
+)
 
 SERIES_SUFFIXES = ("_users.json", "_payload.json", "_rate.json", "_capacity.json", "-sweep.json")
 _COLUMNS = (
@@ -46,7 +51,8 @@ def series_document(series: RunSeries) -> dict[str, Any]:
         "knee": _throughput_knee_document(series),
         "slopes": _latency_slopes_document(series) if series.kind is SeriesKind.ENTRIES else {},
         "verdict": "; ".join(series_headline_texts(series)),
-        **verdict_document(series),
+        **verdict_and_findings_document(series),
+        "own_findings": findings_document(series.own_findings),
         "points": [
             {"value": point.value, "results": [scenario_document(result) for result in point.results]}
             for point in series.points

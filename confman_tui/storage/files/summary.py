@@ -10,6 +10,7 @@ from statistics import median_low
 from typing import Any
 
 from confman_tui import __version__
+from confman_tui.results.command import CommandResult
 from confman_tui.results.model import ScenarioResult
 from confman_tui.settings import Settings
 from confman_tui.storage.files.election_files import (
@@ -22,7 +23,7 @@ from confman_tui.storage.files.election_files import (
 from confman_tui.storage.files.environment import cluster_document, environment_document
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, is_wrong_schema_error, read_json, write_json
 from confman_tui.storage.files.output_folder import SkippedFileError, path_of
-from confman_tui.storage.files.scenario_json import result_from, scenario_document
+from confman_tui.storage.files.scenario_json import findings_document, result_from, scenario_document, verdict_document
 
 
 def json_document(
@@ -103,3 +104,9 @@ def read_summary(path: Path) -> tuple[ScenarioResult, dict[str, Any]]:
         else:
             why = "is not a summary of confman-tui" if is_wrong_schema_error(error) else "contains invalid values"
         raise SkippedFileError(f"{path} {why}") from error
+
+
+def with_verdict_of_command(document: Mapping[str, Any], command: CommandResult) -> dict[str, Any]:
+    """Return what ``--json`` prints with the command's own findings, and with its verdict at the top level."""
+    own = findings_document(command.findings_outside_parts)
+    return {**document, **verdict_document(command.verdict), "command_findings": own}

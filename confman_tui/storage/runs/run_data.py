@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import reduce
 from typing import Any
 
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, ExitReason, Reason
+from confman_tui.history.finding import Finding
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.statistics.repeats import merge_repeats
+from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.timeline.run_timeline import RunTimeline
-from confman_tui.results.verdict import ABORTED, Verdict, label_of, verdict_of
+from confman_tui.results.verdict import ABORTED, Verdict, label_of, verdict_from_reasons, verdict_of
 from confman_tui.storage.files.series_files import SERIES_SUFFIXES
 from confman_tui.storage.files.timeline_rows import Timeline
 from confman_tui.storage.runs.loader import OpenedRun, open_run
-from confman_tui.storage.runs.run_store import StoredRun, is_in_progress
+from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
 
 _SERIES_FILE_ENDINGS = tuple(ending[1:] for ending in SERIES_SUFFIXES)
 
@@ -50,6 +50,12 @@ class RunData:
     """The verdict to show if the run has no result."""
     system: str = "Confman"
     """The name of the system under test, without its version."""
+    command_findings: tuple[Finding, ...] = ()
+    """What the command that ended with this run has found outside its runs."""
+
+    @property
+    def run_id(self) -> str:
+        return self.id
 
     @property
     def final_result(self) -> ScenarioResult | DrillEnded | RunSeries | None:
@@ -71,7 +77,7 @@ def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
         result = replace(result, outages=events.outages(began, result.outcome.ended))
     if result is not None and not result.node_names:
         result = replace(result, node_names=events.node_names.by_url)
-    repeated = [one for other in earlier if (one := opened.read_or_default(other.result, None)) is not None]
+    repeats = [repeat for other in earlier if (repeat := opened.read_or_default(other.result, None)) is not None]
     environment = opened.read_or_default(lambda: _read_run_environment(run), _environment_from_manifest(manifest))
     if manifest.kind == "watch" and manifest.ended:
         events.extend_to(manifest.ended)
@@ -81,8 +87,8 @@ def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
         label=manifest.label,
         system=manifest.cluster.system,
         complete=manifest.complete or is_in_progress(manifest),
-        result=reduce(merge_repeats, [*repeated, result]) if result is not None else None,
-        drill=opened.drill,
+        result=repeated([*repeats, result]) if result is not None else None,
+        drill=opened.drill and replace(opened.drill, load=result),
         series=opened.series,
         timeline=timeline,
         run_timeline=events,
@@ -91,7 +97,13 @@ def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
         ended=manifest.ended,
         problems=tuple(_problems_of(opened)),
         saved_verdict=saved_verdict(manifest),
+        command_findings=run.command_findings,
     )
+
+
+def load_with_earlier_repeats(run: StoredRun) -> RunData:
+    repeats = RunStore(run.folder.parents[1]).repeats(run)
+    return load_run_data(run, [other for other in repeats if other.manifest.repeat < run.manifest.repeat])
 
 
 def _problems_of(run: OpenedRun) -> Iterator[str]:
@@ -111,10 +123,12 @@ def saved_verdict(manifest: Manifest) -> Verdict:
         return ABORTED
     if manifest.kind != "watch":
         why = "its files can't be read" if manifest.complete else "it is still in progress"
-        return Verdict((ExitReason(EXIT_INCONCLUSIVE, f"the run has no results: {why}", Reason("no results")),))
+        return verdict_from_reasons(
+            [ExitReason(EXIT_INCONCLUSIVE, f"the run has no results: {why}", Reason("no results"))]
+        )
     code = manifest.metrics.exit_code or 0
     labels = tuple(ExitReason(code, label_of(word), Reason(word)) for word in manifest.metrics.reasons)
-    return Verdict(manifest.watch_reasons or labels)  # earlier versions saved only the labels
+    return verdict_from_reasons(manifest.watch_reasons or labels)  # earlier versions saved only the labels
 
 
 def _read_run_environment(run: StoredRun) -> dict[str, Any]:

@@ -15,13 +15,15 @@ import msgspec
 
 from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.core.machine.processes import started_at
+from confman_tui.history.finding import Finding
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import Experiment
+from confman_tui.results.excuses import OVERLOAD_CODES
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest, with_verdict_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.related_runs import EXPERIMENT, PARENT_KINDS, SERIES_KINDS, RelatedRuns, without_copies
-from confman_tui.results.verdict import OVERLOAD_CODES, State
+from confman_tui.results.verdict import State
 from confman_tui.storage.files.drill_files import read_drill
 from confman_tui.storage.files.experiment_json import read_experiment
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_json
@@ -48,6 +50,11 @@ class StoredRun:
     def id(self) -> str:
         return self.manifest.id
 
+    @property
+    def command_findings(self) -> tuple[Finding, ...]:
+        """What the command that ended with this run has found outside its runs."""
+        return () if self.manifest.command is None else self.manifest.command.findings
+
     def siblings(self, manifests: Iterable[Manifest]) -> tuple[StoredRun, ...]:
         """Return a `StoredRun` for each manifest, assuming that its folder is next to this run's folder."""
         return tuple(StoredRun(one, self.folder.parent / one.id) for one in manifests)
@@ -71,7 +78,13 @@ class StoredRun:
 
     def drill(self) -> DrillEnded | None:
         path = self.path_or_none("drill.json") if self.manifest.kind == "drill" else None
-        return None if path is None else read_drill(path)
+        if path is None:
+            return None
+        try:
+            load = self.result()
+        except ResultsError:
+            load = None  # the drill's own file has its verdict too
+        return read_drill(path, load)
 
     def series(self) -> RunSeries | None:
         if self.manifest.kind not in SERIES_KINDS:

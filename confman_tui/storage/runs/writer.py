@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
-from typing import Any
+from functools import partial
+from typing import Any, TypeVar
 
+from confman_tui.history.finding import Finding
 from confman_tui.results.manifest import manifest_fields_of, series_run_metrics, with_verdict_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.own_findings import unsaved_file_finding
 from confman_tui.settings import Settings
 from confman_tui.storage.files.drill_files import save_drill
 from confman_tui.storage.files.election_files import write_lost
@@ -15,6 +18,8 @@ from confman_tui.storage.files.output_folder import reporting_errors
 from confman_tui.storage.files.series_files import save_series
 from confman_tui.storage.files.summary import save_result
 from confman_tui.storage.runs.run_folder import RunFolder
+
+_Parent = TypeVar("_Parent", DrillEnded, RunSeries)
 
 
 @dataclass(slots=True)
@@ -28,6 +33,8 @@ class ResultWriter:
     """Called with a sentence for each file that can't be written."""
     folder: RunFolder | None = None
     """None if the folder could not be created: results are then only published."""
+    publishes: bool = True
+    """False for a result that is saved again after a later one has taken its place in the output folder."""
 
     def save_scenario(self, result: ScenarioResult) -> None:
         """Save one repeat's result in its folder and mark the run complete (for a drill, `write_drill` does that)."""
@@ -35,6 +42,7 @@ class ResultWriter:
             with reporting_errors(self.report_error):
                 files = tuple(map(str, sorted(folder.path.glob("[!.]*"))))
                 save_result(replace(result, files=files), self.settings, self.cluster(), folder.path)
+            with reporting_errors(self.report_error):
                 folder.update(
                     **manifest_fields_of(result), complete=folder.manifest.complete or folder.manifest.kind != "drill"
                 )
@@ -42,6 +50,8 @@ class ResultWriter:
     def publish_scenario(self, result: ScenarioResult, step_stem: str = "") -> ScenarioResult:
         """Write the result to the output folder and return it with the file names. For a series step, whose file names
         start with ``step_stem``, write only the list of lost writes, so that an ordinary run's files are kept."""
+        if not self.publishes:
+            return result
         with reporting_errors(self.report_error):
             if not step_stem:
                 return save_result(result, self.settings, self.cluster())
@@ -49,24 +59,49 @@ class ResultWriter:
                 return replace(result, files=(*result.files, str(lost)))
         return result
 
-    def write_drill(self, result: DrillEnded) -> None:
-        """Save a drill's result in the run's folder and in the output folder."""
-        if folder := self._folder_unless_removed():
-            with reporting_errors(self.report_error):
-                save_drill(result, folder.path, self.settings.tier, self.cluster())
-                folder.update(complete=True, metrics=with_verdict_of(folder.manifest.metrics, result))
-        with reporting_errors(self.report_error):
-            save_drill(result, self.settings.output_dir, self.settings.tier, self.cluster())
+    def write_drill(self, drill: DrillEnded) -> DrillEnded:
+        """Save and publish a drill, and return it with a finding for each file that could not be written."""
+        return self._with_write_errors(drill, ResultWriter._write_drill)
 
     def write_series(self, series: RunSeries, **manifest_changes: Any) -> RunSeries:
-        """Save and publish a series, and return it with the file names."""
+        """Save and publish a series, and return it with the file names, and a finding for each that is missing."""
+        return self._with_write_errors(series, partial(ResultWriter._write_series, manifest_changes=manifest_changes))
+
+    def _with_write_errors(self, parent: _Parent, write: Callable[[ResultWriter, _Parent], _Parent]) -> _Parent:
+        """Write the files and, if one fails, once more: the verdict in the others must say that it is missing."""
+        errors: list[str] = []
+        parent = write(replace(self, report_error=errors.append), parent)
+        for message in errors:
+            self.report_error(message)
+        found: list[Finding] = [
+            finding for finding in map(unsaved_file_finding, errors) if finding not in parent.own_findings
+        ]
+        if not found:
+            return parent
+        parent = replace(parent, own_findings=(*parent.own_findings, *found))
+        return write(replace(self, report_error=errors.append), parent)
+
+    def _write_drill(self, drill: DrillEnded) -> DrillEnded:
+        if folder := self._folder_unless_removed():
+            with reporting_errors(self.report_error):
+                save_drill(drill, folder.path, self.settings.tier, self.cluster())
+            with reporting_errors(self.report_error):
+                folder.update(complete=True, metrics=with_verdict_of(folder.manifest.metrics, drill))
+        if self.publishes:
+            with reporting_errors(self.report_error):
+                save_drill(drill, self.settings.output_dir, self.settings.tier, self.cluster())
+        return drill
+
+    def _write_series(self, series: RunSeries, manifest_changes: Mapping[str, Any]) -> RunSeries:
         if folder := self._folder_unless_removed():
             with reporting_errors(self.report_error):
                 save_series(replace(series, files=()), self.settings, self.cluster(), folder.path)
+            with reporting_errors(self.report_error):
                 metrics = series_run_metrics(series)
                 folder.update(complete=True, stopped_early=series.stopped_early, metrics=metrics, **manifest_changes)
-        with reporting_errors(self.report_error):
-            return save_series(series, self.settings, self.cluster())
+        if self.publishes:
+            with reporting_errors(self.report_error):
+                return save_series(series, self.settings, self.cluster())
         return series
 
     def _folder_unless_removed(self) -> RunFolder | None:

@@ -2,20 +2,21 @@
 
 from __future__ import annotations
 
-import shlex
 import sys
-from pathlib import Path
 
-from confman_tui.core.errors import EXIT_NO_CLUSTER
-from confman_tui.presentation.building.run_pages import session_pages
+from confman_tui.core.errors import EXIT_CRASH, EXIT_NO_CLUSTER, Reason
+from confman_tui.history.finding import Finding
+from confman_tui.presentation.building.advice import command_line
+from confman_tui.presentation.building.command_pages import command_pages
 from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
+from confman_tui.results.command import CommandResult
 from confman_tui.results.monitoring_text import monitoring_headline_text
+from confman_tui.results.own_findings import INTERRUPTION
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Phase, ProgressMade
 from confman_tui.session.experiment.plan import ExperimentPlan
-from confman_tui.settings.options.results import DEFAULT_OUTPUT_DIR
-from confman_tui.settings.setting import PROGRAM
+from confman_tui.settings.setting import RUNS
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.screens.confirm import ConfirmDialog
@@ -42,15 +43,14 @@ class QuitActions(BaseApp):
         super().__init__(session, options, lag=lag)
         self.shutdown_problems: list[str] = []
 
-    def summary(self) -> str:
-        """Return what a headless run would print: every run of the session, numbered."""
-        state = self.state
-        pages = session_pages(state.ended_runs, list(state.exit_reasons), numbered=len(state.ended_runs) > 1)
-        ids = [getattr(load or result, "run_id", "") for result, load in state.ended_runs]
-        command = [PROGRAM, "runs", "show", ids[0] if len(ids) == 1 and ids[0] else "ID"]
-        if self.options.output_dir != Path(DEFAULT_OUTPUT_DIR):
-            command.append(f"--output-dir={self.options.output_dir}")
-        return brief_text(pages, shlex.join(command), terminal_of(sys.stdout) or PLAIN)
+    def summary(self, result: CommandResult) -> str:
+        """Return what a headless run would print: every run of the session, numbered, and what happened between."""
+        if not (result.results or any(finding.check for finding in result.own_findings)):
+            return ""
+        pages = command_pages(result, numbered=len(result.parts) > 1)
+        run_id = result.id_to_show
+        details_in = command_line(RUNS, "show", run_id, output_dir=self.options.output_dir) if run_id else ""
+        return brief_text(pages, details_in, terminal_of(sys.stdout) or PLAIN)
 
     def exit_message(self) -> str:
         """Return a line to print after the summary: the ``watch`` command's result, and shutdown problems, if any."""
@@ -124,10 +124,16 @@ class QuitActions(BaseApp):
         self.close_app()
 
     def close_app(self) -> None:
-        """Exit the Textual app with the final exit code: the last step of quitting."""
-        reasons = self.state.exit_reasons
+        """Exit the Textual app: the last step of quitting."""
+        self.exit()
+
+    def findings(self) -> list[Finding]:
+        """Return what only the TUI knows of the command: that it crashed, got a signal, or found no cluster."""
+        findings = []
+        if self.crash is not None:
+            findings.append(Finding.of_reason(EXIT_CRASH, Reason.ABORTED, f"{type(self.crash).__name__}: {self.crash}"))
         if self.signal_exit_code is not None:
-            reasons.add(self.signal_exit_code, "interrupted", printed=True)
+            findings.append(INTERRUPTION)
         if self.state.misses_cluster and self.next_experiment is None:
-            reasons.add(EXIT_NO_CLUSTER, "no cluster was found", printed=True)
-        self.exit(self.state.exit_code)
+            findings.append(Finding.of_reason(EXIT_NO_CLUSTER, Reason.ABORTED, "no cluster was found"))
+        return findings

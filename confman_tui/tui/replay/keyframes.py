@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import copy
 from bisect import bisect_right
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from confman_tui.cluster.elections import Election
 from confman_tui.session.event_log.replay import RecordedEvents
@@ -39,9 +38,7 @@ class Keyframe:
         self.window_fitter.apply(event, self.state)
 
     def copy(self) -> Keyframe:
-        state = self.state
-        reasons = copy.deepcopy(state.exit_reasons)
-        clone = Keyframe(replace(state.copy(), exit_reasons=reasons))
+        clone = Keyframe(self.state.copy())
         clone.history = self.history.copy()
         clone.window.current_run = self.window.current_run
         if (run := self.window.fitted_run) is not None:

@@ -82,12 +82,12 @@ class RunRow:
         if pieces is None and self.manifest is not None:
             # the glyph says the state where the reason needs the room
             just_passed = self.marker is RunMarker.PASSED and self.manifest.kind != EXPERIMENT
-            pieces = "passed" if just_passed else clean(label_of(self.manifest.metrics.verdict), 80)
+            pieces = "passed" if just_passed else clean(label_of(self.manifest.listed_metrics.verdict), 80)
         return pieces or ""
 
 
 def verdict_marker(manifest: Manifest) -> RunMarker:
-    metrics = manifest.metrics
+    metrics = manifest.listed_metrics
     if metrics.state:
         marked = RunMarker.STOPPED if manifest.stopped_early else RunMarker.WARNING
         markers = {"passed": RunMarker.PASSED, "failed": RunMarker.FAILED, "marked": marked}

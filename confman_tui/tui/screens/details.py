@@ -98,7 +98,7 @@ class DetailsDialog(ResultDialog):
         )
         self.write(
             "rest",
-            tables.failures_table(row.failures_by_cause, row.error_texts, row.requests),
+            tables.failures_table(row.failures_by_cause, row, row.requests),
             tables.requests_per_node_table(row.requests_per_node, name),
             tables.requests_per_member_table(row.requests_per_member),
         )

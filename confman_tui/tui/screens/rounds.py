@@ -44,7 +44,7 @@ class RoundsDialog(ResultDialog):
         return len(self._state.drill_rounds), self._state.drill_ended
 
     def update_content(self) -> None:
-        state, load = self._state, self._state.drill_row.result
+        state = self._state
         done, names = state.drill_rounds, NodeNames(state.names)
         if any(one.rolling for one in done):
             self.query_one(Box).border_title = "rolling restart"
@@ -55,7 +55,9 @@ class RoundsDialog(ResultDialog):
             self.write("rounds", rounds_table(done, names), recovery_table(done, names), bars)
             self.write("rest")
         else:
-            page = drill_page(state.drill_ended, load and replace(load, node_names=load.node_names or state.names))
+            load = state.drill_ended.load
+            named_load = load and replace(load, node_names=load.node_names or state.names)
+            page = drill_page(replace(state.drill_ended, load=named_load))
             self.write("verdict", head_block(page))
             self.write("rounds", *sections_in(page, "wide"), bars)
             self.write("rest", *sections_in(page, "column"), caveats_block(page))

@@ -15,6 +15,7 @@ from confman_tui.session import event_text
 from confman_tui.session.event_text import EventLine
 from confman_tui.session.event_text import Topic as Topic
 from confman_tui.session.events import (
+    CheckEnded,
     DeferredRunDropped,
     ElectionMeasured,
     Event,
@@ -22,8 +23,10 @@ from confman_tui.session.events import (
     FaultCaused,
     LeftoversFound,
     Level,
+    NoticeGiven,
     RunDeferred,
     WindowClosed,
+    WindowRevised,
 )
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui import numbers
@@ -31,6 +34,7 @@ from confman_tui.tui.election_card import election_duration_s
 from confman_tui.tui.election_card import election_summary_text as election_text
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean
+from confman_tui.wording.finding_text import statements_text
 
 MAX_LINES = 2_000
 
@@ -148,7 +152,7 @@ def _election_step_node(event: Event) -> str | None:
             return fact.node
         case FaultCaused(fault) if fault.kind in ALL_FAULTS:
             return fault.node
-        case WindowClosed():
+        case WindowClosed() | WindowRevised():
             return ""
         case _:
             return None
@@ -173,16 +177,23 @@ def log_line_for(
     logged."""
     if isinstance(event, ElectionMeasured):
         return election_line(event.election, names)
-    line = event_text.log_line_of(event, lambda node: name_of(node, names), logged_elections, now)
+    shown = NodeNames(names)
+    is_worded = isinstance(event, CheckEnded)
+    line = event_text.log_line_of(
+        event, shown if is_worded else lambda node: name_of(node, names), logged_elections, now
+    )
     if line is None:
         return None
     way_out = "; 'remove leftovers' deletes them" if isinstance(event, LeftoversFound) else ""
     fact = event if isinstance(event, FactObserved) else None
-    text = clean(NodeNames(names).resolve(line.text)) + way_out
+    if isinstance(event, NoticeGiven) and event.statement is not None:
+        text = statements_text([event.statement], shown) or line.text
+    else:
+        text = line.text if is_worded else shown.resolve(line.text)
     return LogLine(
         line.at,
         line.glyph,
-        text,
+        clean(text) + way_out,
         line.topic,
         line.level,
         election_step_node=_election_step_node(event),

@@ -39,6 +39,7 @@ class Row:
     requests: int = 0
     failures_by_cause: Counter[Cause] = field(default_factory=Counter)
     error_texts: Counter[str] = field(default_factory=Counter)
+    error_causes: dict[str, Cause] = field(default_factory=dict)
     requests_per_node: Counter[str] = field(default_factory=Counter)
     requests_per_member: Counter[str] = field(default_factory=Counter)
     max_latency_us: int | None = None
@@ -60,6 +61,7 @@ class Row:
         self.requests = 0
         self.failures_by_cause = Counter()
         self.error_texts = Counter()
+        self.error_causes = {}
         self.requests_per_node = Counter()
         self.requests_per_member = Counter()
         self.max_latency_us = None
@@ -74,6 +76,7 @@ class Row:
         self.requests += sample.ok + sample.failures
         self.failures_by_cause.update(sample.failed)
         self.error_texts.update(sample.error_texts)
+        self.error_causes.update(sample.error_causes)
         self.requests_per_node.update(sample.per_node)
         self.requests_per_member.update(sample.per_member)
         self.recent_latencies.append(LatencyBuckets(sample.latencies))
@@ -94,6 +97,7 @@ class Row:
             self,
             failures_by_cause=Counter(self.failures_by_cause),
             error_texts=Counter(self.error_texts),
+            error_causes=dict(self.error_causes),
             requests_per_node=Counter(self.requests_per_node),
             requests_per_member=Counter(self.requests_per_member),
             recent_latencies=deque(self.recent_latencies, maxlen=LIVE_HISTOGRAM_WINDOW_S),

@@ -11,10 +11,8 @@ from confman_tui.cluster.node_logs import BoundedLog
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.states import ClusterView
 from confman_tui.cluster.watch_summary import WatchSummary
-from confman_tui.core.errors import EXIT_NO_CLUSTER
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import SecondSample
-from confman_tui.presentation.building.run_pages import EndedRun
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult, ThresholdOutcome
 from confman_tui.session.events import (
     ConfigurationChanged,
@@ -24,7 +22,6 @@ from confman_tui.session.events import (
     RunDeferred,
     WatchModeChanged,
 )
-from confman_tui.session.exit_reasons import ExitReasons
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.tui.state.event_log import EventLog
 from confman_tui.tui.state.rows import DRILL_SCENARIO, Row, RowStatus
@@ -120,8 +117,6 @@ class UiState:
     drill_rounds: tuple[DrillRound, ...] = ()
     drill_ended: DrillEnded | None = None
     """The last drill's verdict; None while one runs."""
-    ended_runs: tuple[EndedRun, ...] = ()
-    """Everything that the session has run, in order, for the summary on quitting."""
     batch: Batch = field(default_factory=Batch)
     last_result: ScenarioResult | None = None
     """The last run's result, until something new runs."""
@@ -131,14 +126,8 @@ class UiState:
     """The namespaces that an earlier run did not clean up."""
     log: EventLog = field(default_factory=EventLog)
     cluster_found: bool = False
-    exit_reasons: ExitReasons = field(default_factory=ExitReasons)
     event_count: int = 0
     """The number of events so far, without periodic status updates; shows how far a frozen view is behind."""
-
-    @property
-    def exit_code(self) -> int:
-        reasons = self.exit_reasons
-        return reasons.exit_code_with(EXIT_NO_CLUSTER) if self.misses_cluster else reasons.exit_code
 
     @property
     def misses_cluster(self) -> bool:

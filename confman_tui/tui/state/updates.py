@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from confman_tui.history.write_verdict import BrokenKey
-from confman_tui.results.late_phantoms import result_with_phantoms
+from confman_tui.results.late_phantoms import amended_by_late_writes
 from confman_tui.results.model import RunSeries, ScenarioResult
-from confman_tui.results.statistics.repeats import repetitions_of
+from confman_tui.results.tree import with_run
 from confman_tui.session.events import (
     ClusterChanged,
     ConfigurationChanged,
@@ -31,6 +30,7 @@ from confman_tui.session.events import (
     PhaseChanged,
     ProgressMade,
     RateChanged,
+    RunAmended,
     RunDeferred,
     SampleRecorded,
     ScenarioEnded,
@@ -45,7 +45,7 @@ from confman_tui.session.events import (
 from confman_tui.settings.scenarios import WORKLOAD_HOTKEY
 from confman_tui.tui.node_names import display_names
 from confman_tui.tui.state.event_log import election_line, log_line_for
-from confman_tui.tui.state.rows import DRILL_SCENARIO, RowStatus, has_a_rate, workload_row
+from confman_tui.tui.state.rows import RowStatus, has_a_rate, workload_row
 from confman_tui.tui.state.ui_state import Batch, UiState
 
 MAX_ELECTIONS = 500
@@ -63,21 +63,6 @@ def _mark_rows_queued(state: UiState, names: Sequence[str]) -> None:
         row = state.rows.get(name)
         if row is not None and row.status is not RowStatus.RUNNING:
             row.status = RowStatus.QUEUED
-
-
-def store_result(state: UiState, result: ScenarioResult | DrillEnded | RunSeries) -> None:
-    """Add a result to the session's runs, in the place of those that it includes: earlier repeats, a series' steps, or
-    a drill's load."""
-    runs = result.results if isinstance(result, RunSeries) else [result] if isinstance(result, ScenarioResult) else []
-    included = {repeat.started for run in runs for repeat in repetitions_of(run)}
-    load = state.drill_row.result if isinstance(result, DrillEnded) else None
-    if not (isinstance(result, ScenarioResult) and result.catalogue_name == DRILL_SCENARIO.name):
-        kept = (
-            one
-            for one in state.ended_runs
-            if not (isinstance(one[0], ScenarioResult) and one[0].outcome.started in included)
-        )
-        state.ended_runs = (*kept, (result, load))
 
 
 def _unmark_queued_rows(state: UiState, names: Sequence[str]) -> None:
@@ -155,7 +140,6 @@ def _apply_reading(state: UiState, event: Event) -> bool:
 
 def _end_series(state: UiState, series: RunSeries) -> None:
     state.series = series
-    store_result(state, series)
     # the last trial of a search is usually one that failed
     if series.capacity is not None and (at := series.capacity.best_trial_index) is not None:
         best = series.points[at].results[0]
@@ -166,7 +150,6 @@ def _end_series(state: UiState, series: RunSeries) -> None:
 
 
 def _apply_event(state: UiState, event: Event) -> None:
-    state.exit_reasons.add_from_event(event)
     match event:
         case PhaseChanged():
             _change_phase(state, event)
@@ -184,14 +167,16 @@ def _apply_event(state: UiState, event: Event) -> None:
                 state.ongoing_election = None
             state.elections = [known for known in state.elections if known.origin != election.origin]
             state.elections = [*state.elections, election][-MAX_ELECTIONS:]
-        case LateWritesFound(name, keys=keys):
-            _add_late_writes(state, name, keys)
+        case RunAmended(run):
+            _replace_run(state, run)
+        case LateWritesFound(name, keys=keys, is_amended=False) if state.last_result and state.last_result.name == name:
+            _replace_run(state, amended_by_late_writes(state.last_result, keys))
         case DrillRoundEnded(ended):
             before = state.drill_rounds if state.drill_ended is None else ()
             state.drill_rounds, state.drill_ended = (*before, ended), None
         case DrillEnded():
-            state.drill_rounds, state.drill_ended = event.rounds, event
-            store_result(state, event)
+            state.drill_rounds = event.rounds
+            state.drill_ended = replace(event, load=event.load or state.drill_row.result)
         case SeriesStepEnded(series):
             state.series = series
         case SeriesEnded(series):
@@ -202,17 +187,17 @@ def _apply_event(state: UiState, event: Event) -> None:
             _apply_run_event(state, event)
 
 
-def _add_late_writes(state: UiState, name: str, keys: Sequence[BrokenKey]) -> None:
-    """Add to scenario ``name``'s result the keys of rejected writes that appeared after its verification."""
-    together = tuple(result_with_phantoms(one, keys) if one.name == name else one for one in state.batch.results)
-    state.batch = replace(state.batch, results=together)
-    for row in state.shown_rows:
-        if row.result is not None and row.result.name == name:
-            before, result = row.result, result_with_phantoms(row.result, keys)
-            row.end(result)
-            if state.last_result is not None and state.last_result.name == name:
-                state.last_result, state.thresholds = result, row.thresholds
-            state.ended_runs = tuple((result if one is before else one, load) for one, load in state.ended_runs)
+def _replace_run(state: UiState, run: ScenarioResult) -> None:
+    """Show the run's new result wherever its old one is shown, by itself or as a part."""
+    state.batch = replace(state.batch, results=tuple(with_run(result, run) for result in state.batch.results))
+    for row in (*state.rows.values(), state.drill_row):
+        if row.result is not None and (amended := with_run(row.result, run)) is not row.result:
+            row.end(amended)
+    if state.last_result is not None:
+        state.last_result = with_run(state.last_result, run)
+        state.thresholds = state.last_result.thresholds
+    state.drill_ended = state.drill_ended and with_run(state.drill_ended, run)
+    state.series = state.series and with_run(state.series, run)
 
 
 def _start_run(state: UiState, event: ScenarioStarted) -> None:
@@ -262,7 +247,6 @@ def _apply_run_event(state: UiState, event: Event) -> None:
             state.generator_bound = None
             state.last_result, state.thresholds = result, result.thresholds
             state.batch = state.batch.with_result(result)
-            store_result(state, result)
             if (row := state.row(result.catalogue_name)) is not None:
                 row.end(result)
 

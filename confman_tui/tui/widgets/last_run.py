@@ -8,7 +8,8 @@ from operator import is_
 
 from textual.content import Content
 
-from confman_tui.core.errors import EXIT_OK, ExitReason, Reason
+from confman_tui.core.errors import EXIT_OK, Reason
+from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline
 from confman_tui.presentation.page import Headline
 from confman_tui.results.model import ScenarioResult
@@ -36,7 +37,7 @@ def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
     if not (batch.finished and batch.results):
         return []
     whole = batch.ended_count == len(batch.names)
-    outside = () if whole else [ExitReason(EXIT_OK, "", Reason.STOPPED_EARLY)]
+    outside = () if whole else [Finding.of_reason(EXIT_OK, Reason.STOPPED_EARLY, "")]
     head = _headline(lambda: scenarios_headline(batch.results, outside), *batch.results, whole)
     count = f"all {batch.ended_count}" if whole else f"{batch.ended_count} of {len(batch.names)}"
     # a headline of several starts with their number
@@ -47,7 +48,7 @@ def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
 def result_parts(state: UiState, result: ScenarioResult, look: ThemeStyles) -> list[Part]:
     """Return the text parts with the verdict and metrics of a run, or of the drill whose load it was."""
     drill = state.last_drill
-    return verdict_parts(_headline(lambda: headline_of(drill or result, result), drill, result), result.name, look)
+    return verdict_parts(_headline(lambda: headline_of(drill or result), drill, result), result.name, look)
 
 
 class LastRun(FrameLines):

@@ -15,6 +15,7 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.systems.interface import Access
+from confman_tui.wording.finding_text import finding_text
 from tests.support.operations import log_of, put
 
 A, B, C, D = NODES = tuple(f"http://127.0.0.1:{port}" for port in (1, 2, 3, 4))
@@ -97,7 +98,7 @@ async def test_a_phantom_is_handed_on_by_name():
 
 async def test_writes_that_were_not_read_back_do_not_pass():
     finding = durability_finding(await verify(Store(), written(), [A], mode="off"))
-    assert (finding.status, finding.summary) == ("warning", "not verified (--verify off)")
+    assert (finding.status, finding_text(finding)) == ("warning", "not verified (--verify off)")
 
 
 async def test_a_refused_delete_can_not_appear_late():

@@ -15,6 +15,7 @@ from confman_tui.history.finding import FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.history.write_verdict import Breach, UnreadNode
+from confman_tui.wording.finding_text import finding_text
 from tests.support.operations import put
 from tests.support.simulation.loop import simulated_now
 from tests.support.troubled_confman import BLOB_MISSING, TroubledConfman
@@ -59,7 +60,7 @@ async def test_a_write_that_no_node_returns_is_lost_and_named_with_the_answer():
     found = await read_back(failing(BLOB_MISSING, 0, 1, 2))
     assert (found.checked, found.nodes_read, found.lost, found.unreadable) == (WRITES, 3, 1, 1)
     assert [(one.key, one.breach) for one in found.broken] == [("/".join(BAD), Breach.UNREADABLE)]
-    summary = durability_finding(found).summary
+    summary = finding_text(durability_finding(found))
     assert summary.startswith("1 acknowledged write unreadable")
     assert "bench-small-000/key-3: 503 from" in summary
     assert "Blob temporarily unavailable" in summary

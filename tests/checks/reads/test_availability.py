@@ -52,7 +52,9 @@ def test_a_node_that_answers_polls_and_refuses_reads_is_counted():
         for node in NODES:
             kept = outcome if node == A else WriteOutcome.ACKNOWLEDGED
             found.record_read(register_read("k", node, node, float(number), number + 0.01, kept))
-    assert seconds(found) == pytest.approx([4.0, 0.0, 0.0], abs=0.01)
+    by_reads = [node.unserved_s for node in found.between(0.0, 20.0, Basis.READS)]
+    assert by_reads == pytest.approx([4.0, 0.0, 0.0], abs=0.01)
+    assert seconds(found) == pytest.approx([1.5, 0.0, 0.0], abs=0.01), "only that long did it not answer polls"
 
 
 def test_a_node_that_is_away_at_the_end_is_counted_until_then():

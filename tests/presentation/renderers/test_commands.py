@@ -11,7 +11,8 @@ import pytest
 from confman_tui.cli import main
 from confman_tui.core.errors import UsageError
 from confman_tui.presentation.commands.report import run_report
-from confman_tui.presentation.commands.report_files import STEP_SUMMARY_VARIABLE, write_reports_for_own_runs
+from confman_tui.presentation.commands.report_files import STEP_SUMMARY_VARIABLE, write_command_reports
+from confman_tui.results.command import CommandResult
 from confman_tui.results.model import ThresholdOutcome, ThresholdState, Unit
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
@@ -87,7 +88,7 @@ def test_a_report_after_the_runs_goes_to_the_named_file_with_all_of_them(tmp_pat
         keep(tmp_path, name, writer_pid=os.getpid())
     file = tmp_path / "new" / "junit.xml"
     formats = resolve("bench", {"headless": True, "report": [str(file)]}, {}).settings.reports
-    assert list(write_reports_for_own_runs(tmp_path, formats, START - 1, {})) == [f"report: {file}"]
+    assert write_command_reports(tmp_path, formats, START - 1, {}, CommandResult())[1] == [f"report: {file}"]
     assert len(ElementTree.parse(file).findall("testsuite")) == 2
     with pytest.raises(UsageError, match=r"ends in \.html, \.md or \.xml"):
         resolve("bench", {"headless": True, "report": ["x.pdf"]}, {})
@@ -204,11 +205,8 @@ def test_a_program_reports_on_its_own_runs(tmp_path):
     keep(tmp_path, "step", seconds=5, parent="series", **mine)
     first, last = (keep(tmp_path, f"repeat-{n}", seconds=5, group="repeat-1", repeat=n, **mine) for n in (1, 2))
     summary = tmp_path / "summary.md"
-    lines = list(
-        write_reports_for_own_runs(
-            tmp_path, ("html", "junit", "markdown"), START + 5, {STEP_SUMMARY_VARIABLE: str(summary)}
-        )
-    )
+    environ = {STEP_SUMMARY_VARIABLE: str(summary)}
+    _, lines = write_command_reports(tmp_path, ("html", "junit", "markdown"), START + 5, environ, CommandResult())
     names = ("report.html", "report.xml", "report.md")
     assert lines == [*(f"report: {last.folder / name}" for name in names), "report: appended to GITHUB_STEP_SUMMARY"]
     assert not (first.folder / "report.html").exists()

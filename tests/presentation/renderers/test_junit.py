@@ -75,7 +75,7 @@ def test_drills_series_and_runs_that_were_cut_off():
         RunData("cut", complete=False),
     )
     assert [case[2] for case in found] == ["failure", "failure", "passed", "skipped", "skipped", "error"]
-    assert found[1][3] == "round 1: 7.2 s write downtime"
+    assert found[1][3] == "drill: round 1: 7.2 s write downtime"
     assert [case[0] for case in found[3:]] == [
         *("confman-tui.read-10u.1 user", "confman-tui.read-10u.10 users", "confman-tui.scenario"),
     ]

@@ -12,7 +12,7 @@ from confman_tui.load.run_model import Cause
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.tables.results_table import peak_throughput_lines
 from confman_tui.results.model import Trend
-from confman_tui.results.verdict import run_note
+from confman_tui.wording.verdicts import run_note
 from tests.support import result_samples
 from tests.support.pages import in_pipe, unwrapped
 
@@ -136,7 +136,8 @@ def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately():
 @pytest.mark.parametrize("cause", ["", "its writes were about to use up the cluster's quota"])
 def test_what_stopped_a_run_is_said_beside_other_warnings(cause, trend):
     outcome = result_samples.outcome(stopped_early=True)
-    page = scenarios_page([result_samples.result(outcome=outcome, trend=trend, note=run_note(outcome, cause, trend))])
+    note = run_note(outcome, cause, trend)
+    page = scenarios_page([result_samples.result(outcome=outcome, trend=trend, note=note, caveat=cause)])
     notes = [one.cause for one in page.notes if one.kind == "stopped early"]
     assert [cause in text for text in notes] == [True] * bool(cause)
 
@@ -271,7 +272,10 @@ def test_returns_and_nodes_without_reads_are_named_where_there_were_any():
 
 def test_redirects_that_led_away_are_named_with_their_target():
     texts = {"redirected away: 302 to http://foreign:80": 30, "redirected away: further texts": 10, "timeout": 90}
-    outcome = result_samples.outcome(failures_by_cause={Cause.REDIRECTED_AWAY: 40}, error_texts=texts)
+    causes = dict(zip(texts, (Cause.REDIRECTED_AWAY, Cause.REDIRECTED_AWAY, Cause.TIMEOUT), strict=True))
+    outcome = result_samples.outcome(
+        failures_by_cause={Cause.REDIRECTED_AWAY: 40}, error_texts=texts, error_causes=causes
+    )
     said = "· 40 requests redirected to none of the nodes and not sent there, most by 302 to"
     assert said in in_pipe(result_samples.result(outcome=outcome))
     assert "redirected to none" not in in_pipe(result_samples.result())

@@ -14,11 +14,10 @@ from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError
 from confman_tui.results.comparison.text import summary_line
 from confman_tui.results.manifest import ClusterInfo, MonitoringInfo
-from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.storage.runs.run_store import StoredRun
 from tests.support.compared_runs import MACHINE, in_turn, keep, keep_drill, result_of_seed, rounds_of
 from tests.support.pages import comparison_text
-from tests.support.result_samples import NODES, START, election, outcome
+from tests.support.result_samples import NODES, START, as_repeats, election, outcome
 
 
 def runs(folder, name, seeds, manifest=None, **how):
@@ -74,7 +73,7 @@ def test_repeats_in_one_file_are_one_sample(tmp_path):
             one = result_of_seed(seed, **how)
             moved = replace(one.outcome, started=START + 100 * number, ended=START + 100 * number + 15)
             one = replace(one, outcome=moved)
-            whole = one if whole is None else merge_repeats(whole, one)
+            whole = one if whole is None else as_repeats(whole, one)
         return whole
 
     found = compare_runs(

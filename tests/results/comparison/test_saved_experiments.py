@@ -55,7 +55,8 @@ def test_its_reports(command):
     assert "| metric | A | B | change |" in text
     assert "smallest detectable change" in text
     assert "<i>" not in page + text
-    assert ElementTree.fromstring(junit).find(".//failure").get("type") == "worse"
+    assert ElementTree.fromstring(junit).find(".//failure") is None, "without --fail-on, the command does not fail"
+    assert "worse" in ElementTree.fromstring(junit).find(".//skipped").get("message")
 
 
 @pytest.mark.parametrize("words", [("compare", "latest", "A1"), ("report", "latest", "A1"), ("export", "latest")])

@@ -2,7 +2,6 @@
 
 import json
 from dataclasses import replace
-from functools import reduce
 from pathlib import Path
 
 import pytest
@@ -13,7 +12,7 @@ from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Ver
 from confman_tui.presentation.tables.result_notes import comparison_line, first_seconds_line
 from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.model import Outage, RateChange, RunFault, ThresholdState
-from confman_tui.results.statistics.repeats import median_of, merge_repeats, spread_by_metric, values_of
+from confman_tui.results.statistics.repeats import median_of, spread_by_metric, values_of
 from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse
@@ -25,6 +24,7 @@ from confman_tui.storage.previous_run import PreviousRun
 from confman_tui.storage.runs.manifest_file import write_manifest
 from tests.support import compared_runs, result_samples
 from tests.support.pages import in_pipe, unwrapped
+from tests.support.result_samples import as_repeats
 
 
 def test_repeats_hold_each_run_and_their_spread():
@@ -56,14 +56,14 @@ def test_repeats_hold_each_run_and_their_spread():
 def test_a_threshold_has_the_worst_value_of_all_runs(text, values, state, worst):
     threshold = parse(text)
     runs = [replace(result_samples.run(100), thresholds=(check_value(threshold, value),)) for value in values]
-    [found] = reduce(merge_repeats, runs).thresholds
+    [found] = as_repeats(*runs).thresholds
     assert (found.state, found.value) == (state, worst)
     assert [run.thresholds[0].state for run in runs][-1] is ThresholdState.PASSED, "the last run's own stays"
 
 
 def test_a_run_without_success_fails_all_of_them():
     nothing = replace(result_samples.run(100), outcome=result_samples.outcome(requests=5, failures=5))
-    assert verdict_of(merge_repeats(nothing, result_samples.run(100))).exit_code == EXIT_NO_SUCCESS
+    assert verdict_of(as_repeats(nothing, result_samples.run(100))).exit_code == EXIT_NO_SUCCESS
 
 
 def test_a_single_run_has_no_repeats():
@@ -74,16 +74,16 @@ def test_a_single_run_has_no_repeats():
 def test_a_write_lost_in_any_run_is_never_forgotten():
     lost = Verification(acknowledged=10, checked=10, lost=1, broken=(BrokenKey("bench-small-000/a", Breach.LOST),))
     first = replace(result_samples.result(), verification=lost)
-    whole = merge_repeats(first, result_samples.result())
+    whole = as_repeats(first, result_samples.result())
     assert whole.verification is not None
     assert (whole.verification.lost, whole.verification.acknowledged) == (1, 1330)
     assert whole.verification.lost_keys == lost.lost_keys
     assert len(whole.elections) == 2
     behind = (UnreadNode(result_samples.NODES[2], "not ready for 30 s"),)
-    again = merge_repeats(whole, replace(result_samples.result(), verification=replace(lost, without=behind)))
+    again = as_repeats(whole, replace(result_samples.result(), verification=replace(lost, without=behind)))
     assert again.verification is not None
     assert again.verification.without == behind
-    unverified = merge_repeats(replace(first, verification=None), replace(first, verification=None))
+    unverified = as_repeats(replace(first, verification=None), replace(first, verification=None))
     assert unverified.verification is None
 
 
@@ -94,23 +94,23 @@ def test_a_stale_read_of_any_run_is_never_forgotten():
     )  # fmt: skip
     fresh = ReadsVerdict(reads=60, registers=3, linearizable=True, enough=True)
     first = replace(result_samples.result(), reads_verdict=stale)
-    whole = merge_repeats(first, replace(result_samples.result(), reads_verdict=fresh)).reads_verdict
+    whole = as_repeats(first, replace(result_samples.result(), reads_verdict=fresh)).reads_verdict
     assert whole == replace(stale, reads=110, registers=6)
-    assert merge_repeats(first, result_samples.result()).reads_verdict == stale
+    assert as_repeats(first, result_samples.result()).reads_verdict == stale
 
 
 def test_a_run_that_was_stopped_counts_for_no_spread():
-    whole = merge_repeats(result_samples.repeated([100, 104]), result_samples.run(30, stopped_early=True))
+    whole = as_repeats(result_samples.repeated([100, 104]), result_samples.run(30, stopped_early=True))
     assert values_of(whole, "rps") == [100, 104]
     assert len(whole.repeats) == 3
-    only = merge_repeats(result_samples.run(30, stopped_early=True), result_samples.run(20, stopped_early=True))
+    only = as_repeats(result_samples.run(30, stopped_early=True), result_samples.run(20, stopped_early=True))
     assert values_of(only, "rps") == [30, 20]
 
 
 def test_runs_without_success_have_a_spread_of_what_there_is():
     nothing = result_samples.run(0, p99_us=None)
-    assert list(spread_by_metric(merge_repeats(nothing, nothing))) == ["rps"]
-    assert "p99" not in in_pipe(merge_repeats(nothing, nothing)).split("elections")[0].split("\n\n")[-1]
+    assert list(spread_by_metric(as_repeats(nothing, nothing))) == ["rps"]
+    assert "p99" not in in_pipe(as_repeats(nothing, nothing)).split("elections")[0].split("\n\n")[-1]
 
 
 def saved(result, folder):

@@ -11,9 +11,8 @@ from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.percentiles import percentile
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.load.metrics.histogram import LatencyCounts, decode_buckets, encode
-from confman_tui.results.late_phantoms import drill_with_phantoms, result_with_phantoms
+from confman_tui.results.late_phantoms import amended_by_late_writes
 from confman_tui.results.model import DrillEnded, ThresholdState
-from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.thresholds import evaluation
 from confman_tui.results.thresholds.evaluation import check_against_result
 from confman_tui.results.thresholds.grammar import parse
@@ -23,13 +22,15 @@ from confman_tui.results.thresholds.text import (
     threshold_failure_text,
     threshold_line,
 )
+from confman_tui.results.tree import with_run
 from confman_tui.results.verdict import verdict_of
-from confman_tui.session.running.drill import with_load_verdict
 from confman_tui.storage.files.drill_files import drill_document
 from confman_tui.storage.files.scenario_json import result_from, scenario_document
 from confman_tui.storage.files.series_files import read_series, save_series
+from confman_tui.wording.verdicts import reason_text
 from tests.support import result_samples
 from tests.support.pages import in_pipe, unwrapped
+from tests.support.result_samples import as_repeats
 
 KEPT = Verification(acknowledged=1320, checked=1320, nodes_read=3, nodes=3)
 STALE = ReadsVerdict(reads=711, registers=3, linearizable=False, stale=3, oldest_s=0.45, enough=True)
@@ -149,7 +150,7 @@ def test_a_threshold_without_data_is_unknown_and_fails(text, result, why):
     assert why in ended.why
     [reason] = verdict_of(replace(RESULT, thresholds=(ended,))).reasons
     assert reason.code == 9
-    assert reason.text.startswith(f"threshold {text} is unknown: ")
+    assert reason_text(reason).startswith(f"threshold {text} is unknown: ")
 
 
 def test_a_lost_write_is_known_even_where_not_all_could_be_checked():
@@ -176,7 +177,7 @@ def test_no_outage_is_zero_unless_there_were_no_writes():
 def test_each_failed_threshold_is_its_own_reason():
     ended = tuple(map(judged, ("write.p(99)<50ms", "failures.rate<1%", "elections.count==0")))
     reasons = verdict_of(replace(RESULT, thresholds=ended)).reasons
-    assert [(reason.code, reason.text) for reason in reasons] == [
+    assert [(reason.code, reason_text(reason)) for reason in reasons] == [
         (9, "threshold write.p(99)<50ms failed: 110 ms"),
         (9, "threshold elections.count==0 failed: 1"),
     ]
@@ -212,14 +213,14 @@ def test_of_repeated_runs_the_worst_counts():
     fast = replace(RESULT, outcome=fast_outcome)
     fast = replace(fast, thresholds=(judged("write.p(99)<50ms", fast), judged("lost.count==0", fast)))
     for runs in ((slow, fast), (fast, slow)):
-        whole = merge_repeats(*runs)
+        whole = as_repeats(*runs)
         assert [one.state for one in whole.thresholds] == [ThresholdState.FAILED, ThresholdState.PASSED]
         assert whole.thresholds[0].value == 110_400
 
 
 def test_late_phantoms_are_checked_again():
     result = replace(RESULT, thresholds=(judged("phantom.count==0"), judged("write.p(99)<50ms")))
-    late = result_with_phantoms(result, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])
+    late = amended_by_late_writes(result, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])
     assert [one.state for one in late.thresholds] == [ThresholdState.FAILED, ThresholdState.FAILED]
     assert late.thresholds[0].value == 1
 
@@ -256,13 +257,13 @@ def test_text_of_a_damaged_file_is_one_line():
 def test_a_drill_shows_thresholds_in_its_verdict_its_table_and_its_document():
     thresholds = tuple(map(judged, ("unavailable.max<1s", "lost.count==0")))
     load = replace(RESULT, name="drill", thresholds=thresholds, reads_verdict=None)
-    ended = with_load_verdict(DrillEnded((), KEPT, "1 of 1 rounds checked"), load)
-    assert ended.exit_code == 9
-    assert ended.verdict == "1 of 1 rounds checked; 1 of 2 thresholds failed"
+    ended = DrillEnded((), load=load)
+    assert verdict_of(ended).exit_code == 9
+    assert drill_document(ended)["verdict"].endswith("; 1 of 2 thresholds failed")
     assert "Thresholds ✖ unavailable.max<1s failed at 1.62 s ✔ lost.count==0 0" in unwrapped(in_pipe(ended))
     assert [one["state"] for one in drill_document(ended)["thresholds"]] == ["broken", "held"]
-    late = drill_with_phantoms(ended, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)])
-    assert late.thresholds == ended.thresholds
+    late = with_run(ended, amended_by_late_writes(load, [BrokenKey("bench-small-000/key-a", Breach.LATE_PHANTOM)]))
+    assert (verdict_of(late).exit_code, late.load.thresholds) == (5, thresholds)
 
 
 def test_a_series_shows_the_thresholds_of_each_step(tmp_path):

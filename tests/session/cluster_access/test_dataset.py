@@ -214,7 +214,7 @@ async def test_a_run_without_a_folder_still_has_results(cluster, tmp_path):
         (tmp_path / "results").touch()
         (result,) = await run_scenarios_in_turn(session, ["read-1u"])
         assert result.outcome.reads_ok > 0
-        assert session.exit_reasons.exit_code == EXIT_SAVE_FAILED
+        assert session.result.verdict.exit_code == EXIT_SAVE_FAILED
         assert not session.cluster.monitor.recording_writes
 
 

@@ -16,11 +16,12 @@ from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.session.events import Event, RegistersRead, ScenarioEnded
-from confman_tui.session.exit_reasons import ExitReasons
+from confman_tui.results.command import CommandResult
+from confman_tui.session.events import Event, RegistersRead
 from confman_tui.session.monitors.read_check import ReadCheck
 from confman_tui.settings.resolution import resolve
 from confman_tui.storage.files.election_files import write_reads
+from confman_tui.wording.finding_text import finding_text
 from tests.support import result_samples
 from tests.support.operations import register_read, register_write
 from tests.support.waiting import until
@@ -174,21 +175,20 @@ UNEXPLAINED = ReadsVerdict(
     ],
 )
 def test_non_linearizable_reads_fail_only_in_strict_mode(verdict, strict, code):
-    reasons = ExitReasons()
-    reasons.add_from_event(ScenarioEnded(result_samples.result(reads_verdict=verdict, strict_reads=strict)))
-    assert reasons.exit_code == code
+    run = result_samples.result(reads_verdict=verdict, strict_reads=strict)
+    assert CommandResult((run,)).verdict.exit_code == code
 
 
 def test_the_finding():
     unready = reads_finding(replace(UNEXPLAINED, stale_unready=1, read_your_writes_broken=1))
-    assert (unready.status, unready.exit_reason) == ("warning", None)
-    assert unready.summary == (
+    assert (unready.status, unready.affects_verdict) == ("warning", False)
+    assert finding_text(unready) == (
         "not linearizable, 2 of 100 reads stale (up to 0.50 ± 0.01 s old, 2 from :6200, "
         "1 before the node was ready), 1 read-your-writes violation"
     )
     few = reads_finding(ReadsVerdict(reads=5, refused=3, registers=1, note="too few"), strict=True)
-    assert few.summary == "undecided, 0 of 5 reads stale, 3 reads failed; too few"
-    assert few.exit_reason.word == "reads undecided"
+    assert finding_text(few) == "undecided, 0 of 5 reads stale, 3 reads failed; too few"
+    assert few.word == "reads undecided"
 
 
 async def test_each_broken_read_has_a_row(tmp_path):

@@ -8,6 +8,7 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import errors
 from confman_tui.core.errors import Reason
 from confman_tui.results.statistics.drill_rounds import downtimes
+from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import FaultCaused
 from confman_tui.session.running.drill import run_drill
 from confman_tui.storage.runs.run_store import LATEST, RunStore
@@ -24,7 +25,7 @@ DRILL = "drill --users 3 --check-reads off"
 
 
 def reasons_of(ended):
-    return [(reason.code, reason.word) for reason in ended.session.drill.reasons]
+    return [(reason.code, reason.word) for reason in verdict_of(ended.session.result.drill).reasons]
 
 
 @pytest.mark.parametrize(
@@ -34,13 +35,13 @@ async def test_each_round_replaces_the_leader_and_measures_its_own_downtime(kind
     async with SimulatedCluster(return_s=0.5) as cluster:
         cluster.outages = {1: 0.6, 2: 1.4}.get
         ended = await run_command(f"{DRILL} --rounds 2 --fault {kind} --max-unavailable 2s", cluster)
-    drill = ended.session.drill
-    assert (ended.exit_code, drill.reasons, cluster.down) == (0, (), {})
+    drill = ended.session.result.drill
+    assert (ended.exit_code, verdict_of(drill).reasons, cluster.down) == (0, (), {})
     assert [(fault.kind, fault.node) for fault in cluster.faults] == [(kind, NODES[0]), (kind, NODES[1])]
     assert [round_.election.new_leader for round_ in drill.rounds] == [NODES[1], NODES[0]]
     assert downtimes(drill.rounds) == pytest.approx([0.6, 1.4], abs=0.1)
     assert [round_.return_s for round_ in drill.rounds] == pytest.approx([0.5, 0.5], abs=0.1)
-    assert drill.verification.passed
+    assert drill.load.verification.passed
     saved = RunStore(Path("results")).find(LATEST)
     assert (saved.manifest.kind, saved.manifest.complete, saved.manifest.metrics.elections) == ("drill", True, 2)
     assert downtimes(saved.drill().rounds) == pytest.approx(downtimes(drill.rounds), abs=0.001)
@@ -62,7 +63,7 @@ async def test_a_lost_write_fails_the_drill():
 
     async with SimulatedCluster(rule=lose_one) as cluster:
         ended = await run_command(f"{DRILL} --rounds 1", cluster)
-    assert (ended.exit_code, ended.session.drill.verification.lost) == (errors.EXIT_DATA_LOSS, 1)
+    assert (ended.exit_code, ended.session.result.drill.load.verification.lost) == (errors.EXIT_DATA_LOSS, 1)
 
 
 async def test_a_threshold_of_the_load_fails_the_drill():
@@ -75,30 +76,30 @@ async def test_a_node_that_never_comes_back_ends_the_drill():
     async with SimulatedCluster() as cluster:
         cluster.comes_back = False
         ended = await run_command(f"{DRILL} --rounds 3 --wait 2", cluster)
-    drill = ended.session.drill
+    drill = ended.session.result.drill
     assert (ended.exit_code, len(drill.rounds), len(cluster.faults)) == (errors.EXIT_UNAVAILABLE, 1, 1)
     assert reasons_of(ended)[0] == (errors.EXIT_UNAVAILABLE, Reason.NOT_RECOVERED)
-    assert drill.verification.lost == 0
+    assert drill.load.verification.lost == 0
 
 
 @pytest.mark.heavy
 async def test_a_rolling_restart_costs_one_election_for_the_leader():
     async with SimulatedCluster(outage_s=1.0) as cluster:
         ended = await run_command(f"{DRILL} --fault rolling-restart", cluster)
-    rounds = ended.session.drill.rounds
+    rounds = ended.session.result.drill.rounds
     assert [round_.fault.node for round_ in rounds] == [NODES[1], NODES[2], NODES[0]]
     assert downtimes(rounds) == pytest.approx([0.0, 0.0, 1.0], abs=0.1)
-    assert (ended.exit_code, len(ended.session.drill_load.elections), cluster.most_down) == (0, 1, 1)
+    assert (ended.exit_code, len(ended.session.result.drill.load.elections), cluster.most_down) == (0, 1, 1)
 
 
 @pytest.mark.heavy
 async def test_a_power_cut_takes_all_nodes_and_the_reads_are_checked():
     async with SimulatedCluster(outage_s=1.0) as cluster:
         ended = await run_command("drill --users 3 --rounds 1 --fault power-cut", cluster)
-    drill = ended.session.drill
-    assert (ended.exit_code, drill.reasons, cluster.most_down, cluster.down) == (0, (), 3, {})
+    drill = ended.session.result.drill
+    assert (ended.exit_code, verdict_of(drill).reasons, cluster.most_down, cluster.down) == (0, (), 3, {})
     assert downtimes(drill.rounds) == pytest.approx([1.0], abs=0.1)
-    assert drill.reads_verdict is not None
+    assert drill.load.reads_verdict is not None
 
 
 @pytest.mark.parametrize("down", [NODES[2:], NODES[1:]], ids=["lacks a node", "lacks a leader"])

@@ -5,7 +5,8 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cluster.elections import Election, Fault, FaultKind
-from confman_tui.core.errors import ClusterError, exit_code_of
+from confman_tui.core.errors import ClusterError
+from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.tables.drill_table import rounds_table
@@ -13,10 +14,12 @@ from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import DrillRound
 from confman_tui.session.running.drill_rounds import run_rounds
-from confman_tui.session.running.drill_rules import DrillPlan, drill_verdict
+from confman_tui.session.running.drill_rules import DrillPlan
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.storage.files.drill_files import read_drill, save_drill
+from confman_tui.wording.verdicts import drill_sentence
 from tests.support.operations import register_read
+from tests.support.result_samples import drill_of
 from tests.support.simulation.host import SimulatedHost
 from tests.support.simulation.model import NODES, Command
 
@@ -35,7 +38,7 @@ async def test_rounds_are_measured_and_checked(kind):
     host = await warmed(SimulatedHost(outage_s=1.0))
     ended = await run_rounds(host, replace(PLAN, kind=kind))
     assert ended.rounds == tuple(host.rounds)
-    assert ended.exit_code == 0
+    assert verdict_of(ended).exit_code == 0
     assert host.finished == 1
     assert [round_.number for round_ in ended.rounds] == [1, 2, 3]
     leaders = [round_.fault.node for round_ in ended.rounds if round_.fault is not None]
@@ -53,19 +56,19 @@ async def test_rounds_are_measured_and_checked(kind):
         busy = [count for at, count in round_.ok_per_tenth if at < -0.15 or at > 1.2]
         assert set(quiet) == {0}
         assert min(busy) >= 4
-    assert "3 of 3 rounds checked" in ended.verdict
-    assert "no acknowledged write lost" in ended.verdict
+    assert "3 of 3 rounds checked" in drill_sentence(ended)
+    assert "no acknowledged write lost" in drill_sentence(ended)
     assert host.down == {}
 
 
 async def test_the_downtime_limit_passes_or_fails():
     host = await warmed(SimulatedHost(outage_s=1.0))
     ended = await run_rounds(host, replace(PLAN, max_unavailable_s=2.0))
-    assert (ended.exit_code, "within the limit of 2 s" in ended.verdict) == (0, True)
+    assert (verdict_of(ended).exit_code, "within the limit of 2 s" in drill_sentence(ended)) == (0, True)
     host = SimulatedHost()
     host.outages = lambda number: 3.0 if number == 2 else 1.0
     ended = await run_rounds(await warmed(host), replace(PLAN, max_unavailable_s=2.0))
-    assert (ended.exit_code, "exceeded in 1 of 3" in ended.verdict) == (4, True)
+    assert (verdict_of(ended).exit_code, "exceeded in 1 of 3" in drill_sentence(ended)) == (4, True)
 
 
 class StopsWritesOnReturn(SimulatedHost):
@@ -83,7 +86,7 @@ async def test_an_outage_after_the_election_counts_against_the_limit(second_outa
     host = StopsWritesOnReturn(second_outage_s)
     host.clock = host._next_write = 40_000_000.0  # saved times are from 1971 on
     ended = await run_rounds(await warmed(host), replace(PLAN, max_unavailable_s=2.0))
-    assert ended.exit_code == code, ended.verdict
+    assert verdict_of(ended).exit_code == code, drill_sentence(ended)
     assert downtimes(ended.rounds) == pytest.approx([downtime_s] * 3, abs=0.1)
     _, saved = save_drill(ended, tmp_path, "small")
     assert downtimes(read_drill(saved).rounds) == downtimes(ended.rounds)
@@ -95,8 +98,8 @@ async def test_an_outage_after_the_election_counts_against_the_limit(second_outa
 async def test_an_outage_after_the_election_that_never_ends_fails_the_drill(members, limit_s, words):
     host = await warmed(StopsWritesOnReturn(1e6))
     ended = await run_rounds(host, replace(PLAN, max_unavailable_s=limit_s, members=members))
-    assert (ended.exit_code, downtimes(ended.rounds), len(host.faults)) == (4, [], 1)
-    assert words in ended.verdict
+    assert (verdict_of(ended).exit_code, downtimes(ended.rounds), len(host.faults)) == (4, [], 1)
+    assert words in drill_sentence(ended)
     assert ended.rounds[0].reason == "writes stopped again, and none was acknowledged within 60 s"
 
 
@@ -105,7 +108,7 @@ async def test_a_round_that_is_stopped_during_a_second_outage_is_not_within_the_
     host.due.append((host.clock + 20.0, lambda: setattr(host, "stop", True)))
     ended = await run_rounds(host, replace(PLAN, max_unavailable_s=2.0))
     assert [(one.judged, one.reason) for one in ended.rounds] == [(False, "stopped")]
-    assert "could not be checked in 1 of 1" in ended.verdict
+    assert "could not be checked in 1 of 1" in drill_sentence(ended)
 
 
 @pytest.mark.parametrize(
@@ -123,7 +126,7 @@ async def test_an_outage_between_two_rounds_counts_against_the_limit(outage_s, c
 
     host.tracker.prepare = stop_writes_before_the_second
     ended = await run_rounds(host, replace(PLAN, max_unavailable_s=2.0))
-    assert (ended.exit_code, words in ended.verdict) == (code, True), ended.verdict
+    assert (verdict_of(ended).exit_code, words in drill_sentence(ended)) == (code, True), drill_sentence(ended)
     assert downtimes(ended.rounds) == pytest.approx([1.0] * 3, abs=0.1)
 
 
@@ -139,7 +142,10 @@ async def test_a_fault_that_must_not_be_done_ends_it_with_the_sentence():
     host = await warmed(SimulatedHost())
     host.refuses = "faults need --allow-faults"
     ended = await run_rounds(host, PLAN)
-    assert (ended.exit_code, [round_.reason for round_ in ended.rounds]) == (11, ["faults need --allow-faults"])
+    assert (verdict_of(ended).exit_code, [round_.reason for round_ in ended.rounds]) == (
+        11,
+        ["faults need --allow-faults"],
+    )
 
 
 async def test_a_leader_that_falls_silent_just_before_the_fault_is_waited_for():
@@ -162,8 +168,8 @@ async def test_a_node_that_never_comes_back_ends_the_drill():
     ended = await run_rounds(host, PLAN)
     assert len(ended.rounds) == 1
     assert ended.rounds[0].judged
-    assert ended.exit_code == 4
-    assert f"{NODES[0]} did not come back: still down after 30 s" in ended.verdict
+    assert verdict_of(ended).exit_code == 4
+    assert f"{NODES[0]} did not come back: still down after 30 s" in drill_sentence(ended)
     assert host.finished == 1
 
 
@@ -179,7 +185,7 @@ async def test_a_round_reports_the_recovery_time(kind):
     backs = [round_.back for round_ in ended.rounds]
     assert all(back is not None and back.over and back.dip_s == 0.0 for back in backs), backs
     assert [back.total_s for back in backs if back is not None] == [round_.return_s for round_ in ended.rounds]
-    assert ended.exit_code == 0
+    assert verdict_of(ended).exit_code == 0
 
 
 async def test_a_node_that_stays_not_ready_ends_the_drill_with_the_sentence():
@@ -190,8 +196,8 @@ async def test_a_node_that_stays_not_ready_ends_the_drill_with_the_sentence():
     assert ended.rounds[0].judged
     assert ended.rounds[0].return_s is None
     assert ended.rounds[0].no_return == "did not come back: still not ready after 30 s"
-    assert ended.exit_code == 4
-    assert f"{NODES[0]} did not come back: still not ready after 30 s" in ended.verdict
+    assert verdict_of(ended).exit_code == 4
+    assert f"{NODES[0]} did not come back: still not ready after 30 s" in drill_sentence(ended)
     assert host.finished == 1
 
 
@@ -208,13 +214,13 @@ async def test_a_node_that_returns_late_is_waited_for_as_long_as_was_asked():
     ended = await run_rounds(host, replace(PLAN, rounds=2, kind=FaultKind.PAUSE))
     assert ended.rounds[0].return_s == pytest.approx(33.1, abs=0.12)
     assert [round_.judged for round_ in ended.rounds] == [True, True]
-    assert ended.exit_code == 0
+    assert verdict_of(ended).exit_code == 0
 
 
 async def test_without_a_restart_command_a_supervisor_is_waited_for():
     ended = await run_rounds(await warmed(SimulatedHost(wait_s=5.0, means=FaultInjectionMethods(signals=True))), PLAN)
     assert ended.rounds[0].no_return.startswith("did not come back: still down after 5 s, and no --restart-cmd")
-    assert ended.exit_code == 4
+    assert verdict_of(ended).exit_code == 4
 
 
 async def test_a_stop_ends_the_wait_for_a_node():
@@ -225,7 +231,7 @@ async def test_a_stop_ends_the_wait_for_a_node():
     ended = await run_rounds(host, PLAN)
     assert host.now() - begun < 21.0
     assert (ended.rounds[0].return_s, ended.rounds[0].no_return) == (None, "")
-    assert ended.exit_code == 0
+    assert verdict_of(ended).exit_code == 0
 
 
 @pytest.mark.parametrize("plan", [PLAN, replace(PLAN, kind=FaultKind.PAUSE), replace(PLAN, kind=FaultKind.STOP)])
@@ -236,7 +242,7 @@ async def test_a_fault_is_undone_after_five_election_timeouts_without_a_leader(p
     assert undo.at - fault.at == pytest.approx(15.0, abs=0.5)
     assert "no working leader for 15 s" in ended.rounds[0].reason
     assert ended.rounds[0].election is not None
-    assert (str(verdict_of(ended)), ended.exit_code) == ("failed: no leader after the fault", 4)
+    assert (str(verdict_of(ended)), verdict_of(ended).exit_code) == ("failed: no leader after the fault", 4)
 
 
 async def test_a_slow_election_is_not_cut_short():
@@ -253,7 +259,7 @@ async def test_a_leader_that_is_kept_with_worse_links_is_no_outage():
     ] * 2
     assert all(round_.return_s is not None for round_ in ended.rounds)
     assert host.now() - begun < 60.0
-    assert exit_code_of(ended.reasons) == 1
+    assert verdict_of(ended).exit_code == 1
     assert host.worse == set()
 
 
@@ -263,7 +269,7 @@ async def test_too_few_writes_are_no_steady_state_and_no_fault_is_caused():
     assert host.faults == []
     assert [round_.judged for round_ in ended.rounds] == [False, False]
     assert "too few writes" in ended.rounds[0].reason
-    assert ended.exit_code == 11
+    assert verdict_of(ended).exit_code == 11
 
 
 async def test_a_node_that_is_down_ends_it_soon_and_is_named():
@@ -274,9 +280,9 @@ async def test_a_node_that_is_down_ends_it_soon_and_is_named():
     assert host.now() - began < PLAN.down_limit_s + 1.0
     assert host.faults == []
     assert [round_.reason for round_ in ended.rounds] == ["no steady state within 10 s: :6300 is down"]
-    assert ended.exit_code == 4
-    assert f"{NODES[2]} did not come back: down for 10 s" in ended.verdict
-    assert "could not be checked" in ended.verdict
+    assert verdict_of(ended).exit_code == 4
+    assert f"{NODES[2]} did not come back: down for 10 s" in drill_sentence(ended)
+    assert "could not be checked" in drill_sentence(ended)
 
 
 async def test_a_node_that_is_down_for_a_moment_is_waited_for():
@@ -285,7 +291,7 @@ async def test_a_node_that_is_down_for_a_moment_is_waited_for():
     host.due.append((host.now() + PLAN.down_limit_s - 2.0, host.down.clear))
     ended = await run_rounds(host, replace(PLAN, rounds=1))
     assert ended.rounds[0].judged
-    assert ended.exit_code == 0
+    assert verdict_of(ended).exit_code == 0
 
 
 async def test_an_unsteady_rate_is_waited_for():
@@ -307,7 +313,7 @@ async def test_a_stop_ends_it_soon_and_brings_the_node_back(after):
     assert len(ended.rounds) == 1
     assert not ended.rounds[0].judged or after > 5
     assert host.down == {}
-    assert "stopped" in ended.verdict
+    assert "stopped" in drill_sentence(ended)
 
 
 @pytest.mark.parametrize("after", [3.5, 5.0])
@@ -325,8 +331,11 @@ async def test_the_node_is_brought_back_after_any_error(after):
     assert host.down == {}
 
 
-@pytest.mark.parametrize(("outage", "every", "judged"), [(1.0, 0.2, True), (1.0, 0.9, False), (4.0, 1.4, False)])
-async def test_a_round_with_too_few_writes_is_inconclusive(outage, every, judged):
+@pytest.mark.parametrize(
+    ("outage", "every", "judged"), [(1.0, 0.2, True), (1.0, 0.9, False), (4.0, 1.4, True), (4.0, 2.4, False)]
+)
+@pytest.mark.parametrize("limit_s", [None, 60.0])
+async def test_an_imprecise_round_is_inconclusive_unless_it_decides_the_limit(outage, every, judged, limit_s):
     """The users write often enough before, and hang in the outage."""
 
     class Hanging(SimulatedHost):
@@ -339,9 +348,10 @@ async def test_a_round_with_too_few_writes_is_inconclusive(outage, every, judged
             self.write_s = 0.02
 
     host = await warmed(Hanging(outage_s=outage))
-    ended = await run_rounds(host, replace(PLAN, rounds=1, max_unavailable_s=60.0))
+    ended = await run_rounds(host, replace(PLAN, rounds=1, max_unavailable_s=limit_s))
+    judged = judged or limit_s is not None
     assert ended.rounds[0].judged is judged
-    assert ended.exit_code == (0 if judged else 4)
+    assert verdict_of(ended).exit_code == (0 if judged else 1)
     assert judged or "too few writes to measure" in ended.rounds[0].reason
 
 
@@ -367,9 +377,9 @@ async def test_a_rolling_restart_takes_one_member_at_a_time_and_the_leader_last(
         (NODES[2], False),
         (NODES[0], True),
     ]
-    assert (ended.reasons, host.most_down, host.down) == ((), 1, {})
+    assert (verdict_of(ended).reasons, host.most_down, host.down) == ((), 1, {})
     assert downtimes(ended.rounds) == pytest.approx([0, 0, 1.0], abs=0.05)
-    assert ended.verdict.startswith("3 of 3 members restarted")
+    assert drill_sentence(ended).startswith("3 of 3 members restarted")
 
 
 async def test_downtime_between_the_rounds_of_a_rolling_restart_counts():
@@ -384,7 +394,7 @@ async def test_downtime_between_the_rounds_of_a_rolling_restart_counts():
     host.round_ended = lose_leader_after_the_first
     ended = await run_rounds(host, replace(ROLLING, max_unavailable_s=2.0))
     assert downtimes(ended.rounds) == pytest.approx([0, 4.0, 1.0], abs=0.1)
-    assert exit_code_of(ended.reasons) == 4
+    assert verdict_of(ended).exit_code == 4
 
 
 @pytest.mark.parametrize("trouble", ["down", "not ready", "stale"])
@@ -399,7 +409,7 @@ async def test_a_rolling_restart_halts_when_a_member_does_not_return(trouble):
         host.recovery_after = host.returns.partial_recovery
     ended = await run_rounds(host, ROLLING)
     assert (str(verdict_of(ended)), len(host.faults)) == ("failed: node did not come back", 1)
-    assert ended.verdict.startswith("0 of 3 members restarted")
+    assert drill_sentence(ended).startswith("0 of 3 members restarted")
 
 
 async def test_a_stop_during_a_slow_shutdown_still_restarts_the_member():
@@ -425,6 +435,7 @@ def measured(gap, judged=True):
 ONE = replace(PLAN, rounds=1)
 LIMIT = replace(ONE, max_unavailable_s=1.0)
 LOST = replace(KEPT, lost=2)
+GONE = Statement.of(StatementKind.NODE_LOST, "http://x:1", state="down", seconds=10.0)
 NOTHING = Verification(unknown=5, note="nothing to check: no write was acknowledged")
 
 
@@ -442,12 +453,12 @@ NOTHING = Verification(unknown=5, note="nothing to check: no write was acknowled
             [measured(0.9)],
             KEPT,
             ONE,
-            {"lost_node_text": "http://x:1 did not come back"},
+            {"lost_node": GONE},
             4,
             "http://x:1 did not come back",
         ),
         ([measured(0.9)], KEPT, ONE, {"unrecovered_rounds": 1}, 4, "did not come back"),
-        ([measured(9.9)], LOST, LIMIT, {"lost_node_text": "x"}, 5, "2 acknowledged writes lost"),
+        ([measured(9.9)], LOST, LIMIT, {"lost_node": GONE}, 5, "2 acknowledged writes lost"),
         ([measured(0.9)], replace(KEPT, phantom=1), ONE, {}, 5, "1 refused write present"),
         ([measured(0.9)], NOTHING, ONE, {}, 11, "not verified (nothing to check"),
         (
@@ -476,9 +487,9 @@ def test_the_verdict(
     code,
     words,
 ):
-    verdict, reasons = drill_verdict(rounds, verification, plan, **more)  # type: ignore[arg-type]
-    assert exit_code_of(reasons) == code
-    assert words in verdict
+    drill = drill_of(rounds, verification, plan, **more)
+    assert verdict_of(drill).exit_code == code
+    assert words in drill_sentence(drill)
 
 
 async def test_writes_that_are_denied_after_the_fault_are_not_blamed_on_the_cluster():
@@ -489,4 +500,4 @@ async def test_writes_that_are_denied_after_the_fault_are_not_blamed_on_the_clus
     )
     ended = await run_rounds(host, replace(PLAN, rounds=1))
     assert "throttled or denied" in ended.rounds[0].reason
-    assert (str(verdict_of(ended)), ended.exit_code) == ("failed: no round checked", 1)
+    assert (str(verdict_of(ended)), verdict_of(ended).exit_code) == ("failed: no round checked", 1)

@@ -3,10 +3,11 @@
 import pytest
 
 from confman_tui.core import errors
+from confman_tui.history.finding import Finding
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.verdict import State, verdict_of
 from confman_tui.session.events import DrillEnded
-from confman_tui.session.running.drill import with_load_verdict
+from confman_tui.wording.verdicts import drill_sentence
 from tests.support import result_samples
 
 
@@ -22,9 +23,8 @@ from tests.support import result_samples
 )
 def test_a_drill_says_it_in_its_verdict(code, strict, expected, state):
     bound = GeneratorBound(4, "event-loop lag up to 45 ms", "fewer users")
-    before = (errors.ExitReason(code, "drill: something"),) if code else ()
-    ended = DrillEnded((), None, "5 rounds, nothing lost", before)
+    own = (Finding.of_reason(code, errors.Reason.HALTED, "something"),) if code else ()
     load = result_samples.result(verification=None, generator_bound=bound, strict=strict)
-    judged = with_load_verdict(ended, load)
-    assert (judged.exit_code, verdict_of(judged).state) == (expected, state)
-    assert judged.verdict == ("5 rounds, nothing lost; the generator was the limit: event-loop lag up to 45 ms")
+    drill = DrillEnded((), load=load, own_findings=own)
+    assert (verdict_of(drill).exit_code, verdict_of(drill).state) == (expected, state)
+    assert "; the generator was the limit: event-loop lag up to 45 ms" in drill_sentence(drill)

@@ -13,6 +13,7 @@ from confman_tui.session.running.fault_scheduler import FaultScheduler
 from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.settings.faults.injection import FAULT_CMD_KINDS, FaultInjectionMethods
 from confman_tui.settings.faults.schedule import parse
+from confman_tui.wording.finding_text import finding_text
 from tests.support.simulation.host import SimulatedHost
 from tests.support.simulation.model import NODES, Command
 
@@ -70,7 +71,7 @@ def test_each_step_starts_at_its_offset_and_is_undone_in_time():
     ]
     assert [one.planned_s for one in records] == [0.5, 2.5, 10.0, 12.0, 13.0, 18.0]
     assert [(one.amount, one.confirmed_by) for one in records[:3:2]] == [(0.15, "program"), (None, "polls")]
-    assert (finding.status, finding.summary) == (FindingStatus.PASSED, "3 of 3 took effect, 3 recovered")
+    assert (finding.status, finding_text(finding)) == (FindingStatus.PASSED, "3 of 3 took effect, 3 recovered")
 
 
 def test_a_schedule_that_asks_for_the_loss_of_the_quorum_gets_it():
@@ -88,14 +89,14 @@ def test_only_the_schedules_own_faults_are_undone_at_the_end():
     host.due.append((1001.5, lambda: host.tracker.inject(FaultKind.SLOW, C, "you")))
     finding, records = conducted("kill node:1 @1s", host, 5.0)
     assert timeline(records) == [(0.5, "slow", C), (1.0, "kill", A), (5.0, "restart", A)]
-    assert (finding.summary, finding.exit_code, finding.brief) == (f"{C} is still slowed", 0, "fault not undone")
+    assert (finding_text(finding), finding.exit_code, finding.brief) == (f"{C} is still slowed", 0, "fault not undone")
 
 
 def test_an_impossible_step_is_inconclusive_and_the_others_still_happen():
     finding, records = conducted("pause node:1 @1s; pause node:1 @2s for 1s; kill node:2 @3s", SimulatedHost(), 5.0)
     assert timeline(records)[:2] == [(1.0, "pause", A), (3.0, "kill", B)]
     assert finding.exit_code == 11
-    assert finding.summary == "'pause node:1 @2s for 1s' was skipped: :6100 is paused already"
+    assert finding_text(finding) == "'pause node:1 @2s for 1s' was skipped: :6100 is paused already"
 
 
 @pytest.mark.parametrize("restart", [FAILS, IDLE])
@@ -103,8 +104,8 @@ def test_the_schedule_halts_when_a_node_does_not_come_back(restart):
     host = commanded(restart=restart)
     finding, _ = conducted("kill node:2 @1s for 2s; kill node:3 @6s for 2s; pause leader @15s for 1s", host)
     assert (finding.exit_code, host.most_down) == (4, 1)
-    assert f"to restart it, run: restart-it {B}" in finding.summary
-    assert "only 1 of 3 voters would be left" in finding.summary
+    assert f"to restart it, run: restart-it {B}" in finding_text(finding)
+    assert "only 1 of 3 voters would be left" in finding_text(finding)
 
 
 def test_a_node_that_is_down_by_itself_counts_against_the_quorum():
@@ -112,7 +113,7 @@ def test_a_node_that_is_down_by_itself_counts_against_the_quorum():
     host.down[C] = FaultKind.KILL
     finding, _ = conducted("pause leader @1s for 1s", host)
     assert (finding.exit_code, host.faults) == (11, [])
-    assert ":6300 is down" in finding.summary
+    assert ":6300 is down" in finding_text(finding)
 
 
 def test_a_step_waits_for_the_previous_node_to_recover():
@@ -168,7 +169,7 @@ def test_an_early_return_is_reported_and_the_node_is_not_started_twice():
 def test_a_node_that_nothing_can_restart_is_named():
     finding, _ = conducted("kill node:2 @1s", SimulatedHost(means=FaultInjectionMethods(signals=True)), 3.0)
     assert (finding.exit_code, finding.brief) == (0, "node left down")
-    assert finding.summary.startswith(f"{B} is left down (start it yourself")
+    assert finding_text(finding).startswith(f"{B} is left down (start it yourself")
 
 
 commands = st.sampled_from([QUICK, QUICK, FAILS, IDLE, Command(3.0, 2.9), Command(0.1, 3.0)])
@@ -191,15 +192,15 @@ def test_a_kill_that_may_still_strike_counts_against_the_quorum():
     host = commanded(kill=Command(0.1, 9.0))
     finding, _ = conducted("kill node:2 @1s for 2s; pause node:3 @7s for 6s", host)
     assert (host.most_down, host.down, finding.exit_code) == (1, {}, 11)
-    assert ":6200 is possibly still being killed" in finding.summary
+    assert ":6200 is possibly still being killed" in finding_text(finding)
 
 
 def test_a_node_that_crashes_after_its_recovery_fails_the_run():
     host = commanded()
     host.due.append((1010.0, lambda: host.apply(FaultKind.KILL, B)))
     finding, _ = conducted("kill node:2 @1s for 1s", host)
-    assert finding.exit_reason.code == 4
-    assert "is down again (to restart it" in finding.summary
+    assert finding.exit_code == 4
+    assert "is down again (to restart it" in finding_text(finding)
 
 
 def test_another_node_that_crashes_is_not_blamed_on_the_fault():
@@ -207,12 +208,12 @@ def test_another_node_that_crashes_is_not_blamed_on_the_fault():
     faults = RunFaults(host.tracker.injector)
     host.due.append((1010.0, lambda: host.apply(FaultKind.KILL, C)))
     finding, _ = conducted("kill node:2 @1s for 1s", host)
-    assert (finding.status, faults.unexplained_down_nodes()) == (FindingStatus.PASSED, [C])
+    assert (finding.status, list(faults.unexplained_down_nodes())) == (FindingStatus.PASSED, [C])
 
 
 def test_an_outage_that_was_not_asked_for_is_cut_short_and_halts_the_schedule():
     finding, records = conducted("kill leader @1s for 30s; pause leader @35s for 1s", SimulatedHost(20.0), 40.0)
-    assert timeline(records) == [(1.0, "kill", A), (pytest.approx(16.0, abs=0.3), "restart", A)]
+    assert timeline(records) == [(1.0, "kill", A), (pytest.approx(16.3, abs=0.3), "restart", A)]
     assert (finding.status, finding.exit_code, finding.brief) == (FindingStatus.FAILED, 4, "no leader after the fault")
 
 

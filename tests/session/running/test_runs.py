@@ -33,6 +33,8 @@ from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.storage.runs.run_data import load_run_data
 from confman_tui.storage.runs.run_store import LATEST, RunStore
 from confman_tui.tui.saved_runs.reading import load_graph_data
+from confman_tui.wording.finding_text import finding_text
+from confman_tui.wording.verdicts import exit_code_lines
 from tests.support.lying_servers import Whole, WritesOfTheRun
 from tests.support.session_events import RecordedEvents
 from tests.support.simulation.cluster import SimulatedCluster
@@ -173,7 +175,7 @@ async def test_writes_that_are_applied_but_acknowledged_late_are_slow():
     assert outage.reason.kind == "slow"
     assert ended.result.verification.recovered == 3
     (finding,) = (finding for finding in findings_of(ended.result) if finding.check == "write downtime")
-    assert "try --request-timeout 2.5s" in finding.summary
+    assert "try --request-timeout 2.5s" in finding_text(finding)
 
 
 class CutOffLeader(TroubledConfman):
@@ -223,7 +225,7 @@ async def test_repeats_start_from_the_same_data_and_are_compared_with_the_previo
     summary = RESULTS / "small-write-10u_summary.json"
     async with Whole() as cluster, open_session("--repeat 2 --duration 0.5 --warmup 1", cluster) as (session, recorded):
         (first,) = await run_scenarios_in_turn(session, ["write-10u"])
-        assert session.results == (first,)
+        assert session.result.scenarios == (first,)
         assert [run.entries_before for run in first.repeats] == [110, 110], "10 for the warm-up"
         assert [event.run for event in recorded.of(ScenarioStarted)] == [1, 2]
         assert [len(event.result.repeats) for event in recorded.of(ScenarioEnded)] == [0, 2]
@@ -249,7 +251,7 @@ async def test_a_stop_between_repeats_keeps_those_before():
         recorded.when(lambda event: isinstance(event, ScenarioEnded) and len(event.result.repeats) == 2, session.stop)
         (result,) = await run_scenarios_in_turn(session, ["read-1u"])
     assert len(result.repeats) == 2
-    assert session.results == (result,)
+    assert session.result.scenarios == (result,)
 
 
 async def test_an_operation_that_the_system_lacks_is_refused_before_any_write(tmp_path):
@@ -262,7 +264,7 @@ async def test_an_operation_that_the_system_lacks_is_refused_before_any_write(tm
 async def test_the_warm_up_of_a_scenario_adds_one_key_for_each_user():
     async with Whole() as cluster:
         ended = await run_command("--scenario write-10u --scenario read-1u --warmup 1 --duration 0.3", cluster)
-    writes, reads = ended.session.results
+    writes, reads = ended.session.result.scenarios
     assert writes.entries_before == 110
     assert writes.outcome.opening.ok > 100
     # requests that were in flight when the warm-up ended are measured, and have added no key
@@ -292,7 +294,7 @@ async def test_an_aborting_threshold_ends_a_run_and_its_repeats_but_no_other_sce
     line = f"--scenario write-1u --scenario read-1u --threshold '{aborting}' --threshold lost.count==0"
     async with Whole() as cluster:
         ended = await run_command(f"{line} --threshold read.rps>0.1 --duration 3 --repeat 2", cluster)
-    aborted, other = ended.session.results
+    aborted, other = ended.session.result.scenarios
     assert [threshold.state for threshold in aborted.thresholds] == [ThresholdState.FAILED, ThresholdState.PASSED]
     assert (aborted.thresholds[0].aborted, aborted.outcome.stopped_early, aborted.repeats) == (True, True, ())
     assert aborted.verification.passed, "what was written is verified all the same"
@@ -315,8 +317,10 @@ async def test_each_threshold_that_fails_or_has_no_data_is_an_exit_reason():
     thresholds = "--threshold write.p(99)<50ms --threshold read.max<1us --threshold failures.rate<1%"
     async with Whole() as cluster:
         ended = await run_command(f"--scenario read-1u --duration 1 --json {thresholds}", cluster)
-    assert [reason.code for reason in ended.session.exit_reasons] == [errors.EXIT_THRESHOLD] * 2
-    assert ended.stderr.splitlines()[-2:] == [f"confman-tui: {line}" for line in ended.session.exit_reasons.lines()]
+    assert [reason.code for reason in ended.session.result.verdict.failures] == [errors.EXIT_THRESHOLD] * 2
+    assert ended.stderr.splitlines()[-2:] == [
+        f"confman-tui: {line}" for line in exit_code_lines(ended.session.result.verdict)
+    ]
     (scenario,) = ended.document["scenarios"]
     assert [threshold["state"] for threshold in scenario["thresholds"]] == ["unknown", "broken", "held"]
     assert said_by_all(RESULTS)[1] == ended.exit_code == errors.EXIT_THRESHOLD

@@ -59,9 +59,9 @@ def losing_write(number_to_lose):
 
 async def test_a_series_of_users_finds_the_same_data_at_each_step(cluster, tmp_path):
     ended = await run_command("--scenario write-stress-10u --users 1,3 --step 1", cluster)
-    (series,) = ended.session.series
+    (series,) = ended.session.result.series
     started = ended.recorded.of(ScenarioStarted)
-    assert (ended.exit_code, ended.session.results) == (0, ())
+    assert (ended.exit_code, ended.session.result.scenarios) == (0, ())
     assert [(event.users, event.entries_before) for event in started] == [(1, SEEDED), (3, SEEDED)]
     assert len(ended.recorded.of(SeriesStepEnded)) == 2
     assert [event.series for event in ended.recorded.of(SeriesEnded)] == [series]
@@ -84,7 +84,7 @@ async def test_a_lost_write_in_the_first_step_fails_the_series():
     async with Whole(losing_write(2)) as cluster:
         ended = await run_command("--scenario write-1u --users 1,2 --step 1", cluster)
     assert ended.exit_code == errors.EXIT_DATA_LOSS
-    assert [result.verification.lost for result in ended.session.series[0].results] == [1, 0]
+    assert [result.verification.lost for result in ended.session.result.series[0].results] == [1, 0]
 
 
 async def test_a_series_of_payloads_reads_values_of_each_size(cluster):
@@ -97,7 +97,7 @@ async def test_a_series_of_payloads_reads_values_of_each_size(cluster):
     async with open_session("--payload 10,3000 --step 0.4", cluster) as (session, recorded):
         recorded.when(lambda event: isinstance(event, SampleRecorded), look)
         await run_scenarios_in_turn(session, ["read-1u"])
-        (series,) = session.series
+        (series,) = session.result.series
         assert sizes == [{10}, {3000}]
         assert [(point.value, point.results[0].payload_bytes) for point in series.points] == [(10, 10), (3000, 3000)]
         assert list(map(len, values_of_the_tier(cluster))) == [10] * SEEDED, "seeded again as it was"
@@ -107,7 +107,7 @@ async def test_an_interrupted_series_saves_the_steps_so_far(cluster):
     async with open_session("--users 1,2,4 --step 0.5", cluster) as (session, recorded):
         recorded.when(lambda event: isinstance(event, SeriesStepEnded), session.interrupt)
         await run_scenarios_in_turn(session, ["read-1u"])
-    (series,) = session.series
+    (series,) = session.result.series
     assert ([point.value for point in series.points], series.stopped_early) == ([1], True)
     assert json.loads((RESULTS / "small-read-1u_users.json").read_text())["stopped_early"]
     assert cluster.nodes[0].entries == {}
@@ -116,7 +116,7 @@ async def test_an_interrupted_series_saves_the_steps_so_far(cluster):
 async def test_a_sweep_measures_at_each_size_and_leaves_the_data_as_it_was(cluster):
     async with open_session("sweep --entries 50,100,300 --duration 0.5", cluster) as (session, _):
         await run_sweep(session)
-        (series,) = session.series
+        (series,) = session.result.series
         assert ([point.value for point in series.points], series.stopped_early) == ([100, 300], False)
         for point in series.points:
             measured = [(result.name, result.entries_before, result.outcome.failures) for result in point.results]
@@ -157,7 +157,7 @@ async def test_a_sweep_that_is_stopped_keeps_its_results_and_removes_its_keys(cl
     async with open_session("sweep --entries 200,400 --duration 0.4", cluster) as (session, recorded):
         recorded.when(lambda event: isinstance(event, SeriesStepEnded), session.stop)
         await run_sweep(session)
-        (series,) = session.series
+        (series,) = session.result.series
         assert ([point.value for point in series.points], series.stopped_early) == ([200], True)
         assert len(values_of_the_tier(cluster)) == SEEDED
         assert (RESULTS / "small-sweep.csv").exists()
@@ -170,7 +170,9 @@ async def test_several_rates_are_a_series():
         ended = await run_command(f"{PUTS} --rate 20,120 --step 1 --json", cluster)
     (series,) = ended.document["series"]
     assert (ended.exit_code, series["series"], series["wanted"]) == (0, "rate", [20, 120])
-    assert [result.outcome.rps for result in ended.session.series[0].results] == pytest.approx([20, 60], rel=0.15)
+    assert [result.outcome.rps for result in ended.session.result.series[0].results] == pytest.approx(
+        [20, 60], rel=0.15
+    )
 
 
 @pytest.mark.heavy
@@ -184,7 +186,7 @@ async def test_a_search_finds_a_known_capacity_and_saves_it():
     assert cluster.nodes[0].entries == {}
     store = RunStore(RESULTS)
     saved = store.find(search["run_id"])
-    assert saved.series().capacity == ended.session.series[0].capacity
+    assert saved.series().capacity == ended.session.result.series[0].capacity
     assert "Latency by offered writes/s" in report_text(store, [saved], HTML)
     assert "<failure" not in report_text(store, [saved], JUNIT)
 

@@ -116,7 +116,7 @@ async def test_each_broken_promise_fails_the_run_and_names_its_key():
         "late phantom": ["late phantom", "3", "3", *[refused] * 3],
     }
     assert json.loads((RESULTS / "small-write-10u_summary.json").read_text())["verification"] == verification
-    assert [reason.code for reason in ended.session.exit_reasons] == [errors.EXIT_DATA_LOSS] * 2
+    assert [reason.code for reason in ended.session.result.verdict.failures] == [errors.EXIT_DATA_LOSS]
     assert lies.keys["late phantom"] in ended.stderr
     assert said_by_all(RESULTS)[1] == ended.exit_code == errors.EXIT_DATA_LOSS
 
@@ -224,7 +224,10 @@ async def test_a_run_without_an_acknowledged_write_is_inconclusive():
     async with Whole(confirms_only_seeding) as cluster:
         ended = await run_command("--scenario write-1u --probe off --duration 500ms", cluster)
     assert (ended.exit_code, ended.result.verification.acknowledged) == (errors.EXIT_INCONCLUSIVE, 0)
-    assert {reason.code for reason in ended.session.exit_reasons} == {errors.EXIT_INCONCLUSIVE, errors.EXIT_NO_SUCCESS}
+    assert {reason.code for reason in ended.session.result.verdict.failures} == {
+        errors.EXIT_INCONCLUSIVE,
+        errors.EXIT_NO_SUCCESS,
+    }
 
 
 async def test_writes_that_a_node_lacks_while_it_stays_not_ready_are_inconclusive():

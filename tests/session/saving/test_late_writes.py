@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, Reason
 from confman_tui.session.events import (
     LateWritesFound,
     Level,
@@ -58,7 +58,7 @@ async def test_refused_writes_are_read_once_more_before_their_data_is_removed(tm
         await session.check_late_writes()
     ((place, _),) = rule.refused
     assert [one.key for one in found.keys] == ["/".join(place)]
-    (result,) = session.results
+    (result,) = session.result.scenarios
     assert result.verification is not None
     assert (result.verification.phantom, result.verification.late, result.verification.refused) == (1, 1, 1)
     document = json.loads((tmp_path / "results" / "small-write-1u_summary.json").read_text())
@@ -66,13 +66,13 @@ async def test_refused_writes_are_read_once_more_before_their_data_is_removed(tm
     with (tmp_path / "results" / "small-write-1u_lost.csv").open(newline="") as stream:
         (row,) = csv.DictReader(stream)
     assert (row["namespace"], row["key"], row["verdict"]) == (*place, "late phantom")
-    own = RunStore(tmp_path / "results").find(result.run_id)
+    own = RunStore(tmp_path / "results").find(result.parts[0].run_id)
     assert own.manifest.metrics.verdict == "1 refused write present"
     kept = own.result()
     assert kept is not None
     assert kept.verification is not None
     assert kept.verification.late == 1
-    assert session.exit_reasons.exit_code == EXIT_DATA_LOSS
+    assert session.result.verdict.exit_code == EXIT_DATA_LOSS
     assert len(recorded.of(LateWritesFound)) == 1, "reported once"
 
 
@@ -91,7 +91,7 @@ async def test_the_end_waits_as_long_as_was_asked_for_unless_the_program_is_to_e
         await waits
     (found,) = recorded.of(LateWritesFound)
     assert list(found.keys[0].holds.values()) == ["nothing", "a refused value", "nothing"]
-    assert session.exit_reasons.exit_code == EXIT_DATA_LOSS
+    assert session.result.verdict.exit_code == EXIT_DATA_LOSS
     assert {notice.level for notice in recorded.of(NoticeGiven)} <= {Level.INFO}
     phases = [event.phase for event in recorded.of(PhaseChanged)]
     assert Phase.CLEANING in phases, "the data goes all the same"
@@ -107,8 +107,18 @@ async def test_the_writes_of_an_interrupted_run_are_inconclusive(tmp_path):
     assert verified is not None
     assert verified.acknowledged > 0
     assert (verified.checked, verified.unread, verified.inconclusive) == (0, len_of(verified), True)
-    assert [reason.code for reason in session.exit_reasons] == [EXIT_INCONCLUSIVE]
+    assert [reason.code for reason in session.result.verdict.failures] == [EXIT_INTERRUPTED, EXIT_INCONCLUSIVE]
 
 
 def len_of(verified):
     return verified.acknowledged + verified.refused + verified.unknown
+
+
+async def test_a_late_check_that_can_not_read_is_a_finding_of_the_command():
+    async with Whole(Refuses(hide=False)) as cluster, open_session("--duration 400ms", cluster) as (session, _):
+        await run_scenarios_in_turn(session, ["write-1u"])
+        for listener in asyncio.get_running_loop().listeners.values():
+            listener.accepts = False
+            listener.reset_connections()
+        await session.check_late_writes()
+        assert Reason.LATE_CHECK_CUT_SHORT in [finding.word for finding in session.result.own_findings]

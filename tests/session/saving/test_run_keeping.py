@@ -134,7 +134,7 @@ def assert_every_event(run, shown):
 async def test_series_sweeps_and_their_steps_are_saved(tmp_path):
     async with opened(tmp_path, ("users", "1,2"), ("step", "300ms"), ("warmup", "0")) as (session, _):
         await run_scenarios_in_turn(session, ["write-1u"])
-        (series,) = session.series
+        (series,) = session.result.series
         changes.configure(session, NextRuns(duration_s=0.3))
         session.settings = replace(session.settings, entries=(110,))
         await run_sweep(session)
@@ -176,7 +176,7 @@ async def test_a_run_that_cannot_be_saved_is_reported_at_once_and_still_runs(tmp
         (result,) = await run_scenarios_in_turn(session, ["write-1u"])
     assert result.outcome.writes_ok > 0
     assert result.run_id == ""
-    assert session.exit_reasons.exit_code == EXIT_SAVE_FAILED
+    assert session.result.verdict.exit_code == EXIT_SAVE_FAILED
     noticed = next(n for n, event in enumerate(recorded.events) if isinstance(event, NoticeGiven) and event.calls_for)
     seconds = next(n for n, event in enumerate(recorded.events) if isinstance(event, SampleRecorded))
     assert noticed < seconds
@@ -206,7 +206,7 @@ async def test_a_disk_that_fills_up_in_the_middle_costs_the_run_nothing_else(tmp
         recorded.when(lambda event: isinstance(event, SampleRecorded), take_away)
         (result,) = await run_scenarios_in_turn(session, ["write-1u"])
     assert result.outcome.writes_ok > 0
-    assert session.exit_reasons.exit_code == EXIT_SAVE_FAILED
+    assert session.result.verdict.exit_code == EXIT_SAVE_FAILED
     assert len(before) > 5
     assert {path.name: path.read_bytes() for path in folder.iterdir()} == before
 

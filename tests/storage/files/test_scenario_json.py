@@ -30,6 +30,7 @@ from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import ReadRouting
 from confman_tui.storage.files.scenario_json import result_from, scenario_document
 from confman_tui.storage.files.summary import read_summary, save_result
+from confman_tui.wording.finding_text import worded
 from tests.support import result_samples
 
 _KEYS = {
@@ -44,7 +45,7 @@ _KEYS = {
         "election_causes returns availability node_metrics node_resources written_bytes "
         "peak_memory_bytes disk_per_written_byte state exit_code reasons strict "
         "strict_reads remarks troubles outages findings routing membership_changes stalled_users client_stall_s"
-        " unobserved node_names longest_failure_s"
+        " unobserved node_names longest_failure_s node_times parts caveat error_causes"
     ),
     "failures_by_cause": "refused reset timeout no_leader not_replicated redirected_again redirected_away wrong_answer "
     "too_large out_of_files this_machine error_status other throttled denied plugin_error",
@@ -75,7 +76,7 @@ _KEYS = {
     "comparison": "kept_at runs_before runs_after entries_before changes",
     "comparison.changes": "measure before after change noise within_noise",
     "generator_bound": "seconds reason advice since",
-    "outages": "start seconds uncertainty_s fault cause lasting reason",
+    "outages": "start seconds uncertainty_s start_uncertainty_s end_uncertainty_s fault cause lasting reason",
     "unobserved": "start end seconds cause node asleep_s",
     "outages.fault": "kind node at by amount command peer power_cut",
     "generator": (
@@ -194,7 +195,9 @@ def test_every_key_stays_and_every_value_comes_back(tmp_path):
             holder = holder[key][0] if isinstance(holder[key], list) else holder[key]
         assert set(holder) == set(names.split()), path
     back, whole = read_summary(file)
-    assert back == replace(saved, outcome=replace(saved.outcome, files=()), findings=findings_of(saved))
+    assert back == replace(
+        saved, outcome=replace(saved.outcome, files=()), findings=tuple(map(worded, findings_of(saved)))
+    )
     assert whole == document
     del document["returns"], document["node_metrics"], document["watch"]["scrapes"]
     early = result_from(document)

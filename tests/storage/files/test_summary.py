@@ -15,6 +15,7 @@ from confman_tui.results.findings import findings_of
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.summary import json_document, read_summary, save_result
+from confman_tui.wording.finding_text import worded
 from tests.support import result_samples
 from tests.support.pages import in_pipe
 
@@ -65,7 +66,7 @@ def test_saved_results_are_read_back(tmp_path):
     ]
     path = tmp_path / "small-write-10u_summary.json"
     assert read_summary(path)[0] == replace(
-        saved, outcome=replace(saved.outcome, files=()), findings=findings_of(saved)
+        saved, outcome=replace(saved.outcome, files=()), findings=tuple(map(worded, findings_of(saved)))
     )
     document = json.loads(path.read_text())
     assert document["settings"]["users"] == 10

@@ -13,7 +13,6 @@ from confman_tui.presentation.commands.compare import run_compare
 from confman_tui.presentation.commands.report import run_report
 from confman_tui.presentation.commands.saved_runs import run_runs
 from confman_tui.results.manifest import ManifestMetrics, scenario_run_metrics
-from confman_tui.results.statistics.repeats import merge_repeats
 from confman_tui.results.thresholds.evaluation import check_value
 from confman_tui.results.thresholds.grammar import parse as threshold
 from confman_tui.results.verdict import State, verdict_of
@@ -23,6 +22,7 @@ from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.replay.run import requested_run
 from tests.support import result_samples
 from tests.support.kept_runs import kept, kept_search
+from tests.support.result_samples import as_repeats
 
 COMMANDS = {"runs": run_runs, "report": run_report, "compare": run_compare, "check": run_check}
 COMMANDS |= {"export": export_history, "replay": lambda settings: (requested_run(settings).id, 0)}
@@ -89,7 +89,7 @@ def test_a_stopped_run_whose_requests_all_failed_has_failed():
 
 
 def test_a_repeat_stopped_in_its_warmup_does_not_fail_the_earlier_ones():
-    both = merge_repeats(result_samples.result(elections=()), stopped())
+    both = as_repeats(result_samples.result(elections=()), stopped())
     assert str(verdict_of(both)) == "passed with warnings: stopped early"
 
 

@@ -3,7 +3,8 @@
 import shutil
 
 from confman_tui.history.write_verdict import Breach, BrokenKey
-from confman_tui.results.late_phantoms import series_with_phantoms, step_file_stem
+from confman_tui.results.late_phantoms import amended_by_late_writes
+from confman_tui.results.tree import with_run
 from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.storage.runs.writer import ResultWriter
@@ -21,9 +22,8 @@ def test_a_late_phantom_in_a_step_fails_the_series_in_the_run_history(tmp_path):
     writer = writer_for(tmp_path, errors)
     writer.write_series(series)
     assert RunStore(tmp_path).find("latest").manifest.metrics.state == "passed"
-    point = series.points[0]
-    stem = step_file_stem(series.kind, point.results[0].catalogue_name, point.value)
-    writer.write_series(series_with_phantoms(series, stem, [BrokenKey("space/key", Breach.PHANTOM)]))
+    step = amended_by_late_writes(series.results[0], [BrokenKey("space/key", Breach.PHANTOM)])
+    writer.write_series(with_run(series, step))
     assert RunStore(tmp_path).find("latest").manifest.metrics.state == "failed"
     assert errors == []
 

@@ -18,7 +18,7 @@ from tests.support.reference.blocks import MANUAL, blocks_of, replace_blocks, ro
 PAGES = (MANUAL / "formats.md",)
 
 OBJECTS = {
-    "result": {"scenarios": "scenario", "series": "series"},
+    "result": {"scenarios": "scenario", "series": "series", "command_findings": "finding"},
     "series": {"points[].results": "scenario"},
     "scenario": {
         "elections": "election",
@@ -29,6 +29,7 @@ OBJECTS = {
         "generator": "generator",
         "unobserved": "unobserved interval",
         "troubles": "reason",
+        "parts": "scenario",
     },
     "watch": {"interval": "unobserved interval"},
     "drill": {"rounds": "round"},
@@ -41,7 +42,7 @@ OBJECTS = {
         "drill": "drill",
         "experiment": "experiment",
     },
-    "manifest": {"watch_reasons": "reason"},
+    "manifest": {"watch_reasons": "reason", "command.findings": "finding"},
     "experiment": {"comparisons": "comparison", "samples[].reasons": "reason", "troubles": "reason"},
     "generator": dict.fromkeys((*GAUGES, "worker_cpu.*", "node_cpu.*"), "gauge"),
     "node metrics": dict.fromkeys(("heartbeats", "appends", "applies", "flushes"), "timing"),
@@ -55,6 +56,7 @@ _ANYWHERE = {
     "verification": "verification",
     "reads_verdict": "reads verdict",
     "findings": "finding",
+    "own_findings": "finding",
     "thresholds": "threshold",
     "availability": "availability",
     "cluster": "cluster",
@@ -62,7 +64,7 @@ _ANYWHERE = {
 _OWN = {("manifest", "cluster")}
 """Exceptions to `_ANYWHERE`."""
 _SHARED = {
-    "verdict": ({"scenario", "drill", "series"}, {"state", "exit_code", "reasons", "findings"}),
+    "verdict": ({"scenario", "drill", "series", "result"}, {"state", "exit_code", "reasons", "findings"}),
     "environment": ({"scenario", "series"}, {"version", "cluster", "settings", "versions", "machine"}),
     "request statistics": (
         {"scenario"},
@@ -79,6 +81,7 @@ _MAPS = {
             "per_node",
             "node_names",
             "error_texts",
+            "error_causes",
             "repeated",
             "histograms",
         ),
@@ -143,6 +146,8 @@ def _add_object(written: Written, name: str, path: str, document: dict[str, Any]
     for key, value in document.items():
         if is_map and key.isidentifier():
             written[name][path.removesuffix(".*")].keys.add(key)
+        if (name, path) == ("finding", "statements[].values"):
+            continue  # they depend on the kind, and are no stable interface
         if name == "finding" and path == "metrics":
             _add(written, "check metrics", re.sub("@.*", "@NODE", key), value)
         elif path:

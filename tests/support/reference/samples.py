@@ -85,6 +85,8 @@ def full(kind: Any, /, **changes: Any) -> Any:
         changes = {"gauges": dict.fromkeys(GAUGES, full(MeanAndMax))}
     if kind is Finding:
         changes = {"metrics": {}}  # they depend on the check: see `_findings`
+    if kind is ScenarioResult:
+        changes = {"parts": (), **changes}
     hints = typing.get_type_hints(kind)
     is_struct = issubclass(kind, msgspec.Struct)
     names = kind.__struct_fields__ if is_struct else [one.name for one in dataclasses.fields(kind) if one.init]
@@ -142,7 +144,7 @@ def _results(folder: Path) -> Samples:
     cluster = ClusterConnection.summary(SimpleNamespace(nodes=NODES, monitor=monitor, found=found, insecure=True))
     result = full(ScenarioResult, name="write-10u", tier="small")
     result = replace(result, repeats=tuple(replace(result.repeats[0], stopped_early=False) for _ in range(2)))
-    save_result(result, settings, cluster)
+    save_result(replace(result, parts=(result,)), settings, cluster)
     save_drill(full(DrillEnded), folder, "small", cluster)
     trials = (Trial(100, TrialOutcome.SUSTAINED), Trial(200, TrialOutcome.OVERLOADED))
     search = user_series({100: 100, 200: 150}, kind=SeriesKind.CAPACITY, capacity=full(Capacity, trials=trials))
@@ -216,7 +218,9 @@ def _watch() -> Samples:
     watched = WatchSummary()
     watched.health.add(health)
     verdict = verdict_from_reasons([full(ExitReason)])
-    session = SimpleNamespace(watched=watched, clock=lambda: START, requests_sent=int, conclude=int, verdict=verdict)
+    session = SimpleNamespace(
+        watched=watched, clock=lambda: START, requests_sent=int, conclude=int, verdict_of_command=verdict
+    )
     news = (
         events.PhaseChanged(events.Phase.FINDING, START, NODES[0], (NODES[0],)),
         events.FactObserved(full(Fact)),

@@ -4,6 +4,7 @@ import asyncio
 from urllib.parse import urlsplit
 
 from confman_tui.cluster.elections import FaultKind
+from confman_tui.faults.control import EndedNode
 from tests.support.lying_servers import Whole
 from tests.support.simulation.loop import simulated_now
 from tests.support.simulation.model import NODES, ClusterModel
@@ -33,6 +34,8 @@ class _Servers(Whole):
             }
             return 200 if is_ready else 503, {"status": "ready" if is_ready else "not_ready", "cluster": cluster}, None
         if method != "GET":
+            if model.now() < model.writes_hang_until:
+                await asyncio.sleep(model.writes_hang_until - model.now())
             if not is_ready or model.now() < model.writes_fail_until:
                 return _NO_LEADER
             self.leader = NODES.index(model.leader)
@@ -48,6 +51,7 @@ class SimulatedCluster(ClusterModel):
     issued_api_key = ""
     results_folder = None
     before_stop = None
+    writes_hang_until = 0.0
 
     def __init__(self, outage_s=1.0, return_s=0.5, rule=None):
         super().__init__(outage_s, return_s)
@@ -56,6 +60,7 @@ class SimulatedCluster(ClusterModel):
         """Set unless the node is paused."""
         self.node_folders = {}
         self.crashes = []
+        self.unreported_crashes = ()
 
     async def __aenter__(self):
         await self.servers.__aenter__()
@@ -86,6 +91,13 @@ class SimulatedCluster(ClusterModel):
         self.running[node].set()
         self._listener(node).accepts = True
 
+    def crash(self, node, cause):
+        """End the node's process without a fault."""
+        self.apply(FaultKind.KILL, node)
+        ended = EndedNode(node, "crashed", f"{node} crashed: {cause}", f"{node} crashed: {cause}", cause)
+        self.crashes.append(ended)
+        self.unreported_crashes += (ended,)
+
     def _listener(self, node):
         return asyncio.get_running_loop().listeners[urlsplit(node).port]
 
@@ -110,7 +122,8 @@ class SimulatedCluster(ClusterModel):
         return "nothing"
 
     def take_ended(self):
-        return ()
+        ended, self.unreported_crashes = self.unreported_crashes, ()
+        return ended
 
     def start(self):
         """The nodes listen from ``async with`` on."""

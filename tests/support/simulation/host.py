@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any, cast
 
@@ -17,12 +18,13 @@ from confman_tui.faults.lifecycle import FaultTimeLimits
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.faults.report import faults_finding
-from confman_tui.history.finding import Finding
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
+from confman_tui.results.model import Outage, ScenarioResult
 from confman_tui.session.events import DrillRound, Event
 from confman_tui.session.monitors.fault_tracker import FaultTracker
 from confman_tui.settings.faults.injection import FaultInjectionMethods
+from tests.support import result_samples
 from tests.support.operations import register_read, register_write
 from tests.support.simulation.model import NODES, ClusterModel
 
@@ -48,10 +50,12 @@ class SimulatedHost(ClusterModel):
         self.due: list[tuple[float, Callable[[], None]]] = []
         self.elections: list[Election] = []
         self.rounds: list[DrillRound] = []
+        self.outages_so_far: list[Outage] = []
         self.stop = False
         self.verification: Verification | None = Verification(acknowledged=100, checked=100)
         self.finished = 0
         self.writes = WriteStream()
+        self.recorder = SimpleNamespace(stream=self.writes)
         self.machine = ViewMachine(NODES)
         self.log = FaultLog(self.view, FaultTimeLimits(wait_s))
         self.meter = ElectionMeter(self.log, self.writes)
@@ -101,11 +105,12 @@ class SimulatedHost(ClusterModel):
     def round_ended(self, round_: DrillRound) -> None:
         self.rounds.append(round_)
 
-    async def finish(self, skipped: list[str]) -> tuple[Verification | None, Finding | None]:
+    async def finish(self, skipped: list[str]) -> ScenarioResult:
         self.finished += 1
-        return self.verification, faults_finding(
-            self.log.cycles, skipped, self.elections, self.tracker.injector.recovery_advice
-        )
+        faults = faults_finding(self.log.cycles, skipped, self.elections, self.tracker.injector.recovery_advice)
+        load = result_samples.run(1 / self.write_s, "drill")
+        findings = tuple(filter(None, [faults]))
+        return replace(load, verification=self.verification, findings=findings, outages=tuple(self.outages_so_far))
 
     def _trial_step(self) -> None:
         self.clock += STEP
@@ -122,7 +127,11 @@ class SimulatedHost(ClusterModel):
             for node in NODES:
                 self._poll(node)
         if self.steps % 20 == 0:
-            self.ongoing_downtime = self.writes.drain(self.clock).open_window
+            activity = self.writes.drain(self.clock)
+            self.ongoing_downtime = activity.open_window
+            self.outages_so_far += (
+                Outage(gap.start, gap.end - gap.start, gap.uncertainty_s) for gap in activity.closed
+            )
             self._record(self.meter.tick(self.clock))
             self.node_returns += self.returns.tick(self.clock)
 

@@ -65,7 +65,7 @@ class EndedCommand:
     @property
     def result(self):
         """The result of the only scenario."""
-        (result,) = self.session.results
+        (result,) = self.session.result.scenarios
         return result
 
     @property

@@ -151,6 +151,16 @@ def test_a_time_without_polls_is_neither_a_leader_nor_downtime():
     assert (lines[0].count("╳"), lines[0].count("/"), lines[4].count("░")) == (10, 40, 10)
 
 
+def test_no_downtime_is_drawn_over_acknowledged_writes():
+    history = History()
+    for at, leader in ((0, NODES[0]), (5, None), (7, NODES[0]), (20, NODES[0])):
+        state = NodeState.LEADER if leader else NodeState.SILENT
+        history.apply(events.ClusterChanged(view(T0 + at, state, leader=leader, since=T0 + at), 0.0))
+    assert "░" in "".join(drawn(history, T0 + 20))
+    history.apply(events.WritesAcknowledged(tuple((T0 + slot / 20, 3) for slot in range(400)), T0 + 20))
+    assert "░" not in "".join(drawn(history, T0 + 20))
+
+
 @pytest.mark.heavy
 @settings(max_examples=40, deadline=None)
 @given(

@@ -240,14 +240,13 @@ def visible(picture):
             state.open_downtime,
             state.elections,
             state.last_fault_by_node,
-            state.ended_runs,
+            state.last_result,
         ),
         *(
             rows,
             list(state.log.lines),
             state.log.revision,
             state.event_count,
-            state.exit_code,
             picture.window.fitted_run,
         ),
         *(

@@ -1,16 +1,16 @@
-"""The exit code follows from all events, and every reason is reported."""
+"""The exit code follows from all parts of a command, and every reason is reported."""
 
 from dataclasses import replace
 
 import pytest
 
-from confman_tui.core import errors
 from confman_tui.core.errors import EXIT_CODES, EXIT_ORDER, ExitReason, exit_code_of
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.results.command import CommandResult
 from confman_tui.results.model import DrillEnded
-from confman_tui.session.events import Level, NoticeGiven, ScenarioEnded
-from confman_tui.session.exit_reasons import ExitReasons
+from confman_tui.results.own_findings import INTERRUPTION, unsaved_file_finding
+from confman_tui.wording.verdicts import exit_code_lines
 from tests.support import result_samples
 
 KEPT = Verification(acknowledged=5, checked=5)
@@ -24,12 +24,9 @@ LIMITED = result_samples.result(
 )
 
 
-def after(*results, strict=False):
-    """The reasons after these runs."""
-    reasons = ExitReasons()
-    for result in results:
-        reasons.add_from_event(ScenarioEnded(replace(result, strict=strict)))
-    return reasons
+def after(*results, strict=False, own=()):
+    """The verdict of a command with these runs."""
+    return CommandResult(tuple(replace(result, strict=strict) for result in results), own).verdict
 
 
 @pytest.mark.parametrize(
@@ -81,17 +78,16 @@ def test_the_order_holds_each_code_once_and_the_worst_first():
     ],
 )
 def test_exit_code_of_an_inconclusive_verification(verification, code):
-    reasons = ExitReasons()
-    reasons.add_from_event(ScenarioEnded(replace(GOOD, verification=verification)))
-    assert reasons.exit_code == code
-    assert verification.note in "".join(reasons.lines()) or code == 0
+    verdict = after(replace(GOOD, verification=verification))
+    assert verdict.exit_code == code
+    assert verification.note in "".join(exit_code_lines(verdict)) or code == 0
 
 
 def test_all_reasons_are_printed_once_the_deciding_one_first():
-    reasons = after(replace(FAILED, verification=STOPPED), FAILED)
-    reasons.add_from_event(NoticeGiven(Level.ERROR, "small-x_summary.json can't be written: the disk is full", 1.0, 12))
-    reasons.add_from_event(DrillEnded((), None, "broken", (ExitReason(4, "drill: the limit was broken"),)))
-    assert reasons.lines() == [
+    drill = DrillEnded((), None, "broken", (ExitReason(4, "the limit was broken"),))
+    unsaved = unsaved_file_finding("small-x_summary.json can't be written: the disk is full")
+    command = CommandResult((replace(FAILED, verification=STOPPED), FAILED, drill), (unsaved,))
+    assert exit_code_lines(command.verdict) == [
         "exit code 12: small-x_summary.json can't be written: the disk is full",
         "also (by itself exit code 11): write-10u: acknowledged writes could not be checked: stopped after 80 of "
         "12,339 writes (12,339 acknowledged, 80 read back)",
@@ -101,10 +97,8 @@ def test_all_reasons_are_printed_once_the_deciding_one_first():
 
 
 def test_a_reason_that_was_printed_is_not_repeated():
-    reasons = ExitReasons()
-    assert reasons.lines() == []
-    reasons.add(errors.EXIT_INTERRUPTED, "interrupted", printed=True)
-    assert (reasons.exit_code, reasons.lines()) == (130, [])
-    reasons.add_from_event(ScenarioEnded(replace(GOOD, verification=STOPPED)))
-    assert reasons.exit_code == 130
-    assert len(reasons.lines()) == 2
+    assert exit_code_lines(after()) == []
+    interrupted = after(own=(INTERRUPTION,))
+    assert (interrupted.exit_code, exit_code_lines(interrupted)) == (130, [])
+    unchecked = after(replace(GOOD, verification=STOPPED), own=(INTERRUPTION,))
+    assert (unchecked.exit_code, len(exit_code_lines(unchecked))) == (130, 2)

@@ -1,0 +1,91 @@
+"""Builds the pages of a whole command. Whatever they show, they begin with the command's verdict and what failed."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from itertools import groupby
+
+from confman_tui.presentation.building.ci_cases import cases_of_failures, verdict_properties
+from confman_tui.presentation.building.headline import badge_of
+from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
+from confman_tui.presentation.building.run_pages import drill_page, names_of, scenarios_page, series_page
+from confman_tui.presentation.page import Badge, Headline, Remark, ResultPage
+from confman_tui.results.command import CommandResult, Part
+from confman_tui.results.formatting import counted
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.verdict import VerdictReason, reasons_of
+
+_COMMAND = "command"
+
+
+def command_pages(command: CommandResult, *, numbered: bool = False) -> list[ResultPage]:
+    """Return the pages of all that a command ran, in order. Scenarios that follow one another share a page."""
+    pages = []
+    results = command.results
+    marked = [(f"#{number} " if numbered else "", result) for number, result in enumerate(results, 1)]
+    for is_scenario, group in groupby(marked, lambda pair: isinstance(pair[1], ScenarioResult)):
+        if is_scenario:
+            scenarios = [(mark, result) for mark, result in group if isinstance(result, ScenarioResult)]
+            labels = [mark + result.name for mark, result in scenarios]
+            pages.append(scenarios_page([result for _, result in scenarios], labels))
+            continue
+        for mark, result in group:
+            if isinstance(result, DrillEnded):
+                pages.append(_marked(drill_page(result), f"{mark}drill: " if numbered else ""))
+            elif isinstance(result, RunSeries):
+                is_named = result.capacity is not None or (len(results) == 1 and not numbered)
+                pages.append(_marked(series_page(result), mark if is_named else f"{mark}{result.title}: "))
+    pages = [*(replace(page, footer=(), brief_caveats=()) for page in pages[:-1]), *pages[-1:]]
+    return led_by_verdict(command, pages)
+
+
+def _marked(page: ResultPage, mark: str) -> ResultPage:
+    return replace(page, head=replace(page.head, subject=mark + page.head.subject))
+
+
+def led_by_verdict(
+    command: CommandResult, pages: Sequence[ResultPage], absent: Sequence[Part] = ()
+) -> list[ResultPage]:
+    """Return the pages of the command's parts with the command's verdict and own findings: on the only page, or on one
+    before them. ``absent`` are the parts that the pages don't show."""
+    own = command.findings_outside_parts
+    reasons = [*CommandResult(tuple(absent)).verdict.failures, *reasons_of(own)]
+    names = NodeNames({**names_of(command.runs).by_url, **command.node_names})
+    remarks = remarks_of(reasons, own, RemarkContext(names, command.runs), with_parts=True)
+    if len(pages) == 1 and not absent:
+        return [_with_own_findings(pages[0], command, reasons, remarks) if own else pages[0]]
+    if not (remarks or (command.verdict.reasons and pages)):
+        return list(pages)
+    verdict = command.verdict
+    blamed = (reason.part for reason in verdict.failures if reason.word == verdict.main_reason)
+    badge = badge_of(verdict, where=", ".join(dict.fromkeys(filter(None, blamed))))
+    if not (command.parts or verdict.reasons):
+        badge = Badge("·", "no run", "plain")
+    subject = f"all {counted(len(command.parts), 'result')}" if len(command.parts) > 1 else ""
+    first = ResultPage(
+        "Verdict",
+        Headline(badge, subject),
+        **remark_fields(remarks),
+        test_cases=tuple(cases_of_failures(_COMMAND, reasons)),
+        properties=verdict_properties(verdict),
+    )
+    return [first, *pages]
+
+
+def _with_own_findings(
+    page: ResultPage, command: CommandResult, reasons: Sequence[VerdictReason], remarks: Sequence[Remark]
+) -> ResultPage:
+    verdict = command.verdict
+    of_parts = replace(command, own_findings=()).verdict
+    if (verdict.state, verdict.main_reason) != (of_parts.state, of_parts.main_reason):
+        head = replace(page.head, badge=badge_of(verdict, page.head.tiles))
+        # an experiment's badge was its answer
+        page = replace(page, head=head if head.phrases else replace(head, subject=head.subject or page.head.badge.text))
+    return replace(
+        page,
+        **remark_fields([*remarks, *page.remarks]),
+        test_cases=(*page.test_cases, *cases_of_failures(_COMMAND, reasons)),
+        properties=tuple((dict(page.properties) | dict(verdict_properties(verdict))).items()),
+    )

@@ -1,0 +1,92 @@
+"""A parent's verdict is the worst of its own findings and those of its parts. These are all the exceptions."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import NamedTuple, Protocol, runtime_checkable
+
+from confman_tui.core.errors import (
+    EXIT_GENERATOR_BOUND,
+    EXIT_INCONCLUSIVE,
+    EXIT_NO_SUCCESS,
+    EXIT_OK,
+    EXIT_THRESHOLD,
+    Reason,
+)
+from confman_tui.history.finding import Finding
+from confman_tui.history.statement import StatementKind
+from confman_tui.results.findings import LOCUSTFILE_CHECK, findings_of
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdState
+
+OVERLOAD_CODES = (EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND)
+"""The exit codes of a run whose request rate was too high."""
+
+
+@runtime_checkable
+class _Experiment(Protocol):
+    fail_on_worse: bool
+
+
+def _is_overload_of_a_trial(parent: object, part: object, finding: Finding) -> bool:
+    if not isinstance(part, ScenarioResult):
+        return False
+    if not (part.is_trial or (isinstance(parent, RunSeries) and parent.capacity is not None)):
+        return False
+    has_nothing_to_read_back = part.outcome.requests == part.outcome.failures
+    return finding.exit_code in (EXIT_OK, *OVERLOAD_CODES) or (
+        finding.exit_code == EXIT_INCONCLUSIVE and has_nothing_to_read_back
+    )
+
+
+def _is_fruitless_load_of_a_drill(parent: object, part: object, finding: Finding) -> bool:
+    if not (isinstance(parent, DrillEnded) and isinstance(part, ScenarioResult)):
+        return False
+    return finding.exit_code == EXIT_NO_SUCCESS and all(found.check != LOCUSTFILE_CHECK for found in part.findings)
+
+
+def _is_stop_before_a_further_repeat(parent: object, part: object, finding: Finding) -> bool:
+    if not (isinstance(parent, ScenarioResult) and finding.kind == StatementKind.NOTHING_MEASURED):
+        return False
+    lacks_data = any(threshold.state is ThresholdState.UNKNOWN for threshold in parent.thresholds)
+    return any(repeat.outcome.requests for repeat in parent.parts) and not lacks_data
+
+
+def _is_unknown_after_a_failed_restart(parent: object, part: object, finding: Finding) -> bool:
+    if not (isinstance(parent, ScenarioResult | DrillEnded) and finding.exit_code == EXIT_INCONCLUSIVE):
+        return False
+    return any(found.brief == Reason.NOT_RESTARTED for found in findings_of(parent))
+
+
+def _is_answer_without_a_gate(parent: object, part: object, finding: Finding) -> bool:
+    return isinstance(parent, _Experiment) and part is None and not parent.fail_on_worse
+
+
+class Excuse(NamedTuple):
+    why: str
+    applies: Callable[[object, object, Finding], bool]
+    """Takes the parent, the part that has the finding (None for the parent's own), and the finding."""
+    leaves_warning: bool
+    word: Reason = Reason.NONE
+    """The short form of that warning, if it is not the finding's."""
+
+
+EXCUSES = (
+    Excuse("a capacity search overloads the cluster on purpose", _is_overload_of_a_trial, leaves_warning=False),
+    Excuse("a drill's rounds tell whether writes succeeded", _is_fruitless_load_of_a_drill, leaves_warning=False),
+    Excuse(
+        "the repeats before a stop were measured",
+        _is_stop_before_a_further_repeat,
+        leaves_warning=True,
+        word=Reason.STOPPED_EARLY,
+    ),
+    Excuse("a failed restart is why nothing was read back", _is_unknown_after_a_failed_restart, leaves_warning=True),
+    Excuse("an experiment's answer fails only with --fail-on", _is_answer_without_a_gate, leaves_warning=True),
+)
+
+
+def as_counted_by(parent: object, part: object, finding: Finding) -> Finding | None:
+    """Return the finding of this part as it counts in the parent's verdict; None if it does not count at all."""
+    excuse = next((excuse for excuse in EXCUSES if excuse.applies(parent, part, finding)), None)
+    if excuse is None:
+        return finding
+    return finding.as_warning(excuse.word) if excuse.leaves_warning else None

@@ -1,0 +1,111 @@
+"""The findings that a run or a series has by itself: those of its checks, and those that follow from what it measured,
+such as a failed threshold."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from confman_tui.core.errors import (
+    EXIT_GENERATOR_BOUND,
+    EXIT_INCONCLUSIVE,
+    EXIT_INTERRUPTED,
+    EXIT_NO_SUCCESS,
+    EXIT_OK,
+    EXIT_SAVE_FAILED,
+    EXIT_THRESHOLD,
+    EXIT_WORKER_FAILED,
+    Reason,
+)
+from confman_tui.history.finding import Finding
+from confman_tui.history.statement import Statement, StatementKind, scalar_fields
+from confman_tui.load.run_model import Cause
+from confman_tui.results.capacity import Capacity
+from confman_tui.results.findings import findings_of
+from confman_tui.results.model import RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState
+from confman_tui.results.statistics.repeats import repetitions_of
+
+INTERRUPTION = Finding.of_reason(EXIT_INTERRUPTED, Reason.INTERRUPTED, Statement(StatementKind.INTERRUPTED))
+
+
+def unsaved_file_finding(error_message: str) -> Finding:
+    return Finding.of_reason(EXIT_SAVE_FAILED, Reason.FILES_NOT_WRITTEN, error_message)
+
+
+def troubles_of(run: ScenarioResult) -> list[Finding]:
+    """Return the run's failures that have nothing to do with its metrics: an interruption, or a file not saved."""
+    recorded = (finding for part in run.parts or [run] for finding in part.findings if not finding.check)
+    saved = (Finding.of_saved_reason(reason) for part in run.parts or [run] for reason in part.troubles)
+    return list({finding.identity: finding for finding in (*recorded, *saved)}.values())
+
+
+def run_findings(run: ScenarioResult) -> Iterator[Finding]:
+    """Yield all findings of a run. Of repeats, they are those of the totals, which no verdict relies on."""
+    outcome = run.outcome
+    troubles = troubles_of(run)
+    yield from troubles
+    yield from findings_of(run)
+    if outcome.invalid:
+        invalid = Statement.of(StatementKind.RESULTS_INVALID, why=outcome.invalid)
+        yield Finding.of_reason(EXIT_WORKER_FAILED, Reason.RESULTS_INVALID, invalid)
+    repeats = repetitions_of(run)
+    unmeasured = 0 if run.aborted else sum(repeat.stopped_early and not repeat.requests for repeat in repeats)
+    lacks_data = any(threshold.state is ThresholdState.UNKNOWN for threshold in run.thresholds)
+    if unmeasured == len(repeats) or (unmeasured and lacks_data):
+        word = Reason.STOPPED_IN_WARMUP if run.warmup_s else Reason.STOPPED_EARLY
+        yield Finding.of_reason(EXIT_INCONCLUSIVE, word, Statement.of(StatementKind.NOTHING_MEASURED, stop=str(word)))
+    if fruitless := sum(repeat.requests == repeat.failures for repeat in repeats) - unmeasured:
+        word = Reason(
+            Reason.NO_SUCCESS + (f" in {fruitless} of {len(repeats)} runs" if fruitless < len(repeats) else "")
+        )
+        statement = Statement.of(StatementKind.NO_SUCCESS, runs=fruitless, of=len(repeats))
+        yield Finding.of_reason(EXIT_NO_SUCCESS, word, statement)
+    yield from _threshold_findings(run, has_unmeasured_run=unmeasured > 0)
+    if (bound := run.generator_bound) is not None:
+        statement = Statement.of(
+            StatementKind.GENERATOR_BOUND, why=bound.reason, seconds=bound.seconds, advice=bound.advice
+        )
+        yield Finding.of_reason(EXIT_GENERATOR_BOUND if run.strict else EXIT_OK, Reason.GENERATOR_BOUND, statement)
+    if outcome.stopped_early and not run.aborted and not troubles and unmeasured < len(repeats):
+        statement = Statement.of(StatementKind.STOPPED_EARLY, seconds=run.duration_s)
+        yield Finding.of_reason(EXIT_OK, Reason.STOPPED_EARLY, statement)
+    if run.trend is not None:
+        statement = Statement(StatementKind.NOT_STEADY, values=scalar_fields(run.trend))
+        yield Finding.of_reason(EXIT_OK, Reason.NOT_STEADY, statement)
+
+
+def _threshold_findings(run: ScenarioResult, *, has_unmeasured_run: bool) -> Iterator[Finding]:
+    for threshold in run.thresholds:
+        lacks_data = threshold.state is ThresholdState.UNKNOWN
+        if threshold.failed and not (has_unmeasured_run and lacks_data):
+            word = Reason.THRESHOLD_UNKNOWN if lacks_data else Reason.THRESHOLD_FAILED
+            yield Finding.of_reason(EXIT_THRESHOLD, word, threshold_statement(threshold))
+
+
+def threshold_statement(threshold: ThresholdOutcome) -> Statement:
+    return Statement(StatementKind.THRESHOLD, values=scalar_fields(threshold), subject=threshold.expression)
+
+
+def series_findings(series: RunSeries) -> Iterator[Finding]:
+    """Yield the findings of a series or capacity search, without those of its steps."""
+    yield from series.own_findings
+    if series.capacity is not None:
+        yield from _capacity_findings(series, series.capacity)
+    elif series.stopped_early:
+        statement = Statement.of(StatementKind.SERIES_STOPPED_EARLY, steps=len(series.points), of=len(series.wanted))
+        yield Finding.of_reason(EXIT_OK, Reason.STOPPED_EARLY, statement)
+
+
+def _capacity_findings(series: RunSeries, capacity: Capacity) -> Iterator[Finding]:
+    yield from (Finding.of_reason(EXIT_THRESHOLD, Reason.THRESHOLD_FAILED, text) for text in capacity.unmet)
+    if any(run.outcome.failures_by_cause.get(Cause.THROTTLED) for run in series.results):
+        yield Finding.of_reason(EXIT_OK, Reason.THROTTLED, Statement(StatementKind.SEARCH_THROTTLED))
+    if capacity.rps is None:
+        measured = capacity.lowest_failed_trial is not None and not (capacity.generator_bound or series.stopped_early)
+        code = EXIT_THRESHOLD if measured else EXIT_INCONCLUSIVE
+        yield Finding.of_reason(code, Reason.NO_RATE_SUSTAINED, capacity.result_text)
+    elif capacity.generator_bound:
+        code = EXIT_GENERATOR_BOUND if series.points[0].results[0].strict else EXIT_OK
+        yield Finding.of_reason(code, Reason.GENERATOR_BOUND, capacity.result_text)
+    elif capacity.cut_short:
+        word = Reason.STOPPED_EARLY if series.stopped_early else Reason.LIMIT_NOT_FOUND
+        yield Finding.of_reason(EXIT_OK, word, capacity.cut_short)

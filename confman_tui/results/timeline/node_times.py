@@ -1,0 +1,104 @@
+"""Computes from a run's timeline for how long each node was down, not ready or behind."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from enum import StrEnum
+from itertools import pairwise
+from math import inf
+from typing import NamedTuple
+
+from confman_tui.checks.failed_requests import Period, election_periods
+from confman_tui.cluster.states import FAILED_STATES, NodeState
+from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.results.model import NodeTime
+from confman_tui.results.timeline.run_timeline import RunTimeline
+
+MIN_OUT_OF_SERVICE_S = 2.0
+"""A node is reported if nothing explains this long out of service, or `_MIN_SHARE_OF_RUN` of a short run."""
+_MIN_SHARE_OF_RUN = 1 / 3
+_MIN_SILENCE_S = 2.0
+"""A shorter silence is a few late polls."""
+_REJOIN_S = 1.0
+"""How long a follower may need to find a new leader."""
+
+
+class Condition(StrEnum):
+    DOWN = "down"
+    NOT_READY = "not_ready"
+    BEHIND = "behind"
+    """Ready, but it follows an old leader, or its log lags."""
+
+
+_CONDITION_BY_STATE = {
+    **dict.fromkeys(FAILED_STATES, Condition.DOWN),
+    NodeState.NOT_READY: Condition.NOT_READY,
+    **dict.fromkeys((NodeState.FOLLOWER_OF_DEAD, NodeState.STALE_LEADER, NodeState.FORMER_LEADER), Condition.BEHIND),
+}
+
+
+class _Spell(NamedTuple):
+    start: float
+    end: float
+    condition: Condition
+
+
+def node_times(timeline: RunTimeline, start: float, end: float) -> tuple[NodeTime, ...]:
+    """Return the time of each node that was out of service in this period, whatever the cause."""
+    spells_by_node = {node: list(_spells(timeline, node, start, end)) for node in timeline.roles.nodes}
+    return tuple(NodeTime(node, **_seconds_by_condition(spells)) for node, spells in spells_by_node.items() if spells)
+
+
+def unexplained_absences(
+    timeline: RunTimeline, start: float, end: float, faults_affecting: Callable[[str], Sequence[Period]]
+) -> list[Statement]:
+    """Return a statement on each node that was long out of service while the cluster had a leader, outside the periods
+    of the faults that affect it."""
+    leaderless = [(since, until) for since, until, leader in timeline.roles.leader.between(start, end) if not leader]
+    elections = [(since, until + _REJOIN_S) for since, until in (*leaderless, *election_periods(timeline.elections))]
+    enough_s = max(_REJOIN_S, min(MIN_OUT_OF_SERVICE_S, _MIN_SHARE_OF_RUN * (end - start)))
+    statements = []
+    for node in timeline.roles.nodes:
+        spells = list(_without(_spells(timeline, node, start, end), [*elections, *faults_affecting(node)]))
+        if sum(spell.end - spell.start for spell in spells) < enough_s:
+            continue
+        times = 1 + sum(later.start > earlier.end for earlier, later in pairwise(spells))
+        values = {**_seconds_by_condition(spells), "times": times, "is_lasting": int(spells[-1].end >= end)}
+        statements.append(Statement(StatementKind.NODE_OUT_OF_SERVICE, (node,), {**values}))
+    return statements
+
+
+def _seconds_by_condition(spells: Sequence[_Spell]) -> dict[str, float]:
+    return {
+        f"{condition}_s": sum((spell.end - spell.start for spell in spells if spell.condition is condition), 0.0)
+        for condition in Condition
+    }
+
+
+def _spells(timeline: RunTimeline, node: str, start: float, end: float) -> Iterator[_Spell]:
+    """Yield the observed periods in which the node did not serve, in order."""
+    unobserved = [(gap.start, gap.end or inf) for gap in timeline.unobserved(start, end) if gap.node in ("", node)]
+    for since, until, (state, _) in timeline.roles.states(node, start, end):
+        if (condition := _CONDITION_BY_STATE.get(state)) is None:
+            spells = [_Spell(*period, Condition.BEHIND) for period in timeline.lagging_periods(node, since, until)]
+        elif state is NodeState.SILENT:
+            # Acknowledged writes outweigh polls.
+            silences = _without([_Spell(since, until, condition)], timeline.acknowledging_periods(node, since, until))
+            spells = [spell for spell in silences if spell.end - spell.start >= _MIN_SILENCE_S]
+        else:
+            spells = [_Spell(since, until, condition)]
+        yield from _without(spells, unobserved)
+
+
+def _without(spells: Iterable[_Spell], periods: Iterable[Period]) -> Iterator[_Spell]:
+    """Yield the parts of the spells that lie in none of the periods."""
+    periods = sorted(periods)
+    for spell in spells:
+        start = spell.start
+        for since, until in periods:
+            if start < since < spell.end:
+                yield spell._replace(start=start, end=since)
+            if since < spell.end:
+                start = max(start, until)
+        if start < spell.end:
+            yield spell._replace(start=start)

@@ -1,0 +1,51 @@
+"""A result is a tree. A leaf is one run; repeats, a drill, a series and the command are parents that hold their parts.
+These functions walk the tree, and replace a leaf in it."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TypeVar, cast
+
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.statistics.repeats import repeated
+
+AnyResult = ScenarioResult | DrillEnded | RunSeries
+_Result = TypeVar("_Result", bound=AnyResult)
+
+
+def runs_in(result: AnyResult) -> list[ScenarioResult]:
+    """Return the leaves, in order. What an early version has saved of repeats is one leaf."""
+    match result:
+        case ScenarioResult():
+            return list(result.parts) or [result]
+        case DrillEnded():
+            return [] if result.load is None else [result.load]
+        case RunSeries():
+            return [run for step in result.results for run in runs_in(step)]
+
+
+def saved_id_of(result: AnyResult) -> str:
+    """Return the ID of the saved run that shows the result; empty if it was not saved."""
+    if isinstance(result, DrillEnded):
+        return "" if result.load is None else result.load.run_id
+    return result.run_id
+
+
+def with_run(result: _Result, run: ScenarioResult) -> _Result:
+    """Return the result with ``run`` in the place of the leaf that began at the same time, if it has one."""
+    if all(leaf.outcome.started != run.outcome.started for leaf in runs_in(result)):
+        return result
+    changed: AnyResult
+    if isinstance(result, DrillEnded):
+        changed = replace(result, load=run)
+    elif isinstance(result, RunSeries):
+        points = (
+            replace(point, results=tuple(with_run(step, run) for step in point.results)) for point in result.points
+        )
+        changed = replace(result, points=tuple(points))
+    elif result.parts:
+        repeats = repeated([with_run(part, run) for part in result.parts])
+        changed = replace(repeats, files=result.files, comparison=result.comparison, caveat=result.caveat)
+    else:
+        changed = run
+    return cast(_Result, changed)

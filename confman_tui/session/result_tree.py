@@ -1,0 +1,84 @@
+"""The session's results so far: the `CommandResult`, which grows by each run and is amended by late findings."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TypeVar
+
+from confman_tui.core.clock import Clock
+from confman_tui.history.finding import Finding
+from confman_tui.results.command import CommandResult, Part
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.timeline.between_runs import CHECK as BETWEEN_RUNS
+from confman_tui.results.timeline.between_runs import between_runs_finding
+from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.tree import AnyResult, runs_in, with_run
+from confman_tui.session.events import (
+    ClusterChanged,
+    ElectionMeasured,
+    Event,
+    FaultCaused,
+    HealthChanged,
+    ReturnMeasured,
+    WindowClosed,
+    WindowRevised,
+    WritesAcknowledged,
+)
+
+_Result = TypeVar("_Result", bound=AnyResult)
+_INCIDENTS = (ElectionMeasured, ReturnMeasured, WindowClosed, WindowRevised)
+
+
+class ResultTree:
+    """Changed on the session's loop. `result` is replaced as a whole, so any thread may read it."""
+
+    def __init__(self, clock: Clock) -> None:
+        self.result = CommandResult()
+        self._clock = clock
+        self._amended_runs: dict[float, ScenarioResult] = {}
+        self._timeline = RunTimeline()
+        """Of the whole session, to find what happened outside its runs."""
+
+    def add_part(self, part: Part) -> None:
+        """Add a run as soon as it has ended, so that no error can lose it. A parent takes its runs' place later."""
+        self.result = self.result.with_part(part)
+        self.update_incidents()
+
+    def add_finding(self, finding: Finding) -> None:
+        self.result = self.result.with_finding(finding)
+
+    def run_begun_at(self, started: float) -> ScenarioResult | None:
+        return next((run for run in self.result.runs if run.outcome.started == started), None)
+
+    def amend(self, run: ScenarioResult) -> AnyResult:
+        """Put the run in the place of its earlier result, and return the command's part that holds it."""
+        self._amended_runs[run.outcome.started] = run
+        holder = next(part for part in self.result.results if any(_is_same_run(run, leaf) for leaf in runs_in(part)))
+        holder = with_run(holder, run)
+        self.add_part(holder)
+        return holder
+
+    def with_amendments(self, result: _Result) -> _Result:
+        """Return a parent that was put together from earlier copies of its runs, with the runs as they are now."""
+        for run in self._amended_runs.values():
+            result = with_run(result, run)
+        return result
+
+    def record_event(self, event: Event, *, is_in_run: bool) -> None:
+        is_news = isinstance(event, ClusterChanged | HealthChanged) and event.news
+        if is_news or isinstance(event, (*_INCIDENTS, FaultCaused, WritesAcknowledged)):
+            self._timeline.add_event(event)
+        if isinstance(event, _INCIDENTS) and not is_in_run:
+            self.update_incidents()
+
+    def update_incidents(self) -> None:
+        """Give the command the elections, write downtime and recoveries that none of its runs has."""
+        findings = [finding for finding in self.result.own_findings if finding.check != BETWEEN_RUNS]
+        if (between := between_runs_finding(self._timeline, self.result.runs, self._clock())) is not None:
+            findings.append(between)
+        names = {**self.result.node_names, **self._timeline.node_names.by_url}
+        self.result = replace(self.result, own_findings=tuple(findings), node_names=names)
+
+
+def _is_same_run(one: ScenarioResult, other: ScenarioResult) -> bool:
+    return one.outcome.started == other.outcome.started
