@@ -332,7 +332,7 @@ async def test_the_node_is_brought_back_after_any_error(after):
 
 
 @pytest.mark.parametrize(
-    ("outage", "every", "judged"), [(1.0, 0.2, True), (1.0, 0.9, False), (4.0, 1.4, True), (4.0, 2.4, False)]
+    ("outage", "every", "judged"), [(1.0, 0.2, True), (1.0, 0.9, False), (11.3, 1.2, True), (4.0, 1.4, False)]
 )
 @pytest.mark.parametrize("limit_s", [None, 60.0])
 async def test_an_imprecise_round_is_inconclusive_unless_it_decides_the_limit(outage, every, judged, limit_s):

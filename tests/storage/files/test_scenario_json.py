@@ -129,6 +129,7 @@ def _with_everything():
     changes = (Change("rps", 1.5, 2.5, 0.25, 0.125), Change("p50_us", 2.0, 1.0, -0.5, None))
     return replace(
         result_samples.repeated([100, 104]),
+        parts=(),
         outcome=outcome,
         elections=(
             result_samples.election(cause=ElectionCause.INJECTED),
