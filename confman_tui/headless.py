@@ -26,7 +26,7 @@ from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_text import sample_text
-from confman_tui.results.own_findings import INTERRUPTION
+from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.session.cleanup import leftover_data_text
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.event_printer import PLAIN_PROGRESS_INTERVAL_S as PLAIN_PROGRESS_INTERVAL_S

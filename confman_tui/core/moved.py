@@ -421,6 +421,7 @@ results.manifest: FILE_NAME>storage.runs.manifest_file.FILE_NAME
   write_manifest>storage.runs.manifest_file.write_manifest read_manifest>storage.runs.manifest_file.read_manifest
   manifest_from>storage.runs.manifest_file.manifest_from
 results.model: Series>RunSeries ThresholdResult>ThresholdOutcome
+  CommandRun>results.disruptions.CommandRun downtime_events>results.disruptions.downtime_events
 results.offline > presentation.commands
 results.offline.commands > presentation.commands.check
 results.offline.saved_run > storage.saved_checks

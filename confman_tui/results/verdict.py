@@ -18,11 +18,11 @@ from confman_tui.core.errors import (
 )
 from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.history.finding import Finding
-from confman_tui.results.consequences import cause_of
-from confman_tui.results.excuses import OVERLOAD_CODES, as_counted_by
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.own_findings import run_findings, series_findings
+from confman_tui.results.reasons.consequences import cause_of
+from confman_tui.results.reasons.excuses import OVERLOAD_CODES, as_counted_by
+from confman_tui.results.reasons.own_findings import run_findings, series_findings
 from confman_tui.results.tree import AnyResult, saved_id_of
 from confman_tui.settings.scenarios import DRILL_NAME
 

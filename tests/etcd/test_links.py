@@ -7,6 +7,8 @@ import http.client
 import itertools
 import json
 import statistics
+import subprocess
+import sys
 import threading
 import time
 from urllib.parse import urlsplit
@@ -20,6 +22,7 @@ from tests.support.waiting import DEADLINE_S, wait_for
 pytestmark = pytest.mark.etcd
 PUT = json.dumps({"key": base64.b64encode(b"independent").decode(), "value": "eA=="})
 WRITE_EVERY_S = 0.01
+SPIN = "import time\nend = time.time() + 900\nwhile time.time() < end: pass"
 
 
 def post(url, path, body="{}", timeout_s=1.0):
@@ -100,18 +103,51 @@ async def write_steadily(urls, acknowledged, stop):
             await asyncio.sleep(WRITE_EVERY_S)
 
 
-@pytest.mark.slow
-@pytest.mark.alone
-def test_ten_isolation_rounds_agree_with_an_independent_writer(tmp_path):
+def drill_beside_an_independent_writer(**options):
+    """Return the drill's result, and (time, term) of each of the writer's acknowledged writes."""
     acknowledged, stop = [], threading.Event()
     with api.demo(system="etcd") as cluster:
         writer = threading.Thread(target=asyncio.run, args=(write_steadily(cluster.nodes, acknowledged, stop),))
         writer.start()
         try:
-            result = cluster.drill(fault="isolate", rounds=10, output_dir=tmp_path)
+            return cluster.drill(**options), acknowledged
         finally:
             stop.set()
             writer.join()
+
+
+@contextlib.contextmanager
+def busy_processes(count):
+    processes = [subprocess.Popen([sys.executable, "-c", SPIN]) for _ in range(count)]
+    try:
+        yield
+    finally:
+        for process in processes:
+            process.kill()
+            process.wait()
+
+
+@pytest.mark.slow
+@pytest.mark.alone
+def test_twenty_kills_on_a_busy_machine_agree_with_an_independent_writer(tmp_path):
+    with busy_processes(4):
+        result, acknowledged = drill_beside_an_independent_writer(fault="kill", rounds=20, output_dir=tmp_path)
+    elections = [election for election in result.elections if election.cause == "injected"]
+    steps = [(end - start, new > old) for (start, old), (end, new) in itertools.pairwise(acknowledged)]
+    gaps = [seconds for seconds, elected in steps if elected]
+    for election, gap in zip(elections, gaps, strict=False):
+        print(f"{election.write_downtime_s} ± {election.uncertainty_s} s, independent {gap:.3f} s")
+    assert len(elections) == len(gaps) == 20, result.summary
+    # The writer is delayed by the busy processes too, at each end of a gap.
+    overshoot_s = 2 * statistics.quantiles((seconds for seconds, elected in steps if not elected), n=1000)[-1]
+    for election, gap in zip(elections, gaps, strict=True):
+        assert gap - overshoot_s - election.uncertainty_s <= election.write_downtime_s <= gap + election.uncertainty_s
+
+
+@pytest.mark.slow
+@pytest.mark.alone
+def test_ten_isolation_rounds_agree_with_an_independent_writer(tmp_path):
+    result, acknowledged = drill_beside_an_independent_writer(fault="isolate", rounds=10, output_dir=tmp_path)
     elections = [one for one in result.elections if one.new_leader != one.old_leader]  # not a stall of one leader
     steps = [(end - start, new > old) for (start, old), (end, new) in itertools.pairwise(acknowledged)]
     gaps = [seconds for seconds, elected in steps if elected]

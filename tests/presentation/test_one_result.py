@@ -25,16 +25,8 @@ from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.model import (
-    DrillEnded,
-    DrillRound,
-    Outage,
-    SeriesKind,
-    ThresholdOutcome,
-    ThresholdState,
-    Trend,
-    Unit,
-)
+from confman_tui.results.disruptions import Outage
+from confman_tui.results.model import DrillEnded, DrillRound, SeriesKind, ThresholdOutcome, ThresholdState, Trend, Unit
 from confman_tui.results.verdict import label_of, verdict_of
 from confman_tui.storage.runs.run_data import RunData, load_run_data
 from confman_tui.storage.runs.run_store import RunStore, StoredRun

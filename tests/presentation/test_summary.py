@@ -19,17 +19,9 @@ from confman_tui.presentation.printed_summary import MAX_LINES, brief_text
 from confman_tui.presentation.renderers.plain_text import head_lines
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal, terminal_of
 from confman_tui.results.command import CommandResult
-from confman_tui.results.model import (
-    Change,
-    DrillEnded,
-    DrillRound,
-    Outage,
-    RunFault,
-    ThresholdOutcome,
-    ThresholdState,
-    Unit,
-)
-from confman_tui.results.own_findings import INTERRUPTION
+from confman_tui.results.disruptions import Outage, RunFault
+from confman_tui.results.model import Change, DrillEnded, DrillRound, ThresholdOutcome, ThresholdState, Unit
+from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.settings.scenarios import GROUPS
 from confman_tui.wording.finding_text import statement_text

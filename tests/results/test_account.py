@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cluster.elections import ElectionCause, Fault, FaultKind, WriteWindow
-from confman_tui.results.model import RunFault
+from confman_tui.results.disruptions import RunFault
 from confman_tui.results.timeline.cluster_events import ElectionMeasured, FaultCaused, WindowClosed, WritesAcknowledged
 from confman_tui.results.timeline.run_timeline import IncidentKind, RunTimeline, incidents_of, outage_text
 from tests.support.result_samples import NODES, START, election, node_return, result

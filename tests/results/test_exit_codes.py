@@ -9,7 +9,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.command import CommandResult
 from confman_tui.results.model import DrillEnded
-from confman_tui.results.own_findings import INTERRUPTION, unsaved_file_finding
+from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.wording.verdicts import exit_code_lines
 from tests.support import result_samples
 

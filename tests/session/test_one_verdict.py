@@ -25,7 +25,7 @@ from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.model import ThresholdOutcome, ThresholdState, Unit
-from confman_tui.results.own_findings import INTERRUPTION, unsaved_file_finding
+from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.results.verdict import label_of
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
@@ -103,7 +103,7 @@ PARENTS = {
 }
 """The command line of each kind of parent, and how many of its runs get a finding in turn."""
 EXCUSED = {("a search", code) for code in (0, 1, 6, 9)} | {("a drill", 1)}
-"""What `results.excuses` takes out of a parent's verdict."""
+"""What `results.reasons.excuses` takes out of a parent's verdict."""
 
 
 def in_the_suite_if(is_typical, *values):

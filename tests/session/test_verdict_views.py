@@ -13,7 +13,7 @@ from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.command import CommandResult
 from confman_tui.results.manifest import manifest_fields_of, verdict_fields_of_result
 from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdOutcome, ThresholdState, Unit
-from confman_tui.results.own_findings import INTERRUPTION
+from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.storage.files.drill_files import save_drill
 from tests.support import result_samples
 from tests.support.kept_runs import kept

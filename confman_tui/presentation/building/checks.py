@@ -13,9 +13,10 @@ from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.tiles import acknowledged_text
+from confman_tui.results.disruptions import downtime_events
 from confman_tui.results.findings import measured_runs
 from confman_tui.results.formatting import counted
-from confman_tui.results.model import ScenarioResult, downtime_events
+from confman_tui.results.model import ScenarioResult
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications

@@ -23,9 +23,9 @@ from confman_tui.presentation.page import Headline, Remark, ResultPage, Section,
 from confman_tui.presentation.tables.election_text import elections_table
 from confman_tui.presentation.tables.health_tables import findings_history_table, health_headline, members_table
 from confman_tui.results.command import CommandResult
+from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import clock_time, one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
-from confman_tui.results.model import Outage
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.timeline.run_timeline import (

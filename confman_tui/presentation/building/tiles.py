@@ -13,11 +13,12 @@ from confman_tui.history.finding import FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.page import Tile, Tone
 from confman_tui.results.capacity import Capacity
+from confman_tui.results.disruptions import Outage, downtime_events
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import counted, milliseconds
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
-from confman_tui.results.model import DrillEnded, Outage, ScenarioResult, downtime_events
+from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED, Certainty, Number, duration, format_number
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of

@@ -21,7 +21,7 @@ from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.comparison.model import RunComparison, Side
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
-from confman_tui.results.own_findings import unsaved_file_finding
+from confman_tui.results.reasons.own_findings import unsaved_file_finding
 from confman_tui.settings.options.results import format_of_file
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text, replacing
 from confman_tui.storage.runs.manifest_file import read_manifest

@@ -18,8 +18,8 @@ from confman_tui.presentation.graphs.graph import Line, Mark
 from confman_tui.presentation.graphs.graph import Span as Span
 from confman_tui.presentation.graphs.over_time import wait_lines
 from confman_tui.presentation.graphs.steps import chart_steps, step_length_s
+from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import node_display_name, one_line
-from confman_tui.results.model import Outage
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.timeline.roles import Roles, Track, V

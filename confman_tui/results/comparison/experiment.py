@@ -19,9 +19,9 @@ from confman_tui.results.comparison.experiment_text import LEGEND as LEGEND
 from confman_tui.results.comparison.model import SMALL_CHANGE, ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.comparison.paired import compare_experiment
 from confman_tui.results.comparison.text import worse_metrics_text
-from confman_tui.results.excuses import as_counted_by
 from confman_tui.results.formatting import rounded, to_json
 from confman_tui.results.manifest import verdict_fields
+from confman_tui.results.reasons.excuses import as_counted_by
 from confman_tui.results.verdict import State, Verdict, reasons_of, verdict_from_reasons, verdict_of_reasons
 
 _AA_TEST = Reason("A/A test")

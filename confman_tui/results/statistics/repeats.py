@@ -12,8 +12,9 @@ from statistics import median
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.history.write_verdict import Verification
+from confman_tui.results.disruptions import NodeTime
 from confman_tui.results.metrics import METRICS
-from confman_tui.results.model import NodeTime, Repetition, ScenarioResult, Spread
+from confman_tui.results.model import Repetition, ScenarioResult, Spread
 from confman_tui.results.statistics.noise import spread
 from confman_tui.results.thresholds.evaluation import merge_worst_results
 

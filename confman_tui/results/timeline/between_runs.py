@@ -9,7 +9,8 @@ from operator import itemgetter
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement, StatementKind, Value
-from confman_tui.results.model import Outage, ScenarioResult
+from confman_tui.results.disruptions import Outage
+from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.run_timeline import RunTimeline, elected_at
 
 CHECK = "between runs"

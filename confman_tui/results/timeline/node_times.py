@@ -11,7 +11,7 @@ from typing import NamedTuple
 from confman_tui.checks.failed_requests import Period, election_periods
 from confman_tui.cluster.states import FAILED_STATES, NodeState
 from confman_tui.history.statement import Statement, StatementKind
-from confman_tui.results.model import NodeTime
+from confman_tui.results.disruptions import NodeTime
 from confman_tui.results.timeline.run_timeline import RunTimeline
 
 MIN_OUT_OF_SERVICE_S = 2.0

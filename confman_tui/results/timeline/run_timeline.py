@@ -20,8 +20,9 @@ from confman_tui.core.text.plural import plural_s
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.results.disruptions import Outage, downtime_events
 from confman_tui.results.formatting import name_list, node_display_name
-from confman_tui.results.model import Outage, ScenarioResult, downtime_events
+from confman_tui.results.model import ScenarioResult
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.timeline.cluster_events import (

@@ -15,7 +15,7 @@ from confman_tui.results.comparison.experiment_model import Experiment, Measurem
 from confman_tui.results.comparison.metrics import MetricValues, latest_run_sample
 from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.model import DrillEnded, ScenarioResult
-from confman_tui.results.own_findings import troubles_of
+from confman_tui.results.reasons.own_findings import troubles_of
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.tree import saved_id_of
 from confman_tui.session.cluster_access.connection import MakeDemo

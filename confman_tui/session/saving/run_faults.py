@@ -12,7 +12,7 @@ from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.report import failed_to_recover, faults_finding, left_down, left_down_label
 from confman_tui.history.finding import Finding
 from confman_tui.history.statement import Statement
-from confman_tui.results.model import CommandRun, RunFault
+from confman_tui.results.disruptions import CommandRun, RunFault
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.faults.schedule import FaultStep, Schedule
 

@@ -25,8 +25,9 @@ from confman_tui.load.metrics.failure_rows import texts_of_cause
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
 from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause, RunOutcome, RunPlan, SecondSample
-from confman_tui.results.model import NodeMetrics, Outage, RateChange, ScenarioResult
-from confman_tui.results.own_findings import INTERRUPTION, unsaved_file_finding
+from confman_tui.results.disruptions import Outage
+from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult
+from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.results.shown_names import display_names
 from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.statistics.trend import TrendDetector

@@ -24,7 +24,7 @@ from confman_tui.results.manifest import (
     verdict_fields,
 )
 from confman_tui.results.model import DrillEnded, RunSeries, SeriesKind
-from confman_tui.results.own_findings import unsaved_file_finding
+from confman_tui.results.reasons.own_findings import unsaved_file_finding
 from confman_tui.results.verdict import Verdict
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.event_log.recording import Recording, StateEvents

@@ -25,7 +25,7 @@ from confman_tui.presentation.building.saved import watch_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.results.command import WatchResult
 from confman_tui.results.model import ThresholdState
-from confman_tui.results.own_findings import threshold_statement
+from confman_tui.results.reasons.own_findings import threshold_statement
 from confman_tui.results.thresholds.evaluation import check_value, election_value
 from confman_tui.results.thresholds.selection import thresholds_for_watch
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons

@@ -21,7 +21,7 @@ from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import DrillEnded, NodeMetrics, RunSeries, ScenarioResult
-from confman_tui.results.own_findings import troubles_of
+from confman_tui.results.reasons.own_findings import troubles_of
 from confman_tui.results.statistics.repeats import spread_by_metric
 from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.timeline.run_timeline import outages_from_elections

@@ -18,10 +18,10 @@ from confman_tui.core.machine.processes import started_at
 from confman_tui.history.finding import Finding
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import Experiment
-from confman_tui.results.excuses import OVERLOAD_CODES
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest, with_verdict_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.reasons.excuses import OVERLOAD_CODES
 from confman_tui.results.related_runs import EXPERIMENT, PARENT_KINDS, SERIES_KINDS, RelatedRuns, without_copies
 from confman_tui.results.verdict import State
 from confman_tui.storage.files.drill_files import read_drill

@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 from confman_tui.history.finding import Finding
 from confman_tui.results.manifest import manifest_fields_of, series_run_metrics, with_verdict_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.own_findings import unsaved_file_finding
+from confman_tui.results.reasons.own_findings import unsaved_file_finding
 from confman_tui.settings import Settings
 from confman_tui.storage.files.drill_files import save_drill
 from confman_tui.storage.files.election_files import write_lost

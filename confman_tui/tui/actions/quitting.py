@@ -12,7 +12,7 @@ from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
 from confman_tui.results.command import CommandResult
 from confman_tui.results.monitoring_text import monitoring_headline_text
-from confman_tui.results.own_findings import INTERRUPTION
+from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Phase, ProgressMade
 from confman_tui.session.experiment.plan import ExperimentPlan

@@ -10,7 +10,7 @@ from itertools import pairwise
 from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
-from confman_tui.results.model import Outage
+from confman_tui.results.disruptions import Outage
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.results.timeline.roles import MAX_RECORDS, Track
 from confman_tui.results.timeline.run_timeline import RunTimeline

@@ -15,7 +15,7 @@ from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.html.evidence import evidence_chart
 from confman_tui.presentation.html.rendering import render_html
 from confman_tui.presentation.html.svg import colour
-from confman_tui.results.model import RunFault
+from confman_tui.results.disruptions import RunFault
 from confman_tui.storage.runs.run_data import RunData, load_run_data
 from tests.support.report_runs import keep
 from tests.support.result_samples import NODES

@@ -10,7 +10,8 @@ from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.drift import compare_samples, independent_samples
 from confman_tui.results.comparison.metrics import METRICS, THROUGHPUT, Sample, compare_metrics
 from confman_tui.results.comparison.model import NotComparableError
-from confman_tui.results.model import RateChange, RunFault
+from confman_tui.results.disruptions import RunFault
+from confman_tui.results.model import RateChange
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.compared_runs import keep, result_of_seed
 from tests.support.experiments import DRIFT

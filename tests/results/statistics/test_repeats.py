@@ -10,8 +10,9 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.core.errors import EXIT_NO_SUCCESS, UsageError
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.presentation.tables.result_notes import comparison_line, first_seconds_line
+from confman_tui.results.disruptions import Outage, RunFault
 from confman_tui.results.manifest import ClusterInfo
-from confman_tui.results.model import Outage, RateChange, RunFault, ThresholdState
+from confman_tui.results.model import RateChange, ThresholdState
 from confman_tui.results.statistics.repeats import median_of, spread_by_metric, values_of
 from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.thresholds.evaluation import check_value

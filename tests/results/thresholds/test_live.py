@@ -11,7 +11,8 @@ from confman_tui.cluster.elections import WriteWindow
 from confman_tui.core.percentiles import percentile
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause, OperationSample
-from confman_tui.results.model import Outage, ThresholdOutcome, ThresholdState
+from confman_tui.results.disruptions import Outage
+from confman_tui.results.model import ThresholdOutcome, ThresholdState
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.live import LiveThresholds, downtime_durations
 from confman_tui.settings.workload import OperationKind

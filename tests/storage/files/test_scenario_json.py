@@ -14,14 +14,13 @@ from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Ver
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import UncorrectedLatencies
+from confman_tui.results.disruptions import Outage, RunFault
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import (
     Change,
     Comparison,
     NodeMetrics,
-    Outage,
     RateChange,
-    RunFault,
     ThresholdOutcome,
     ThresholdState,
     Unit,

@@ -1,0 +1,103 @@
+"""What disrupted a run, as plain frozen values: its faults, its write downtime, and its nodes' time out of service."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from confman_tui.cluster.elections import DowntimeReason, Fault, FaultKind
+
+
+@dataclass(frozen=True, slots=True)
+class CommandRun:
+    """A run of the user's command that caused or ended a fault. Times in seconds from the run's first request."""
+
+    line: str
+    """The command line, with secrets redacted."""
+    returned_s: float | None
+    """When the command exited; None if it kept running, as when it is the node's own process."""
+    seen_s: float | None
+    """When the command's effect was first seen; None if it was not."""
+    problem: str = ""
+    """What went wrong, as a sentence without its subject "the command"; empty if nothing did."""
+
+
+@dataclass(frozen=True, slots=True)
+class RunFault:
+    """The injection or undoing of a fault in a run, or a scheduled fault that could not be injected."""
+
+    kind: FaultKind
+    node: str
+    offset_s: float
+    """When the fault was injected. All times are seconds from the run's first request, including any warm-up."""
+    by: str
+    """Who injected the fault, such as ``you``, ``drill`` or ``schedule``."""
+    amount: float | None = None
+    """The delay in seconds of a ``slow`` fault, or the share of messages that ``lose`` drops."""
+    step: str = ""
+    """The step of the schedule (``--faults``) that injected or undid the fault; empty if none did."""
+    planned_s: float | None = None
+    """The time for which the fault was scheduled; None if it was not scheduled."""
+    not_done: str = ""
+    """Why the fault could not be injected; empty if it was."""
+    command: CommandRun | None = None
+    """The user's command that injected the fault; None if this program injected the fault itself."""
+    effect_s: float | None = None
+    """When the fault took effect; None if it never did, or if this record undoes a fault."""
+    confirmed_by: str = ""
+    """What confirmed the effect: ``polls`` (health polls), ``command`` (the user's) or ``program`` (this one)."""
+    returned_early_s: float | None = None
+    """When the node came back, if that happened before this program undid the fault."""
+    recovered_s: float | None = None
+    """When the node had caught up and voted again."""
+    peer: str = ""
+    """The node at the other end of a partition; empty for other faults."""
+
+
+@dataclass(frozen=True, slots=True)
+class Outage:
+    """A period of write downtime from ``start`` (epoch seconds), measured to within ± ``uncertainty_s``."""
+
+    start: float
+    seconds: float
+    """The duration, counted only up to the end of the run."""
+    uncertainty_s: float
+    fault: Fault | None = None
+    cause: str = ""
+    """A description of the cause if it was not the injected ``fault``."""
+    lasting: bool = False
+    """Whether the outage was still in progress when the run ended."""
+    reason: DowntimeReason | None = None
+    """None if it is not known."""
+    start_uncertainty_s: float = 0.0
+    end_uncertainty_s: float = 0.0
+    """The error (±) of each edge, which add up to ``uncertainty_s``. Early versions saved neither."""
+
+    @property
+    def end(self) -> float:
+        return self.start + self.seconds
+
+    @property
+    def latest_end(self) -> float:
+        return self.end + self.end_uncertainty_s
+
+
+def downtime_events(outages: Iterable[Outage]) -> list[list[Outage]]:
+    """Group outages into events: a run of slow acknowledgements is one event, with an outage between each two."""
+    events: list[list[Outage]] = []
+    for outage in outages:
+        if events and outage.reason is not None and outage.reason.continues:
+            events[-1].append(outage)
+        else:
+            events.append([outage])
+    return events
+
+
+@dataclass(frozen=True, slots=True)
+class NodeTime:
+    """For how many seconds a node was out of service in a run, until its writes were read back."""
+
+    node: str
+    down_s: float = 0.0
+    not_ready_s: float = 0.0
+    behind_s: float = 0.0

@@ -1,0 +1,1 @@
+"""Which findings a result has, and how they count in its verdict."""
