@@ -137,7 +137,9 @@ async def run_and_close(session: Session, task: SessionTask, printer: Printer) -
         raise
     finally:
         await session.close()
-        if session.user_quit.is_set():
+        # a signal is the only end of a watch without --for, and cuts nothing short
+        is_open_ended = session.settings.command == WATCH and session.settings.watch_s is None
+        if session.user_quit.is_set() and not is_open_ended:
             session.tree.add_finding(INTERRUPTION)
         session.tree.result, report_lines = _save_and_report(session.settings, began, session.result)
         try:
@@ -149,6 +151,8 @@ async def run_and_close(session: Session, task: SessionTask, printer: Printer) -
         # after the cluster's last events, which come until the session is closed
         for line in (*error_lines, *report_lines):
             printer.print_line(line)
+    if session.user_quit.is_set():
+        session.tree.add_finding(INTERRUPTION)
 
 
 def _print_result(session: Session, task: SessionTask, printer: Printer) -> None:

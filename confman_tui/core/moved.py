@@ -453,7 +453,8 @@ results.reports.junit > presentation.renderers.junit: junit>render_junit
 results.reports.markdown > presentation.renderers.markdown: MOST_BYTES>MAX_BYTES markdown>render_markdown
 results.reports.model > storage.runs.run_data: Fact>presentation.page.Tile RunReport>presentation.page.ResultPage
   SummaryTile>presentation.page.Tile
-results.reports.sources > presentation.commands.report_files: data_of>load_run_data
+results.reports.sources > presentation.commands.report_files: data_of>storage.runs.run_data.load_run_data
+  load_run_data>storage.runs.run_data.load_run_data
 results.reports.story > presentation.graphs.chart_data: Story>TimeChartData story_of>time_chart_data
   MOST_ROWS_DRAWN>MAX_ROWS_DRAWN
 results.reports.svg > presentation.html.svg: QUIET>GRID_COLOUR number>format_coordinate clock>format_elapsed

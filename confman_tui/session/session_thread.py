@@ -86,8 +86,10 @@ class SessionThread:
         return self._session.result if self._session is not None else CommandResult()
 
     def conclude(self, findings: Sequence[Finding]) -> CommandResult:
-        """Add what the front end has found, save the command's findings, and return the final result."""
-        result = save_command_findings(self._settings.output_dir, self.result.with_finding(*findings))
+        """Add what the front end has found, save the command's findings, and return the final result. How a dashboard
+        without a command was closed says nothing of its last run, so it is not saved with that."""
+        saved = self.result if self._command is None else self.result.with_finding(*findings)
+        result = save_command_findings(self._settings.output_dir, saved).with_finding(*findings)
         if self._session is not None:
             self._session.tree.result = result
         return result

@@ -54,7 +54,7 @@ def test_its_isolated_leader_is_replaced(tmp_path):
     assert json.loads(manifest.read_text())["cluster"]["relay"] is True
 
 
-def test_a_cluster_that_does_not_start_again_fails_with_each_nodes_cause(tmp_path):
+def test_a_cluster_that_does_not_start_again_fails_with_the_cause_once(tmp_path):
     build, path = confman_build(tmp_path / "kept")
     launch = ["--launch", str(build), "--launch-env", "CRASH=restart"]
     done = run(
@@ -62,6 +62,7 @@ def test_a_cluster_that_does_not_start_again_fails_with_each_nodes_cause(tmp_pat
     )
     assert done.returncode == 4, done.stderr
     assert "unreachable from here" not in done.stderr
-    (faults,) = (one for one in json.loads(done.stdout)["findings"] if one["check"] == "faults")
-    assert faults["summary"].count(CRASH_CAUSE) == 3
+    (crashes,) = (one for one in json.loads(done.stdout)["findings"] if one["check"] == "crashes")
+    (statement,) = crashes["statements"]
+    assert (crashes["summary"].count(CRASH_CAUSE), len(statement["nodes"])) == (1, 3)
     assert any(CRASH_CAUSE in log.read_text() for log in tmp_path.glob("results/node-logs/*/node-3.log"))

@@ -91,7 +91,7 @@ def test_a_drill(tmp_path_factory, drawn):
     plan, ended = drawn
     line, document, table = headline(ended), drill_document(ended), rounds_table(ended.rounds)
     assert_same_verdict(line, " ".join(in_pipe(ended).split()), document)
-    saved = read_drill(save_drill(ended, tmp_path_factory.mktemp("drill"), "small")[1])
+    saved = read_drill(save_drill(ended, tmp_path_factory.mktemp("drill"), "small")[1], ended.load)
     assert (headline(saved), in_pipe(saved)) == (line, in_pipe(ended))
     cells = {row[0]: row[table.heading.index("downtime")] for row in table.rows}
     gaps = {str(row["round"]): row["without_writes_s"] for row in document["rounds"] if row["judged"]}

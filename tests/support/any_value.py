@@ -17,6 +17,7 @@ class AnyValue:
 
     def __init__(self, seed: int) -> None:
         self._random = random.Random(seed)
+        self._enclosing: list[type] = []
 
     def of(self, kind: Any) -> Any:
         """A value of this type; of ``X | None`` seldom None."""
@@ -43,10 +44,21 @@ class AnyValue:
         if isinstance(origin, type) and issubclass(origin, Mapping):
             return {self.of(args[0]): self.of(args[1]) for _ in range(draw.randrange(1, 4))}
         if isinstance(kind, type) and issubclass(kind, Enum):
-            return draw.choice(list(kind))
+            # loading fills in a reason's empty short form
+            return draw.choice([member for member in kind if member.value != ""])
         if isinstance(kind, type) and issubclass(kind, tuple):
             return kind(*map(self.of, typing.get_type_hints(kind).values()))
         if dataclasses.is_dataclass(kind) and isinstance(kind, type):
-            hints = typing.get_type_hints(kind)
-            return kind(**{field.name: self.of(hints[field.name]) for field in dataclasses.fields(kind) if field.init})
+            return self._instance_of(kind)
         raise NotImplementedError(f"values of {kind} are not made here")
+
+    def _instance_of(self, kind: type) -> Any:
+        """A class that has parts of its own kind gets one level of them."""
+        hints = typing.get_type_hints(kind)
+        names = [field.name for field in dataclasses.fields(kind) if field.init]
+        if kind in self._enclosing:
+            names = [name for name in names if kind not in typing.get_args(hints[name])]
+        self._enclosing.append(kind)
+        values = {name: self.of(hints[name]) for name in names}
+        self._enclosing.pop()
+        return kind(**values)

@@ -11,6 +11,7 @@ from confman_tui.presentation.building.command_pages import command_pages
 from confman_tui.presentation.building.comparisons import comparison_page
 from confman_tui.presentation.building.headline import headline_of
 from confman_tui.presentation.html.rendering import render_html
+from confman_tui.presentation.page import TestCase
 from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.presentation.renderers.junit import render_junit
 from confman_tui.presentation.renderers.markdown import render_markdown
@@ -20,6 +21,9 @@ from confman_tui.results.command import CommandResult
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.screens.result_dialog import head_block
 from confman_tui.tui.verdict import verdict_parts
+
+_ANY_CASE = TestCase("group", "name")
+"""JUnit leaves out a page without a case."""
 
 
 def page_of(*results, load=None, reasons=()):
@@ -119,7 +123,7 @@ def read_back(page, look: ThemeStyles):
         **{name: _from_terminal(text) for name, text in texts.items()},
         "html": _from_html(render_html([page])),
         "markdown": _from_markdown(render_markdown([page])),
-        "junit": _from_junit(render_junit([page])),
+        "junit": _from_junit(render_junit([replace(page, test_cases=page.test_cases or (_ANY_CASE,))])),
     }
 
 
