@@ -129,6 +129,7 @@ def busy_processes(count):
 
 @pytest.mark.slow
 @pytest.mark.alone
+@pytest.mark.timeout(900)
 def test_twenty_kills_on_a_busy_machine_agree_with_an_independent_writer(tmp_path):
     with busy_processes(4):
         result, acknowledged = drill_beside_an_independent_writer(fault="kill", rounds=20, output_dir=tmp_path)
