@@ -81,6 +81,7 @@ class WriteStream:
         self._start_queue: list[float] = []
         self._report_start = self._start_queue.append
         self._ack_queue: list[Ack] = []
+        self._report_ack = self._ack_queue.append
         self._failure_queue: list[tuple[float, float, str]] = []
         self._withdrawn_queue: list[float] = []
         self._last_withdrawn_start = 0.0
@@ -102,7 +103,8 @@ class WriteStream:
         """Report an acknowledged write. Downtime is measured from ``started``, the client's wait from ``intended``,
         the write's scheduled time (earlier with an open loop's backlog). Without ``node``, all earlier attempts are
         assumed to have gone to the acknowledging node."""
-        self.record_acknowledgements([(at, started, started if intended is None else intended, node)])
+        self.last_ack = at
+        self._report_ack((at, started, started if intended is None else intended, node))
 
     def record_acknowledgements(self, acks: Sequence[Ack]) -> None:
         """Report several acknowledged writes at once, oldest first; see `acknowledged`."""

@@ -47,7 +47,8 @@ class WriteRecord:
         times = [*map(itemgetter(0), acks)]
         sent_times = [*map(itemgetter(1), acks)]
         latencies = [*map(sub, times, sent_times)]
-        waits = [*map(sub, times, map(itemgetter(2), acks))]
+        scheduled_times = [*map(itemgetter(2), acks)]
+        waits = latencies if scheduled_times == sent_times else [*map(sub, times, scheduled_times)]
         for part in split_by_slot(times):
             count = part.stop - part.start
             self.acks.add(
