@@ -179,7 +179,7 @@ def _with_everything():
         unobserved=(Unobserved(result_samples.START + 1, result_samples.START + 3.5, Blindness.UNREACHABLE),),
         strict=True,
         strict_reads=True,
-        troubles=(ExitReason(12, "a.csv can't be written: the disk is full"),),
+        troubles=(ExitReason(12, "a.csv can't be written: the disk is full", "files not written"),),
         returns=(result_samples.node_return(), result_samples.node_return(fault=None, away_s=None, caught_up_s=None)),
     )
 
