@@ -46,7 +46,9 @@ def member_problems(
     they are down, or have been failing since before the load."""
     yield from (("members contradict each other", Statement.quote(finding.text)) for finding in health.contradictions)
     kinds = (Problem.LEADER_UNKNOWN, *(() if faulted or disturbed else _ALSO_CAUSED_BY_FAULTS))
-    yield from ((one.kind.replace("_", " "), Statement.quote(one.text)) for one in health.findings if one.kind in kinds)
+    yield from (
+        (found.kind.replace("_", " "), Statement.quote(found.text)) for found in health.findings if found.kind in kinds
+    )
     if view.blindness is Blindness.UNREACHABLE:
         return  # no member can be blamed
     nodes = {node.node: node for node in view.nodes}

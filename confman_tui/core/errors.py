@@ -96,6 +96,7 @@ class Reason(StrEnum):
     THROTTLED = "throttled"
     UNPLANNED_INCIDENT = "unplanned incident"
     WRITES_NOT_CHECKED = "writes not judged"
+    """The value is that of released files; people see `label_of` it."""
     WRITES_DID_NOT_RESUME = "writes did not resume"
     REQUESTS_FAILED = "requests failed"
     NOT_OBSERVED = "not observed"

@@ -414,7 +414,7 @@ results.graphs.over_time > presentation.graphs.over_time: MOST_APART_S>MAX_GAP_S
 results.graphs.ticks > presentation.graphs.graph
 results.headline > presentation.building.headline: TONES>TONE_BY_STATE
   overall_verdict>results.comparison.text.overall_verdict
-results.late_phantoms: late_words>wording.verdicts.late_phantoms_text
+results.late_phantoms > results.reasons.late_phantoms: late_words>wording.verdicts.late_phantoms_text
   late_phantoms_text>wording.verdicts.late_phantoms_text step_stem>session.running.series.step_file_stem
   step_file_stem>session.running.series.step_file_stem
 results.manifest: FILE_NAME>storage.runs.manifest_file.FILE_NAME

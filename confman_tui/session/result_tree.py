@@ -80,5 +80,5 @@ class ResultTree:
         self.result = replace(self.result, own_findings=tuple(findings), node_names=names)
 
 
-def _is_same_run(one: ScenarioResult, other: ScenarioResult) -> bool:
-    return one.outcome.started == other.outcome.started
+def _is_same_run(run: ScenarioResult, other: ScenarioResult) -> bool:
+    return run.outcome.started == other.outcome.started

@@ -10,7 +10,7 @@ from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.presentation.building.headline import headline_of
 from confman_tui.results.command import CommandResult
-from confman_tui.results.late_phantoms import amended_by_late_writes
+from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.events import (
     DrillEnded,

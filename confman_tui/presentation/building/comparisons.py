@@ -68,7 +68,7 @@ def comparison_page(comparisons: Sequence[RunComparison], problems: Sequence[str
 
 
 def _advice(kind: str, comparisons: Sequence[RunComparison]) -> str:
-    runs = (run for one in comparisons for side in (one.new, one.old) for run in side.manifests)
+    runs = (run for comparison in comparisons for side in (comparison.new, comparison.old) for run in side.manifests)
     failed = next((run.id for run in runs if run.metrics.state == State.FAILED), None)
     return f"`confman-tui runs show {failed}` says why" if kind == "failed" and failed else advice_on(kind)
 

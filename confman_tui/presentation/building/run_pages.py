@@ -82,7 +82,7 @@ def drill_page(drill: DrillEnded) -> ResultPage:
     # a node that the drill shut down is expected to be out of service
     ended_by_us = {one.fault.node for one in drill.rounds if one.fault and one.fault.kind.ends_process}
     unserved = result_notes.read_outage_texts(
-        [one for one in measured.availability if one.node not in ended_by_us], False, names
+        [served for served in measured.availability if served.node not in ended_by_us], False, names
     )
     thresholds = measured.thresholds or (load.thresholds if load is not None else ())
     sections = [

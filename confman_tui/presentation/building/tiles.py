@@ -131,7 +131,7 @@ def _drill_downtime_tile(drill: DrillEnded, outages: Sequence[Outage]) -> Tile:
     """Return the downtime of the checked rounds, unless the load met a longer outage outside them."""
     checked = [round_metrics(one) for one in drill.rounds if one.judged]
     gaps = [(one["without_writes_s"] or 0.0, one["uncertainty_s"] or 0.0) for one in checked]
-    failed = any(one.check == DOWNTIME and one.status is FindingStatus.FAILED for one in findings_of(drill))
+    failed = any(finding.check == DOWNTIME and finding.status is FindingStatus.FAILED for finding in findings_of(drill))
     tone: Tone = "bad" if failed else "warn"
     seconds, margin = (
         map(sum, zip(*gaps, strict=True)) if gaps and drill.is_rolling_restart else max(gaps, default=(0, 0))

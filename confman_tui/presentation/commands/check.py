@@ -47,7 +47,9 @@ def run_check(settings: Settings) -> tuple[str, int]:
     checked = _check_run_or_file(word, RunStore(settings.output_dir))
     verdict = verdict_of_reasons(reasons_of(finding for findings in checked.values() for finding in findings))
     if settings.json:
-        rows = [{"source": name, **to_json(worded(one))} for name, findings in checked.items() for one in findings]
+        rows = [
+            {"source": name, **to_json(worded(finding))} for name, findings in checked.items() for finding in findings
+        ]
         document = {"version": __version__, "state": verdict.state, "exit_code": verdict.exit_code, "findings": rows}
         return json.dumps(document, indent=2), verdict.exit_code
     lines: list[StyledLine] = []

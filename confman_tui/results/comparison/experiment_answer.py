@@ -81,9 +81,10 @@ def sample_reasons_of(experiment: Experiment) -> tuple[SampleReason, ...]:
     """Count the samples' failures and warnings by kind and side; the most severe kind comes first."""
     by_kind: dict[ExitReason, list[tuple[ExperimentSample, str]]] = {}
     for sample in experiment.samples:
-        for kind, text in {
-            ExitReason(one.code, "", Finding.of_saved_reason(one).word): one.text for one in sample.reasons
-        }.items():
+        text_by_kind = {
+            ExitReason(reason.code, "", Finding.of_saved_reason(reason).word): reason.text for reason in sample.reasons
+        }
+        for kind, text in text_by_kind.items():
             by_kind.setdefault(kind, []).append((sample, text))
     counted = [sample.side for sample in experiment.samples if sample.finished or sample.reasons]
     totals = {side: counted.count(side) for side in SIDES}

@@ -125,7 +125,7 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
             None,
             "no writes: the run only reads, and --probe is off" if not outcome.named else "--probe is off",
         )
-    outages = [one.seconds for one in result.outages if one.latest_end > outcome.started]
+    outages = [outage.seconds for outage in result.outages if outage.latest_end > outcome.started]
     requests = _FinishedRunStatistics(result, threshold.definition.selection)
     value = threshold_value(threshold, requests, outages, result.elections, outcome.not_started, outcome.schedule_lag_s)
     return check_value(threshold, value, _missing_value_reason(threshold, requests))

@@ -159,7 +159,9 @@ class IncidentTracker:
             else:
                 measured = self._overload_explainer.with_overload_evidence(measured)
             election = self._stalled_write_counter.with_stalled_writes(measured)
-            if (warning := graceful_kill(election)) and all(one.origin != election.origin for one in self.elections):
+            if (warning := graceful_kill(election)) and all(
+                known.origin != election.origin for known in self.elections
+            ):
                 self._emit(NoticeGiven(Level.WARNING, statement_text(warning), self._clock(), statement=warning))
             known_stall = any(one.origin == election.origin and one.client_stall_s for one in self.elections)
             if known_stall:

@@ -19,8 +19,8 @@ from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
 from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.history.write_verdict import BrokenKey
-from confman_tui.results.late_phantoms import amended_by_late_writes
 from confman_tui.results.model import DrillEnded, ScenarioResult
+from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Event, LateWritesFound, Phase, PhaseChanged, RunAmended
 from confman_tui.session.result_tree import ResultTree

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from confman_tui.results.late_phantoms import amended_by_late_writes
 from confman_tui.results.model import RunSeries, ScenarioResult
+from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.tree import with_run
 from confman_tui.session.events import (
     ClusterChanged,

@@ -11,8 +11,8 @@ from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.percentiles import percentile
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.load.metrics.histogram import LatencyCounts, decode_buckets, encode
-from confman_tui.results.late_phantoms import amended_by_late_writes
 from confman_tui.results.model import DrillEnded, ThresholdState
+from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.thresholds import evaluation
 from confman_tui.results.thresholds.evaluation import check_against_result
 from confman_tui.results.thresholds.grammar import parse

@@ -3,7 +3,7 @@
 import shutil
 
 from confman_tui.history.write_verdict import Breach, BrokenKey
-from confman_tui.results.late_phantoms import amended_by_late_writes
+from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.tree import with_run
 from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.storage.runs.run_store import RunStore
