@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import json
 import os
 import sys
 from collections.abc import Awaitable, Callable, Iterator
@@ -15,10 +14,9 @@ from typing import Any
 
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core import errors, event_loop, signals
-from confman_tui.core.clock import now
 from confman_tui.core.errors import Reason
 from confman_tui.core.machine.local_limits import exit_reason_of
-from confman_tui.core.streams import write_result
+from confman_tui.core.streams import progress_without_blocking, write_result
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
 from confman_tui.presentation.building.comparisons import experiment_page
@@ -49,8 +47,8 @@ from confman_tui.session.running.drill import run_drill as run_session_drill
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.running.series import run_sweep as run_session_sweep
 from confman_tui.session.session import Session
+from confman_tui.session.watch.json_lines_printer import JsonLinesPrinter as JsonLinesPrinter
 from confman_tui.session.watch.status import print_status
-from confman_tui.session.watch.watch_lines import json_lines_of as watch_lines_of
 from confman_tui.session.watch.watch_lines import summary_json_line
 from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
@@ -91,19 +89,29 @@ def _handling_signals(session: Session, task: SessionTask, printer: Printer) -> 
         session.interrupt()
         printer.print_line(f"{name}: stopping, saving and cleaning up (repeat to quit immediately)")
 
+    repeated_signals: list[str] = []
+    data_left = ""
+
+    def print_what_is_left() -> None:
+        if repeated_signals:
+            left = (f"{repeated_signals.pop()} again: quitting immediately", data_left, session.impaired_nodes_text())
+            repeated_signals.clear()
+            printer.print_last_line("; ".join(filter(None, left)))
+
     def leave(name: str) -> None:
-        # printed in the handler itself, since the loop may be busy
-        left = leftover_data_text(session.connection)
+        # in the handler itself, since the loop may be busy
+        nonlocal data_left
+        repeated_signals.append(name)
+        data_left = leftover_data_text(session.connection)
         session.abandon()
         with contextlib.suppress(RuntimeError, errors.ConfmanTuiError):  # it may have interrupted the writing of a line
             if session.result.parts and session.is_open:
                 session.tree.add_finding(INTERRUPTION)
                 _print_result(session, task, printer)
-        with contextlib.suppress(RuntimeError):
-            printer.print_line(f"{name} again: quitting immediately" + (f"; {left}" if left else ""))
+        print_what_is_left()
         os._exit(errors.EXIT_INTERRUPTED)
 
-    with signals.handle_exit_signals(event_loop.threadsafe(stop), leave):
+    with signals.handle_exit_signals(event_loop.threadsafe(stop), leave, print_what_is_left):
         yield
 
 
@@ -123,20 +131,11 @@ async def run_and_close(session: Session, task: SessionTask, printer: Printer) -
     """Run the task and close the session; then save the result, write its reports, and print it. An error becomes a
     finding, and an unexpected one is raised too."""
     began = session.clock()
-    error_lines = []
+    error_lines: list[str] = []
     try:
-        await task.work(session)
-    except StoppedError:
-        pass
-    except errors.ConfmanTuiError as error:
-        if not session.user_quit.is_set():
-            error_lines.append(f"confman-tui: {error}")
-            session.tree.add_finding(Finding.of_reason(error.exit_code, Reason.ABORTED, str(error)))
-    except Exception as error:
-        session.tree.add_finding(Finding.of_saved_reason(exit_reason_of(error)))
-        raise
+        with progress_without_blocking():
+            await _work_and_close(session, task, error_lines)
     finally:
-        await session.close()
         # a signal is the only end of a watch without --for, and cuts nothing short
         is_open_ended = session.settings.command == WATCH and session.settings.watch_s is None
         if session.user_quit.is_set() and not is_open_ended:
@@ -153,6 +152,22 @@ async def run_and_close(session: Session, task: SessionTask, printer: Printer) -
             printer.print_line(line)
     if session.user_quit.is_set():
         session.tree.add_finding(INTERRUPTION)
+
+
+async def _work_and_close(session: Session, task: SessionTask, error_lines: list[str]) -> None:
+    try:
+        await task.work(session)
+    except StoppedError:
+        pass
+    except errors.ConfmanTuiError as error:
+        if not session.user_quit.is_set():
+            error_lines.append(f"confman-tui: {error}")
+            session.tree.add_finding(Finding.of_reason(error.exit_code, Reason.ABORTED, str(error)))
+    except Exception as error:
+        session.tree.add_finding(Finding.of_saved_reason(exit_reason_of(error)))
+        raise
+    finally:
+        await session.close()
 
 
 def _print_result(session: Session, task: SessionTask, printer: Printer) -> None:
@@ -270,7 +285,9 @@ def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer |
     runner = ExperimentRunner(plan, make_demo, print_progress)
     output.print_line(plan.announcement)
     with signals.handle_exit_signals(stop, leave):
-        return finish_experiment(plan, event_loop.run(runner.run()), output)
+        with progress_without_blocking():
+            result = event_loop.run(runner.run())
+        return finish_experiment(plan, result, output)
 
 
 def finish_experiment(plan: ExperimentPlan, result: ExperimentResult, printer: Printer) -> int:
@@ -291,28 +308,6 @@ def finish_experiment(plan: ExperimentPlan, result: ExperimentResult, printer: P
     return command.verdict.exit_code
 
 
-class JsonLinesPrinter(Printer):
-    """Prints the events of the ``watch`` command on stdout, one JSON object per line."""
-
-    def __init__(self) -> None:
-        super().__init__(sys.stderr)
-        self.output_closed = asyncio.Event()
-        """Set when the output can't be written any more."""
-        self.error: OSError | None = None
-        """The write error; None if the reader merely closed the pipe."""
-
-    def __call__(self, event: Event) -> None:
-        for line in watch_lines_of(event, now()):
-            self.print_json_line(line)
-
-    def print_json_line(self, line: dict[str, Any]) -> None:
-        try:
-            print(json.dumps(line), flush=True)
-        except OSError as error:
-            self.error = None if isinstance(error, BrokenPipeError) else error
-            self.output_closed.set()
-
-
 def run_watch(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _run_task) -> int:
     """Monitor the cluster until ``--for`` elapses, a signal arrives or stdout is closed."""
     lines = JsonLinesPrinter() if settings.json else None
@@ -320,19 +315,19 @@ def run_watch(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
     async def work(session: Session) -> None:
         assert isinstance(session, WatchSession)
         await session.open()
-        ends = [
-            asyncio.create_task(one.wait()) for one in (session.user_quit, *([lines.output_closed] if lines else []))
-        ]
+        ends: list[asyncio.Task[object]] = [asyncio.create_task(session.user_quit.wait())]
+        if lines is not None:
+            ends.append(asyncio.create_task(lines.wait_until_closed()))
         await asyncio.wait(ends, timeout=settings.watch_s, return_when=asyncio.FIRST_COMPLETED)
         for end in ends:
             end.cancel()
         if lines is not None:
-            lines.print_json_line(summary_json_line(session))
-            if lines.error is not None:
-                raise errors.UsageError(f"standard output can't be written: {lines.error.strerror}")
+            lines.print_summary(summary_json_line(session))
 
     def output(session: Session) -> CommandOutput | None:
         assert isinstance(session, WatchSession)
+        if lines is not None:
+            lines.wait_until_printed()
         if lines is not None or session.final_page is None:
             return None
         pages = [page.brief("") for page in led_by_verdict(session.result, [session.final_page])]

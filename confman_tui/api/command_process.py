@@ -70,6 +70,7 @@ def main() -> None:
     runner = HeadlessCommands()
 
     def end(number: int, frame: object) -> None:
+        signals.is_new_request()  # so that a repetition does not cut the closing short
         signals.install_exit_handlers()
         runner.close()
         signals.exit_program(errors.EXIT_INTERRUPTED)

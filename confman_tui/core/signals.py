@@ -1,8 +1,9 @@
 """Handles the signals that end the program, SIGINT (^C), SIGTERM and SIGHUP, during the program's whole lifetime.
 
-The first signal starts a graceful shutdown, a further one ends the program at once. Outside `handle_exit_signals`, the
-first signal also ends the program at once. The exit code is always 130. A signal that was ignored when the program
-started stays ignored: ``nohup`` does that with SIGHUP, and shells do it with SIGINT for commands in the background.
+The first signal starts a graceful shutdown, a further one ends the program at once. Signals that arrive within a moment
+are one request. Outside `handle_exit_signals`, the first signal also ends the program at once. The exit code is always
+130. A signal that was ignored when the program started stays ignored: ``nohup`` does that with SIGHUP, and shells do it
+with SIGINT for commands in the background.
 This module imports next to nothing, so that its handlers are installed before anything else is imported."""
 
 from __future__ import annotations
@@ -22,8 +23,20 @@ from typing import NoReturn
 EXIT_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 FORCED_EXIT_DELAY_S = 0.7
 """After the second signal the program ends within this time, even if the graceful shutdown hangs."""
+SAME_REQUEST_S = 0.5
+"""A signal within this time of a request repeats it: ``timeout`` and CI runners deliver one cancellation twice."""
 EXIT_INTERRUPTED = 130
 """The exit code after a signal, repeated from `confman_tui.core.errors`, which takes longer to import."""
+_latest_request_at = float("-inf")
+
+
+def is_new_request() -> bool:
+    """Count a signal that has just arrived, and return False if it only repeats the request of a moment ago."""
+    global _latest_request_at
+    if time.monotonic() - _latest_request_at < SAME_REQUEST_S:
+        return False
+    _latest_request_at = time.monotonic()
+    return True
 
 
 def unignored_exit_signals() -> tuple[signal.Signals, ...]:
@@ -41,7 +54,8 @@ def install_exit_handlers() -> None:
 
 
 def _exit_immediately(number: int, frame: FrameType | None) -> None:
-    os._exit(EXIT_INTERRUPTED)
+    if is_new_request():
+        os._exit(EXIT_INTERRUPTED)
 
 
 @contextmanager
@@ -50,7 +64,7 @@ def handle_exit_signals(
     on_repeat: Callable[[str], object],
     before_exit: Callable[[], object] = lambda: None,
 ) -> Iterator[None]:
-    """Call ``on_first`` with the first signal's name, and ``on_repeat`` for each further signal. Main thread only.
+    """Call ``on_first`` with the first signal's name, and ``on_repeat`` for each further request. Main thread only.
 
     Both may run between any two steps of the main thread. The program is forced to exit 0.7 s after the second signal,
     for instance if the terminal accepts no output; ``before_exit`` is called just before, on another thread.
@@ -59,6 +73,8 @@ def handle_exit_signals(
 
     def on_signal(number: int, frame: FrameType | None) -> None:
         nonlocal received
+        if not is_new_request() and received:
+            return
         received += 1
         if received == 2:
             schedule_forced_exit(before_exit)

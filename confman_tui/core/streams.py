@@ -1,4 +1,4 @@
-"""Makes printing safe on standard streams that are closed, full or without a reader."""
+"""Makes printing safe on standard streams that are closed, full, without a reader, or not being read."""
 
 from __future__ import annotations
 
@@ -9,15 +9,20 @@ import io
 import os
 import stat
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from math import inf
 from typing import Any, TextIO, cast
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.output_queue import OutputQueue
 from confman_tui.core.text import glyphs
 
 ASCII_ERROR_HANDLER = "confman-tui-ascii"
 CONSOLE_ENCODING = "utf_8_console"
 """The names under which this module registers its encoding error handler and its codec with `codecs`."""
+PROGRESS_STALL_TIMEOUT_S = 2.0
+"""How long the result, or the program's exit, waits for progress lines that nobody reads."""
+_LAST_LINE_TIMEOUT_S = 0.2
 
 
 def open_missing_streams() -> None:
@@ -44,18 +49,65 @@ class _BestEffortStream:
 
     def __init__(self, stream: TextIO) -> None:
         self._stream = stream
+        self.queue: OutputQueue | None = None
+        self.may_block = True
 
     def write(self, text: str) -> int:
+        if self.queue is not None and not self.may_block:
+            self.queue.offer(text)
+            return len(text)
+        if self.queue is not None:
+            self.queue.wait_until_written()
         with contextlib.suppress(OSError):
             self._stream.write(text)
         return len(text)
 
     def flush(self) -> None:
-        with contextlib.suppress(OSError):
-            self._stream.flush()
+        if self.may_block and (self.queue is None or self.queue.is_empty):
+            with contextlib.suppress(OSError):
+                self._stream.flush()
+
+    def stop_blocking(self) -> OutputQueue:
+        self.queue = self.queue or OutputQueue(self._stream)
+        self.may_block = False
+        return self.queue
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._stream, name)
+
+
+@contextlib.contextmanager
+def progress_without_blocking() -> Iterator[None]:
+    """Within this context, writing to standard error never waits: its text is queued, and dropped if there is much."""
+    stream = sys.stderr
+    if not isinstance(stream, _BestEffortStream):
+        yield
+        return
+    queue = stream.stop_blocking()
+    try:
+        yield
+    finally:
+        if queue.dropped:
+            queue.put(f"confman-tui: {queue.dropped:,} lines of progress were dropped, since they were not read\n")
+            queue.dropped = 0
+        queue.wait_until_written(PROGRESS_STALL_TIMEOUT_S)
+        stream.may_block = True
+
+
+def print_last_line(text: str) -> None:
+    """Print on standard error just before a forced exit, which a blocked stream delays only by a moment."""
+    if isinstance(sys.stderr, _BestEffortStream):
+        queue = sys.stderr.stop_blocking()
+    else:
+        queue = OutputQueue(sys.__stderr__ or sys.stderr)  # Textual has replaced the stream
+    queue.put(text + "\n")
+    queue.wait_until_written(_LAST_LINE_TIMEOUT_S)
+
+
+def _wait_for_earlier_progress() -> None:
+    """Keep the order of standard error and output. Unless they are one file, the result does not wait for long."""
+    if isinstance(sys.stderr, _BestEffortStream) and sys.stderr.queue is not None:
+        sys.stderr.queue.wait_until_written(inf if os.path.sameopenfile(1, 2) else PROGRESS_STALL_TIMEOUT_S)
 
 
 def install_encoding_fallbacks() -> None:
@@ -111,6 +163,7 @@ def check_terminal_supports_tui(environ: Mapping[str, str]) -> None:
 
 def write_result(text: str) -> None:
     """Print a result on stdout. Raises UsageError on failure (a full disk), except for a closed pipe."""
+    _wait_for_earlier_progress()
     try:
         print(text, flush=True)
     except BrokenPipeError:

@@ -14,13 +14,16 @@ from pathlib import Path
 from threading import RLock
 from time import monotonic
 
+from msgspec.structs import replace
+
 from confman_tui.clients.addresses import host_of, port_of
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.cluster.elections import FaultCommand
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.link_impairment import Impair
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.faults.guard import Guard, Task, Undo, UndoFailed
+from confman_tui.faults.guard import Deadline, Done, Guard, Task, Undo, UndoFailed
+from confman_tui.faults.lifecycle import EFFECT_WITHIN_S, SHUTDOWN_WITHIN_S
 from confman_tui.faults.local_process import ListeningProcess, accepts_connections, find_listener, redact_secrets
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.settings.faults.injection import (
@@ -29,7 +32,7 @@ from confman_tui.settings.faults.injection import (
     FaultInjectionMethods,
     has_peer_placeholder,
 )
-from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.settings.faults.kinds import PAST_TENSE, UNDONE_BY, FaultKind
 
 LINK_FAULTS_DEMO_ONLY_TEXT = "isolating nodes and impairing their links is possible on local clusters only"
 PROCESS_LOOKUP_VALID_S = 3.0
@@ -41,14 +44,23 @@ _FAULT_ENDED_BY = {
     FaultKind.RESUME: FaultKind.PAUSE,
     FaultKind.KILL: FaultKind.PAUSE,
     FaultKind.HEAL: FaultKind.ISOLATE,
+    FaultKind.RESTART: FaultKind.KILL,
 }
 """The fault that each kind of command ends. A partition counts as an isolation, since healing ends both."""
+_FALLBACK_MARGIN_S = {FaultKind.KILL: EFFECT_WITHIN_S, FaultKind.STOP: SHUTDOWN_WITHIN_S}
+"""What the guard adds to a fault's time while nobody has seen the node go down."""
+_MIN_FALLBACK_MARGIN_S = 2.0
+
+
+def lasting_fault_of(kind: FaultKind) -> FaultKind:
+    """Return the name under which the guard knows a fault. Faults with the same undo share one."""
+    return _FAULT_ENDED_BY[UNDONE_BY[kind]]
 
 
 class ExternalNodes:
-    """Injects faults on nodes that this program did not start. Pauses and isolations are undone by `close`, at exit, or
-    by a separate guard process if this program is killed. Once `describe` has shown a process to the user, only that
-    process is signalled, and never another one that took over its pid."""
+    """Injects faults on nodes that this program did not start. A separate guard process undoes each fault whose time is
+    up, and at exit all pauses and isolations and the kills that had a time. Once `describe` has shown a process to the
+    user, only that process is signalled, and never another one that took over its pid."""
 
     def __init__(
         self,
@@ -78,6 +90,8 @@ class ExternalNodes:
         self._cached_lookups: dict[str, tuple[float, ListeningProcess]] = {}
         """(lookup time, process) by node."""
         self._paused: dict[str, ListeningProcess] = {}
+        self._next_fault_s: dict[str, float | None] = {}
+        self._restarted_by_guard: set[str] = set()
         self.guard = Guard()
         self._lock = RLock()
         atexit.register(self.close)
@@ -104,13 +118,30 @@ class ExternalNodes:
             if self._methods.signals:
                 self._cached_lookups[node] = (monotonic(), find_listener(node))
 
+    def limit_next_fault(self, node: str, seconds: float | None) -> None:
+        """Say how long the node's next fault may last; None: until it is undone, and a kill is not undone at exit."""
+        self._next_fault_s[node] = seconds
+
+    def move_deadline(self, node: str, lasting_fault: FaultKind, at: float) -> None:
+        """Tell the guard when to undo a fault that has taken effect; an infinite time takes the deadline away."""
+        monotonic_at = None if at == inf else monotonic() + at - self._clock()
+        self.guard.move_deadline(Deadline(node, lasting_fault, monotonic_at))
+
+    def take_overdue_undos(self, *, wait_for_reports: bool) -> list[tuple[str, FaultKind, float]]:
+        """Return (node, lasting fault, time) of each undo that the guard has begun by itself since the last call."""
+        undos = self.guard.take_begun_undos(wait_for_reports=wait_for_reports)
+        self._restarted_by_guard.update(undo.node for undo in undos if undo.fault is FaultKind.KILL)
+        return [(undo.node, undo.fault, self._time_of(undo.at)) for undo in undos]
+
+    def _time_of(self, monotonic_at: float) -> float:
+        return self._clock() - (monotonic() - monotonic_at)
+
     def kill(self, node: str) -> FaultCommand | None:
         if FaultKind.KILL in self._methods.commands:
             return self._run_command(FaultKind.KILL, node)
         with self._lock:
             found = self._target_process(node)
-            if not found.send_signal(signal.SIGKILL):
-                raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be killed")
+            self._end_process(FaultKind.KILL, node, found)
             self._shown_processes.pop(node, None)
             self._ended_processes[node] = found
             if node in self._paused:
@@ -122,8 +153,7 @@ class ExternalNodes:
             return self._run_command(FaultKind.STOP, node)
         with self._lock:
             found = self._ended_processes[node] = self._target_process(node)
-            if not found.send_signal(signal.SIGTERM):
-                raise FaultRefusedError(f"pid {found.pid} exited unexpectedly before it could be stopped")
+            self._end_process(FaultKind.STOP, node, found)
             return track_shutdown(found.pid, found.alive, self._clock)
 
     def pause(self, node: str) -> FaultCommand | None:
@@ -131,9 +161,8 @@ class ExternalNodes:
             return self._run_command(FaultKind.PAUSE, node)
         with self._lock:
             found = self._target_process(node)
-            undo = Undo(pid=found.pid, created=found.created)
             try:
-                self.guard.submit(Task(node, lasting_fault=FaultKind.PAUSE, undo=undo)).result(_GUARD_PROCESS_TIMEOUT_S)
+                self.guard.submit(self._task(FaultKind.PAUSE, node, found)).result(_GUARD_PROCESS_TIMEOUT_S)
             except TimeoutError:
                 raise FaultRefusedError(
                     "nothing was paused: the guard that would resume it after a crash does not answer"
@@ -173,12 +202,14 @@ class ExternalNodes:
     def restart(self, node: str) -> FaultCommand:
         """Start the node again; it outlives this program."""
         by_signal = node in self._ended_processes or not any(kind.ends_process for kind in self._methods.commands)
-        if by_signal and accepts_connections(node):
+        was_restarted = node in self._restarted_by_guard
+        self._restarted_by_guard.discard(node)
+        if by_signal and not was_restarted and accepts_connections(node):
             raise FaultRefusedError(f"nothing was started: a process listens on port {port_of(node)} already")
         return self._run_command(FaultKind.RESTART, node)
 
     def close(self) -> tuple[UndoFailed, ...]:
-        """Undo pauses and isolations, but no kills, and end the guard process. May take seconds; returns failures."""
+        """End the guard process, which undoes the lasting faults. May take seconds; returns the failures."""
         with self._lock:
             for node in tuple(self._paused):
                 with suppress(FaultRefusedError):
@@ -201,6 +232,19 @@ class ExternalNodes:
                 f"nothing was done: pid {found.pid} listens on port {port_of(node)} now, not pid {shown.pid} as shown"
             )
         return found
+
+    def _end_process(self, kind: FaultKind, node: str, process: ListeningProcess) -> None:
+        task = self._task(kind, node, process)
+        if task.lasting_fault is not None:
+            self.guard.submit(task)
+        was_signalled = False
+        try:
+            was_signalled = process.send_signal(signal.Signals[f"SIG{kind.traits.signal}"])
+        finally:
+            if not was_signalled:
+                self.move_deadline(node, FaultKind.KILL, inf)
+        if not was_signalled:
+            raise FaultRefusedError(f"pid {process.pid} exited unexpectedly before it could be {PAST_TENSE[kind]}")
 
     def _cancel_resume_at_exit(self, node: str) -> None:
         del self._paused[node]
@@ -230,23 +274,45 @@ class ExternalNodes:
     def _redacted_command(self, kind: FaultKind, node: str, peer: str = "") -> str:
         return shlex.join(redact_secrets(self._argv(kind, node, peer)))
 
+    def _restart_log(self, node: str) -> str:
+        if self._log_folder is None:
+            return os.devnull
+        self._log_folder.mkdir(parents=True, exist_ok=True)
+        return str(self._log_folder / f"node-{port_of(node)}.log")
+
+    def _undo_of(self, kind: FaultKind, node: str, process: ListeningProcess | None) -> Undo:
+        signalled = Undo() if process is None else Undo(pid=process.pid, created=process.created)
+        if kind is FaultKind.PAUSE and process is not None:
+            return signalled
+        log_path = self._restart_log(node) if kind.ends_process else ""
+        return replace(signalled, argv=self._argv(UNDONE_BY[kind], node), log_path=log_path)
+
+    def _task(self, kind: FaultKind, node: str, process: ListeningProcess | None = None) -> Task:
+        """Return the guard's task for a fault or an undo: its command, unless ``process`` is signalled instead."""
+        task = Task(node)
+        if process is None:
+            log_path = self._restart_log(node) if kind is FaultKind.RESTART else ""
+            task = Task(
+                node,
+                self._argv(kind, node),
+                log_path,
+                ends_fault=_FAULT_ENDED_BY.get(kind),
+                is_undo=kind not in UNDONE_BY,
+            )
+        seconds = self._next_fault_s.pop(node, None)
+        has_planned_restart = kind.ends_process and seconds is not None and FaultKind.RESTART in self._methods.commands
+        if not (kind in REQUIRED_UNDO or has_planned_restart):
+            return task
+        undo_after_s = None if seconds is None else seconds + _FALLBACK_MARGIN_S.get(kind, _MIN_FALLBACK_MARGIN_S)
+        undo = self._undo_of(kind, node, process)
+        return replace(task, lasting_fault=lasting_fault_of(kind), undo=undo, undo_after_s=undo_after_s)
+
     def _run_command(self, kind: FaultKind, node: str) -> FaultCommand:
-        command, log = FaultCommand(self._redacted_command(kind, node)), ""
-        if kind is FaultKind.RESTART:
-            log = os.devnull
-            if self._log_folder is not None:
-                self._log_folder.mkdir(parents=True, exist_ok=True)
-                log = str(self._log_folder / f"node-{port_of(node)}.log")
-        undoing = REQUIRED_UNDO.get(kind)
-        lasting, undo = (
-            (None, Undo()) if undoing is None else (_FAULT_ENDED_BY[undoing], Undo(self._argv(undoing, node)))
-        )
+        command = FaultCommand(self._redacted_command(kind, node))
 
-        def ended(future: Future[str]) -> None:
-            command.problem = future.result()
-            command.returned = self._clock()
+        def ended(future: Future[Done]) -> None:
+            command.problem = future.result().problem
+            command.returned = self._time_of(future.result().at)
 
-        self.guard.submit(
-            Task(node, self._argv(kind, node), log, lasting, undo, _FAULT_ENDED_BY.get(kind))
-        ).add_done_callback(ended)
+        self.guard.submit(self._task(kind, node)).add_done_callback(ended)
         return command

@@ -1,13 +1,17 @@
-"""The client of the guard: a process that runs fault commands and undoes faults when we exit, even by SIGKILL. A
-lasting fault (pause, isolation) is registered before injection, and undone when the guard's standard input ends."""
+"""The client of the guard: a process that runs fault commands, and undoes faults even if this program hangs, is
+suspended or is killed. A lasting fault (a pause, an isolation, or a kill whose restart is planned) is registered before
+injection, and undone at its deadline or when the guard's standard input ends. Times are on the monotonic clock, which
+both processes share."""
 
 from __future__ import annotations
 
 import os
 import shlex
 import threading
+from collections import deque
 from concurrent.futures import Future
 from contextlib import suppress
+from time import monotonic
 
 import msgspec
 
@@ -17,11 +21,12 @@ from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.environment import SECRET_VARIABLES
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.local_process import redact_secrets
-from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.settings.faults.kinds import PAST_TENSE, FaultKind
 
 GUARD_MODULE = "confman_tui.faults.guard_process"
 EXIT_TIMEOUT_S = 30.0
 """How long to wait for the guard to end all commands and undo all faults."""
+_PING_TIMEOUT_S = 1.0
 
 
 class Begin(msgspec.Struct, frozen=True, tag=True):
@@ -35,8 +40,11 @@ class Undo(msgspec.Struct, frozen=True):
 
     argv: tuple[str, ...] = ()
     pid: int = 0
+    """The process that was signalled. A restart waits until it has ended."""
     created: float = 0.0
     """When process `pid` was created, according to psutil. This tells it from a later process with the same pid."""
+    log_path: str = ""
+    """The output file, if the command is a restart."""
 
 
 class Task(msgspec.Struct, frozen=True, tag=True):
@@ -48,12 +56,28 @@ class Task(msgspec.Struct, frozen=True, tag=True):
     log_path: str = ""
     """The output file for a restart command, which may run indefinitely. Empty for commands with a timeout."""
     lasting_fault: FaultKind | None = None
-    """A fault that this task causes, which the guard must undo at exit."""
+    """A fault that this task causes, which the guard must undo: `PAUSE`, `ISOLATE`, or `KILL` for a stop too."""
     undo: Undo = Undo()
     ends_fault: FaultKind | None = None
     """The lasting fault that is over once this task has succeeded."""
     number: int = 0
     """The task's ID, which its `Done` message repeats."""
+    undo_after_s: float | None = None
+    """The fault's deadline, counted from the end of the command, until a `Deadline` replaces it; None: only at exit."""
+    is_undo: bool = False
+    """Whether the task does nothing but end ``ends_fault``, and so is left out if the guard has done that."""
+
+
+class Deadline(msgspec.Struct, frozen=True, tag=True):
+    """Moves the deadline of a fault that has taken effect. With None, only a pause or isolation is undone, at exit."""
+
+    node: str
+    fault: FaultKind
+    at: float | None
+
+
+class Ping(msgspec.Struct, frozen=True, tag=True):
+    """A message that the guard sends back at once, after all its earlier reports."""
 
 
 class Done(msgspec.Struct, frozen=True, tag=True):
@@ -62,6 +86,15 @@ class Done(msgspec.Struct, frozen=True, tag=True):
     number: int
     problem: str
     """What went wrong, worded to complete the sentence "the command …"; empty on success."""
+    at: float = 0.0
+
+
+class UndoBegan(msgspec.Struct, frozen=True, tag=True):
+    """The guard's report that a fault's deadline has passed. The program's undo then only gets the outcome."""
+
+    node: str
+    fault: FaultKind
+    at: float
 
 
 class UndoFailed(msgspec.Struct, frozen=True, tag=True):
@@ -72,9 +105,13 @@ class UndoFailed(msgspec.Struct, frozen=True, tag=True):
 
     @property
     def warning_text(self) -> str:
-        state = "paused" if self.task.lasting_fault is FaultKind.PAUSE else "isolated"
+        fault = self.task.lasting_fault or FaultKind.ISOLATE
+        state = "down" if fault.ends_process else PAST_TENSE[fault]
         way = f". Run it yourself: {shlex.join(redact_secrets(self.task.undo.argv))}" if self.task.undo.argv else ""
         return f"{self.task.node} may still be {state}: the command that ends that {self.problem}{way}"
+
+
+Report = Done | UndoBegan | UndoFailed | Ping
 
 
 class Guard:
@@ -83,9 +120,12 @@ class Guard:
     def __init__(self) -> None:
         self._process: ChildProcess | None = None
         self._listener = threading.Thread()
-        self._tasks: dict[int, tuple[Task, Future[str]]] = {}
+        self._tasks: dict[int, tuple[Task, Future[Done]]] = {}
         self._lasting_faults: dict[tuple[str, FaultKind], Task] = {}
         """Registered again with a new guard process if the current one is killed."""
+        self._deadlines: dict[tuple[str, FaultKind], Deadline] = {}
+        self._begun_undos: deque[UndoBegan] = deque()
+        self._pinged = threading.Event()
         self._failed_undos: list[UndoFailed] = []
         self._last_task_number = 0
         self._lock = threading.RLock()
@@ -116,24 +156,55 @@ class Guard:
             )
             self._listener.start()
             for task in tuple(self._lasting_faults.values()):
-                self.submit(Task(task.node, lasting_fault=task.lasting_fault, undo=task.undo))
+                self.submit(msgspec.structs.replace(task, argv=(), ends_fault=None))
+            for deadline in tuple(self._deadlines.values()):
+                self.move_deadline(deadline)
 
-    def submit(self, task: Task) -> Future[str]:
-        """Send a task to the guard; the future's result is `Done.problem`. May raise FaultRefusedError."""
+    def submit(self, task: Task) -> Future[Done]:
+        """Send a task to the guard. May raise FaultRefusedError."""
         with self._lock:
             self.start()
             assert self._process is not None
             self._last_task_number += 1
             task = msgspec.structs.replace(task, number=self._last_task_number)
-            future: Future[str] = Future()
+            future: Future[Done] = Future()
             self._tasks[task.number] = task, future
             if task.lasting_fault is not None:
                 self._lasting_faults[task.node, task.lasting_fault] = task
+            if task.log_path:
+                self._forget(task.node, FaultKind.KILL)
             try:
                 self._process.send(task)
             except OSError as error:
                 raise FaultRefusedError("nothing was done: the guard that would undo it has ended") from error
             return future
+
+    def move_deadline(self, deadline: Deadline) -> None:
+        """Send a deadline, to a new guard process if the last one was killed."""
+        key = (deadline.node, deadline.fault)
+        with self._lock, suppress(FaultRefusedError, OSError):
+            if key not in self._lasting_faults:
+                return
+            self.start()
+            assert self._process is not None
+            self._deadlines[key] = deadline
+            if deadline.at is None and deadline.fault is FaultKind.KILL:
+                self._forget(*key)
+            self._process.send(deadline)
+
+    def take_begun_undos(self, *, wait_for_reports: bool) -> list[UndoBegan]:
+        """Return the undos that the guard has begun by itself since the last call. After this program was held up,
+        their reports may not have been read yet: ``wait_for_reports`` waits for them, which takes a moment."""
+        with self._lock, suppress(OSError):
+            if wait_for_reports and self._process is not None:
+                self._pinged.clear()
+                self._process.send(Ping())
+                self._pinged.wait(_PING_TIMEOUT_S)
+        return [self._begun_undos.popleft() for _ in range(len(self._begun_undos))]
+
+    def _forget(self, node: str, fault: FaultKind) -> None:
+        self._lasting_faults.pop((node, fault), None)
+        self._deadlines.pop((node, fault), None)
 
     def close(self) -> tuple[UndoFailed, ...]:
         """End the guard, wait until it has undone the remaining faults, and return the failures."""
@@ -152,13 +223,24 @@ class Guard:
     def _receive_results(self, process: ChildProcess) -> None:
         assert process.stdout is not None
         with suppress(OSError, ValueError):
-            for message in receive_all(process.stdout.fileno(), Done | UndoFailed):
-                if isinstance(message, UndoFailed):
-                    self._failed_undos.append(message)
-                    continue
-                task, future = self._tasks.pop(message.number)
-                if task.ends_fault is not None and not message.problem:
-                    self._lasting_faults.pop((task.node, task.ends_fault), None)
-                future.set_result(message.problem)
+            for report in receive_all(process.stdout.fileno(), Report):
+                self._on_report(report)
         while self._tasks:
-            self._tasks.popitem()[1][1].set_result("was lost with the guard that ran it")
+            number, (_, future) = self._tasks.popitem()
+            future.set_result(Done(number, "was lost with the guard that ran it", monotonic()))
+
+    def _on_report(self, report: Report) -> None:
+        match report:
+            case Ping():
+                self._pinged.set()
+            case UndoBegan():
+                self._begun_undos.append(report)
+            case UndoFailed():
+                self._failed_undos.append(report)
+            case Done():
+                task, future = self._tasks.pop(report.number)
+                if task.ends_fault is not None and not report.problem:
+                    fault = self._lasting_faults.get((task.node, task.ends_fault))
+                    if fault is not None and fault.number < task.number:
+                        self._forget(task.node, task.ends_fault)
+                future.set_result(report)

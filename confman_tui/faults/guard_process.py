@@ -1,150 +1,262 @@
-"""The guard process: runs the commands that inject faults, on one thread per node, and undoes the faults when the
-program ends (see `confman_tui.faults.guard`). It must outlive the program, so it ignores terminal and user signals."""
+"""The guard process: runs the commands that inject faults, and undoes each fault at its deadline or when the program
+ends (see `confman_tui.faults.guard`). It must outlive the program, so it ignores terminal and user signals."""
 
 from __future__ import annotations
 
 import os
 import signal
-import subprocess
 import sys
-import tempfile
 import threading
-from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from dataclasses import dataclass
+from math import inf
 from time import monotonic, sleep
-from typing import IO
 
 import psutil
 
 from confman_tui.core.child_process.inside import STDIN, STDOUT
 from confman_tui.core.child_process.pipes import receive_all, send
-from confman_tui.faults.guard import Begin, Done, Task, Undo, UndoFailed
+from confman_tui.faults.guard import Begin, Deadline, Done, Ping, Report, Task, Undo, UndoBegan, UndoFailed
+from confman_tui.faults.guard_commands import run_command
+from confman_tui.faults.local_process import accepts_connections
 from confman_tui.settings.faults.kinds import FaultKind
 
 COMMAND_TIMEOUT_S = 30.0
 COMMAND_TIMEOUT_AT_EXIT_S = 5.0
 UNDO_ATTEMPTS_AT_EXIT = 3
+SHUTDOWN_WAIT_AT_EXIT_S = 20.0
+"""How long after a kill or stop the guard waits, at its exit, for the node to go down before it restarts the node."""
 _CREATION_TIME_TOLERANCE_S = 2.0
-"""A paused pid is resumed if its creation time matches this closely: clocks change, and a stray SIGCONT is harmless."""
-_MAX_OUTPUT_CHARS = 200
+"""A pid is the same process if its creation time matches this closely: clocks change."""
+_SHUTDOWN_CHECK_EVERY_S = 0.2
 
 
-class _NodeTasks:
-    """One node's queue of commands, run in order. ``lasting_faults`` are its pauses and isolations to undo at exit."""
+@dataclass(slots=True)
+class _LastingFault:
+    task: Task
+    deadline: float = inf
+    """When the guard undoes the fault, on the monotonic clock."""
+    injected_at: float = 0.0
+    has_failed: bool = False
+    """Whether its command had a problem."""
+    is_confirmed: bool = False
+    """Whether the program has seen it take effect."""
 
-    def __init__(self) -> None:
+
+class _NodeGuard:
+    """One node's commands and lasting faults. All its work is done in order on one thread, so that no undo overtakes
+    its fault, and the program's undo and the guard's own never both run."""
+
+    def __init__(self, report: Callable[[Report], None], ending: threading.Event) -> None:
         self.executor = ThreadPoolExecutor(1)
-        self.lasting_faults: dict[FaultKind, Task] = {}
+        self._report = report
+        self._ending = ending
+        self._faults: dict[FaultKind, _LastingFault] = {}
+        self._own_undos: dict[FaultKind, Done] = {}
+        """The outcome of each undo at a deadline, until the program asks for that undo."""
+        self._timer: threading.Timer | None = None
+
+    def run_task(self, task: Task) -> None:
+        if task.lasting_fault is not None and self._ending.is_set() and task.argv:
+            return
+        own_undo = None if task.ends_fault is None else self._own_undos.pop(task.ends_fault, None)
+        if own_undo is not None and task.is_undo:
+            self._report(Done(task.number, own_undo.problem, own_undo.at))
+        elif task.log_path:
+            self._faults.pop(FaultKind.KILL, None)
+            self._restart(task.argv, task.log_path, lambda problem: self._report_done(task, problem))
+        else:
+            self._report_done(task, self._inject_or_undo(task))
+        self._set_timer()
+
+    def _report_done(self, task: Task, problem: str) -> None:
+        self._report(Done(task.number, problem, monotonic()))
+
+    def _inject_or_undo(self, task: Task) -> str:
+        problem = self._run_command(task.argv) if task.argv else ""
+        if task.ends_fault in self._faults and not problem:
+            del self._faults[task.ends_fault]
+        elif task.ends_fault in self._faults and task.is_undo:
+            self._faults[task.ends_fault].deadline = inf  # the program reports the failure; the next try is at exit
+        if task.lasting_fault is not None:
+            # even after a problem, since a command may have its effect and never return
+            fault = _LastingFault(task, injected_at=monotonic(), has_failed=bool(problem))
+            if task.undo_after_s is not None:
+                fault.deadline = fault.injected_at + task.undo_after_s
+            if (earlier := self._faults.get(task.lasting_fault)) is not None:
+                fault.deadline = min(fault.deadline, earlier.deadline)
+            self._faults[task.lasting_fault] = fault
+            self._own_undos.pop(task.lasting_fault, None)
+        return problem
+
+    def move_deadline(self, deadline: Deadline) -> None:
+        if deadline.at is None and deadline.fault is FaultKind.KILL:
+            self._faults.pop(FaultKind.KILL, None)
+            self._own_undos.pop(FaultKind.KILL, None)
+        elif deadline.fault in self._faults and deadline.fault not in self._own_undos:
+            fault = self._faults[deadline.fault]
+            fault.deadline = inf if deadline.at is None else deadline.at
+            fault.is_confirmed = True
+        self._set_timer()
+
+    # -- at a deadline
+
+    def _set_timer(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+        deadline = min((fault.deadline for fault in self._faults.values()), default=inf)
+        if deadline < inf:
+            self._timer = threading.Timer(deadline - monotonic(), self._on_timer)
+            self._timer.daemon = True
+            self._timer.start()
+
+    def _on_timer(self) -> None:
+        with suppress(RuntimeError):  # the guard is ending, and undoes everything
+            self.executor.submit(self._undo_overdue_faults)
+
+    def _undo_overdue_faults(self) -> None:
+        for kind, fault in self._faults_in_order_of_undoing():
+            if fault.deadline > monotonic():
+                continue
+            if kind is FaultKind.KILL and _is_running(fault.task.undo):
+                fault.deadline = monotonic() + _SHUTDOWN_CHECK_EVERY_S
+            elif kind is FaultKind.KILL and _needs_no_restart(fault):
+                del self._faults[kind]
+            else:
+                self._undo_overdue(kind, fault)
+        self._set_timer()
+
+    def _undo_overdue(self, kind: FaultKind, fault: _LastingFault) -> None:
+        fault.deadline = inf
+        self._report(UndoBegan(fault.task.node, kind, monotonic()))
+        problem = self._undo(fault.task)
+        self._own_undos[kind] = Done(fault.task.number, problem, monotonic())
+        if kind is FaultKind.KILL or not problem:
+            del self._faults[kind]
+
+    # -- at the exit
+
+    def undo_all(self) -> None:
+        for kind, fault in self._faults_in_order_of_undoing():
+            if kind is not FaultKind.KILL:
+                problem = self._undo(fault.task)
+            elif not self._wait_for_shutdown(fault):
+                problem = "was not run, since the node's process has not ended"
+            else:
+                problem = "" if _needs_no_restart(fault) else self._undo(fault.task)
+            if problem:
+                self._report(UndoFailed(fault.task, problem))
+        self._faults.clear()
+
+    def _wait_for_shutdown(self, fault: _LastingFault) -> bool:
+        """Wait for a killed or stopped node to go down. Return False if its process is known to be running."""
+        undo = fault.task.undo
+        while monotonic() < fault.injected_at + SHUTDOWN_WAIT_AT_EXIT_S:
+            may_be_up = not (undo.pid or fault.is_confirmed or fault.has_failed)
+            if not (_is_running(undo) or (may_be_up and accepts_connections(fault.task.node))):
+                break
+            sleep(_SHUTDOWN_CHECK_EVERY_S)
+        return not _is_running(undo)
+
+    # -- commands
+
+    def _faults_in_order_of_undoing(self) -> list[tuple[FaultKind, _LastingFault]]:
+        """Return the faults with a restart last: a paused process can't finish its shutdown."""
+        return sorted(self._faults.items(), key=lambda item: item[0] is FaultKind.KILL)
+
+    def _undo(self, task: Task) -> str:
+        """Undo the fault of ``task``, and return an error text; empty on success. A restart gets only one attempt."""
+        undo = task.undo
+        if undo.log_path:
+            problems: list[str] = []
+            self._restart(undo.argv, undo.log_path, problems.append).join(COMMAND_TIMEOUT_AT_EXIT_S)
+            return "".join(problems)
+        if not undo.argv:
+            with suppress(ProcessLookupError, PermissionError):
+                if _is_running(undo):
+                    os.kill(undo.pid, signal.SIGCONT)
+            return ""
+        problem = self._run_command(undo.argv)
+        for _ in range(UNDO_ATTEMPTS_AT_EXIT - 1):
+            if problem:
+                sleep(1.0)
+                problem = self._run_command(undo.argv)
+        return problem
+
+    def _run_command(self, argv: Sequence[str]) -> str:
+        return run_command(argv, lambda: COMMAND_TIMEOUT_AT_EXIT_S if self._ending.is_set() else COMMAND_TIMEOUT_S)
+
+    def _restart(self, argv: Sequence[str], log_path: str, on_end: Callable[[str], None]) -> threading.Thread:
+        """Run a restart command on another thread and without a timeout, since it may be the node itself."""
+        thread = threading.Thread(target=lambda: on_end(run_command(argv, lambda: inf, log_path)), daemon=True)
+        thread.start()
+        return thread
+
+
+def _is_running(undo: Undo) -> bool:
+    """Return whether the process that was signalled is known, and has not ended."""
+    if not undo.pid:
+        return False
+    try:
+        process = psutil.Process(undo.pid)
+        is_same = abs(process.create_time() - undo.created) < _CREATION_TIME_TOLERANCE_S
+        return bool(is_same and process.status() != psutil.STATUS_ZOMBIE)
+    except psutil.Error:
+        return False
+
+
+def _needs_no_restart(fault: _LastingFault) -> bool:
+    """Return whether a supervisor has restarted a signalled node, or a failed command has left the node running."""
+    may_be_up = bool(fault.task.undo.pid) or (fault.has_failed and not fault.is_confirmed)
+    return may_be_up and accepts_connections(fault.task.node)
 
 
 class GuardProcess:
-    """Runs the tasks that the parent program sends, and undoes the remaining faults when standard input closes."""
+    """Hands the parent program's messages to each node's thread, and undoes all faults when standard input closes."""
 
     def __init__(self, terminal_fd: int) -> None:
         """Warnings are written to ``terminal_fd`` once the parent program has exited."""
         self._terminal = terminal_fd
-        self._nodes: defaultdict[str, _NodeTasks] = defaultdict(_NodeTasks)
+        self._nodes: dict[str, _NodeGuard] = {}
         self._ending = threading.Event()
         self._send_lock = threading.Lock()
 
     def serve(self) -> None:
-        for message in receive_all(STDIN, Begin | Task):
-            if isinstance(message, Task):
-                node = self._nodes[message.node]
-                node.executor.submit(self._run_task, node, message)
-                continue
-            os.environb.clear()
-            for key, text in message.environment.items():
-                os.environb[key.encode("latin-1")] = text.encode("latin-1")
+        for message in receive_all(STDIN, Begin | Task | Deadline | Ping):
+            match message:
+                case Begin():
+                    os.environb.clear()
+                    for key, text in message.environment.items():
+                        os.environb[key.encode("latin-1")] = text.encode("latin-1")
+                case Task():
+                    node = self._guard_of(message.node)
+                    node.executor.submit(node.run_task, message)
+                case Deadline():
+                    node = self._guard_of(message.node)
+                    node.executor.submit(node.move_deadline, message)
+                case Ping():
+                    self._report(message)
         self._ending.set()
         for node in self._nodes.values():
-            node.executor.submit(self._undo_all, node)
+            node.executor.submit(node.undo_all)
         for node in self._nodes.values():
             node.executor.shutdown()
 
-    def _report(self, message: Done | UndoFailed) -> bool:
-        """Send a message to the parent program; return False if the parent has exited."""
+    def _guard_of(self, node: str) -> _NodeGuard:
+        if node not in self._nodes:
+            self._nodes[node] = _NodeGuard(self._report, self._ending)
+        return self._nodes[node]
+
+    def _report(self, message: Report) -> None:
+        """Send a message to the parent program. If that has exited, a failed undo is printed instead."""
         with self._send_lock, suppress(OSError):
             send(STDOUT, message)
-            return True
-        return False
-
-    def _run_task(self, node: _NodeTasks, task: Task) -> None:
-        if task.lasting_fault is not None:
-            if self._ending.is_set():
-                return
-            # before it runs, since it may have its effect and never return
-            node.lasting_faults[task.lasting_fault] = task
-        if task.log_path:
-            # later tasks don't wait for a command that goes on with the node that it has started
-            threading.Thread(
-                target=lambda: self._report(Done(task.number, self._run_command(task.argv, task.log_path))), daemon=True
-            ).start()
             return
-        problem = self._run_command(task.argv) if task.argv else ""
-        if not problem and task.ends_fault is not None:
-            node.lasting_faults.pop(task.ends_fault, None)
-        self._report(Done(task.number, problem))
-
-    def _run_command(self, argv: Sequence[str], log_path: str = "") -> str:
-        """Run a command in its own process session, and return an error text; empty on success."""
-        began = monotonic()
-        try:
-            with open(log_path, "ab+", opener=_open_owner_only) if log_path else tempfile.TemporaryFile() as output:
-                process = subprocess.Popen(
-                    argv, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True
-                )
-                while process.poll() is None:
-                    took = monotonic() - began
-                    if not log_path and took >= (
-                        COMMAND_TIMEOUT_AT_EXIT_S if self._ending.is_set() else COMMAND_TIMEOUT_S
-                    ):
-                        with suppress(ProcessLookupError, PermissionError):
-                            os.killpg(process.pid, signal.SIGKILL)
-                        process.wait()
-                        return f"did not return for {took:.0f} s and was ended{_last_output_line(output)}"
-                    with suppress(subprocess.TimeoutExpired):
-                        process.wait(None if log_path else 0.1)
-                code = process.returncode
-                how = f"ended with code {code}" if code > 0 else f"was ended by signal {-code}"
-                return how + _last_output_line(output) if code else ""
-        except (OSError, ValueError) as error:
-            return f"can't be run: {argv[0]}: {getattr(error, 'strerror', None) or error}"
-
-    def _undo_all(self, node: _NodeTasks) -> None:
-        for task in node.lasting_faults.values():
-            for tried in range(UNDO_ATTEMPTS_AT_EXIT):
-                sleep(float(tried > 0))
-                if not (problem := self._undo(task.undo)):
-                    break
-            else:
-                left = UndoFailed(task, problem)
-                if not self._report(left):
-                    with suppress(OSError):
-                        os.write(self._terminal, f"\r\nconfman-tui: {left.warning_text}\r\n".encode())
-
-    def _undo(self, undo: Undo) -> str:
-        """Undo a fault, and return an error text; empty on success."""
-        if undo.argv:
-            return self._run_command(undo.argv)
-        with suppress(psutil.Error, ProcessLookupError, PermissionError):
-            if abs(psutil.Process(undo.pid).create_time() - undo.created) < _CREATION_TIME_TOLERANCE_S:
-                os.kill(undo.pid, signal.SIGCONT)
-        return ""
-
-
-def _open_owner_only(path: str, flags: int) -> int:
-    return os.open(path, flags, 0o600)
-
-
-def _last_output_line(output: IO[bytes]) -> str:
-    end = output.seek(0, os.SEEK_END)
-    output.seek(max(0, end - 4096))
-    lines = output.read().decode("utf-8", "replace").split("\n")
-    last = next((line.strip() for line in reversed(lines) if line.strip()), "")
-    return f": {''.join(char if char.isprintable() else '?' for char in last[:_MAX_OUTPUT_CHARS])}" if last else ""
+        if isinstance(message, UndoFailed):
+            with suppress(OSError):
+                os.write(self._terminal, f"\r\nconfman-tui: {message.warning_text}\r\n".encode())
 
 
 if __name__ == "__main__":

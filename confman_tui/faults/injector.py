@@ -12,8 +12,9 @@ from confman_tui.cluster.elections import BY_USER, Fault, FaultCommand, FaultKin
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.clock import Clock, now
 from confman_tui.faults.control import DemoControl, FaultRefusedError, NodeControl
+from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
-from confman_tui.faults.lifecycle import FaultCycle
+from confman_tui.faults.lifecycle import FaultCycle, FaultDuration
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import (
@@ -77,6 +78,15 @@ class FaultInjector:
 
     def _control_for(self, kind: FaultKind) -> NodeControl:
         return self._control if self.local is None or kind in self.fault_methods.commands else self.local
+
+    @property
+    def external_nodes(self) -> ExternalNodes | None:
+        """What signals the user's nodes and runs the user's commands; None if the local cluster injects all faults."""
+        return self._control if isinstance(self._control, ExternalNodes) else None
+
+    def is_guarded(self, kind: FaultKind) -> bool:
+        """Return whether such a fault goes through the guard, instead of hitting a node that ends with this program."""
+        return self._control_for(kind) is self.external_nodes
 
     def active_faults(self) -> tuple[Fault, ...]:
         return tuple(cycle.fault for cycle in self.log.awaiting_undo())
@@ -167,6 +177,7 @@ class FaultInjector:
         *,
         keep_quorum: bool = True,
         peer: str = "",
+        time_limit: FaultDuration | None = None,
     ) -> Fault:
         """Inject a fault or an undo. ``by`` names the requester; ``amount`` is a delay in seconds or a loss fraction
         (None: the default). Pass ``keep_quorum=False`` only if the user chose to lose the quorum."""
@@ -175,6 +186,8 @@ class FaultInjector:
             self._check(kind, node, peer, may_take_last=self.fault_methods.demo and by != BY_USER and not keep_quorum)
             if keep_quorum and (risk := self.quorum_risk(kind, node, peer)):
                 raise FaultRefusedError(f"{self.short_name(node)} was not {PAST_TENSE[kind]}: {risk}")
+            if self.external_nodes is not None and self.is_guarded(kind):
+                self.external_nodes.limit_next_fault(node, None if time_limit is None else time_limit.seconds)
             try:
                 request = self._apply(kind, node, by, amount, peer)
             except FaultRefusedError as error:
@@ -183,7 +196,20 @@ class FaultInjector:
                 raise
             if kind in UNDONE_BY:
                 self.log.cycles[-1].may_lose_quorum = not keep_quorum
+                self.log.cycles[-1].time_limit = time_limit
             return request
+
+    def record_overdue_undo(self, cycle: FaultCycle, at: float) -> None:
+        """Record that the guard began to undo a fault at this time. The undo is requested as usual, to get its outcome:
+        the guard does not run it again."""
+        kind = UNDONE_BY[cycle.fault.kind]
+        with self._lock:
+            try:
+                command = self._send_to_nodes(kind, cycle.node, None, "")
+            except FaultRefusedError as error:
+                self.log.record(Fault(kind, cycle.node, at, cycle.fault.by), str(error))
+            else:
+                self.log.record(Fault(kind, cycle.node, at, cycle.fault.by, None, command, cycle.fault.peer))
 
     def undo_unconfirmed(self, cycle: FaultCycle) -> None:
         """Undo a pause or isolation that showed no effect: its command may have partly succeeded."""

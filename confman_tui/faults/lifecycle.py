@@ -20,6 +20,10 @@ EFFECT_WITHIN_S = 5.0
 """How long after its command has finished a fault may take to become visible in polls."""
 SHUTDOWN_WITHIN_S = 20.0
 """Replaces `EFFECT_WITHIN_S` for a graceful stop: servers drain their connections first."""
+MAX_HOLD_UP_S = 5.0
+"""A fault that ends at an event, as a drill's does, is undone once this program has hung for so long."""
+MAX_LEADERLESS_ELECTION_TIMEOUTS = 5
+"""Faults are undone after this many of the cluster's longest election timeouts without a leader or a write."""
 _EFFECT_AFTER_FAILURE_S = 2.0
 """How long to wait for an effect after a command failed: it may have worked, but cut its own connection."""
 _LATE_EXIT_WINDOW_S = 60.0
@@ -49,6 +53,24 @@ class FaultTimeLimits:
     """How long a node may take to catch up, and then as long again to regain its vote (``--wait``)."""
     election_timeout_s: float = 3.0
     """The system's longest election timeout. A cut link becomes visible in polls only after this time."""
+    election_wait_s: float = 0.0
+    """A ``--wait`` that the user has set, which extends every wait for an election."""
+
+    @property
+    def leaderless_s(self) -> float:
+        """How long the cluster may be without a leader or a write before the faults are undone."""
+        return max(MAX_LEADERLESS_ELECTION_TIMEOUTS * self.election_timeout_s, self.election_wait_s)
+
+
+@dataclass(frozen=True, slots=True)
+class FaultDuration:
+    """How long a fault may last, from its effect. The guard undoes it after that, if the program has not."""
+
+    seconds: float
+    asked_s: float | None = None
+    """The schedule's ``for``; ``seconds`` is less if the run is planned to end before."""
+    is_renewed: bool = False
+    """Whether the fault ends at an event, so that ``seconds`` counts from the program's last sign of life."""
 
 
 def _is_seen_behind(view: ClusterView, node: NodeView) -> bool:
@@ -68,6 +90,9 @@ class FaultCycle:
     was_voter: bool = True
     may_lose_quorum: bool = False
     """Whether the user explicitly allowed this fault to remove the quorum."""
+    time_limit: FaultDuration | None = None
+    """None for a fault that lasts until the user undoes it."""
+    was_undone_by_guard: bool = False
     downtime_reason: DowntimeReason | None = None
     """Why no write was acknowledged during ``leaderless_s``; None if it is not known."""
     leaderless_s: float | None = None
@@ -125,6 +150,16 @@ class FaultCycle:
     def effect_pending(self) -> bool:
         """Whether it is still unknown if the fault takes effect."""
         return self.effect_at is None and not self.no_effect_reason
+
+    @property
+    def began_at(self) -> float | None:
+        """The time from which the fault's duration counts; None while the fault can't be undone."""
+        if not self.can_undo:
+            return None
+        if self.fault.kind.ends_process:
+            return self.effect_at
+        # Polls show a pause or a cut link late or never.
+        return min(at for at in (self.effect_at, self.finished_at) if at is not None)
 
     @property
     def ended_at(self) -> float | None:
@@ -216,6 +251,8 @@ class FaultCycle:
         shows_at = self.finished_at + _SIGNAL_DELAY_S + self.limits.election_timeout_s * (kind.affects_links)
         self._still_responded = (view.node(self.node).last_answer or 0.0) > shows_at
         limit_s = SHUTDOWN_WITHIN_S if kind is FaultKind.STOP else EFFECT_WITHIN_S
+        if kind.affects_links:
+            limit_s = max(limit_s, self.limits.election_wait_s)
         if view.at > shows_at + (_EFFECT_AFTER_FAILURE_S if command.problem else limit_s):
             yield self._mark_no_effect()
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from confman_tui.cluster.elections import Fault
 from confman_tui.faults.control import DemoControl, FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
-from confman_tui.faults.lifecycle import FaultCycle
+from confman_tui.faults.lifecycle import FaultCycle, FaultDuration
 from confman_tui.settings.faults.kinds import PAST_TENSE, POWER_CUT_IS_LOCAL_TEXT, UNDONE_BY, FaultKind
 from confman_tui.settings.faults.schedule import ALL
 
@@ -18,12 +18,15 @@ def preview_power_cut(injector: FaultInjector, kind: FaultKind) -> FaultPlan:
     return FaultPlan(ALL, kind, True, warning, removes_quorum=True, commands=lines)
 
 
-def cut_power(injector: FaultInjector, kind: FaultKind, by: str) -> list[FaultCycle]:
+def cut_power(
+    injector: FaultInjector, kind: FaultKind, by: str, time_limit: FaultDuration | None = None
+) -> list[FaultCycle]:
     """Kill, stop or pause every node that runs, and return their faults. Raises FaultRefusedError."""
     nodes, log, at = _nodes_to_hit(injector, kind), injector.log, injector.clock()
     for node, command in zip(nodes, _local_cluster(injector).signal_together(nodes, kind.traits.signal), strict=True):
         log.record(Fault(kind, node, at, by, None, command, power_cut=True))
         log.cycles[-1].may_lose_quorum = True
+        log.cycles[-1].time_limit = time_limit
     return log.cycles[-len(nodes) :]
 
 

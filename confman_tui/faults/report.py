@@ -16,6 +16,9 @@ FAULTS_CHECK_NAME = "faults"
 RECOVERY_CHECK_NAME = "recovery"
 _MIN_LATE_RECOVERY_S = 2.0
 """A node that needs less after the load's end, or after a later undo, has recovered as usual."""
+_MIN_OVERRUN_S, _MAX_OVERRUN_S = 2.0, 10.0
+"""A fault may last half as long again as was asked, within these bounds, before that is a warning."""
+OVERLONG_LABEL = "fault lasted too long"
 NOT_INJECTED_LABEL = "fault not injected"
 NO_LEADER_LABEL = "no leader after the fault"
 _CUT_SHORT_LABELS = {
@@ -68,6 +71,8 @@ def _warnings(
     for cycle in cycles:
         if cycle.returned_early_at is not None:
             yield "node returned early", returned_early(cycle)
+    for statement in filter(None, map(overlong, cycles)):
+        yield OVERLONG_LABEL, statement
     for cycle in left:
         if not failed_to_recover(cycle):
             yield left_down_label(cycle), left_down(cycle, advice_for)
@@ -183,7 +188,12 @@ def left_down(cycle: FaultCycle, advice_for: RecoveryAdvice) -> Statement:
 
 
 def without_effect(cycle: FaultCycle) -> Statement:
-    return _about(cycle, StatementKind.FAULT_WITHOUT_EFFECT, why=cycle.no_effect_reason)
+    command = cycle.fault.command
+    may_show_later = cycle.fault.kind.affects_links and command is not None and not command.problem
+    advice = (
+        "a cut link shows only after an election timeout; a longer --wait allows for that" if may_show_later else ""
+    )
+    return _about(cycle, StatementKind.FAULT_WITHOUT_EFFECT, why=cycle.no_effect_reason, advice=advice)
 
 
 def returned_early(cycle: FaultCycle) -> Statement:
@@ -191,6 +201,27 @@ def returned_early(cycle: FaultCycle) -> Statement:
     return _about(
         cycle, StatementKind.RETURNED_EARLY, seconds=(cycle.returned_early_at or 0.0) - cycle.observed_fault.at
     )
+
+
+def overlong(cycle: FaultCycle) -> Statement | None:
+    """State that a fault lasted much longer than the schedule asked; None if it did not."""
+    asked_s = None if cycle.time_limit is None else cycle.time_limit.asked_s
+    if asked_s is None or cycle.began_at is None or cycle.undo is None or cycle.effect_at is None:
+        return None
+    began_at = cycle.began_at
+    ended_at = cycle.ended_at or cycle.undo.at
+    if cycle.fault.kind.ends_process:
+        # A slow shutdown can't be hurried, and a slow start is part of the recovery.
+        began_at = max(began_at, cycle.finished_at or began_at)
+    elif cycle.undo.command is not None and cycle.undo_applied:
+        ended_at = min(filter(None, (cycle.undo.command.seen, cycle.undo.command.returned)), default=ended_at)
+    if ended_at - began_at - asked_s <= min(max(asked_s / 2, _MIN_OVERRUN_S), _MAX_OVERRUN_S):
+        return None
+    return _about(cycle, StatementKind.FAULT_OVERLONG, seconds=ended_at - began_at, asked_s=asked_s)
+
+
+def undone_by_guard(cycle: FaultCycle) -> Statement:
+    return _about(cycle, StatementKind.FAULT_UNDONE_BY_GUARD)
 
 
 def graceful_kill(election: Election) -> Statement | None:

@@ -49,6 +49,8 @@ class StatementKind(StrEnum):
     FAULT_AFTER_LOAD = auto()
     FAULT_UNCONFIRMED = auto()
     FAULT_NOT_UNDONE = auto()
+    FAULT_OVERLONG = auto()
+    FAULT_UNDONE_BY_GUARD = auto()
     GRACEFUL_KILL = auto()
     RETURNED_EARLY = auto()
     NOT_RECOVERED = auto()

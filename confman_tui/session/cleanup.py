@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError, Reason
+from confman_tui.faults.injector import FaultInjector
+from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.history.finding import Finding
 from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged, Sink
 from confman_tui.session.shutdown_deadline import ShutdownDeadline
+from confman_tui.settings.faults.kinds import PAST_TENSE, FaultKind
 
 CLEAN_KEY_BY_KEY_WITHIN_S = 86_400.0
 """The time limit of the cleanup if keys must be deleted one by one, which takes as long as writing them did. The
@@ -60,3 +63,26 @@ def leftover_data_text(connection: ClusterConnection | None) -> str:
         f"bench-{connection.dataset.tier.name}-… stay on the cluster; "
         "`confman-tui clean` removes them"
     )
+
+
+def impaired_nodes_text(injector: FaultInjector) -> str:
+    """Return a sentence on each of the user's nodes that a fault impairs, with the command that restores it, or ""."""
+    cycles = [cycle for cycle in injector.log.unrecovered() if injector.is_guarded(cycle.fault.kind)]
+    impaired = [cycle for cycle in cycles if cycle.returned_early_at is None and not _is_undone(cycle)]
+    return "; ".join(_impaired_node_text(injector, cycle) for cycle in impaired)
+
+
+def _is_undone(cycle: FaultCycle) -> bool:
+    command = None if cycle.undo is None else cycle.undo.command
+    return cycle.undo_applied or (command is not None and command.returned is not None and not command.problem)
+
+
+def _impaired_node_text(injector: FaultInjector, cycle: FaultCycle) -> str:
+    kind = cycle.fault.kind
+    state = "down" if kind.ends_process else PAST_TENSE[kind]
+    is_restart_planned = cycle.time_limit is not None and FaultKind.RESTART in injector.fault_methods.commands
+    is_being_restored = not kind.ends_process or (is_restart_planned and not cycle.undo_error)
+    advice = injector.recovery_advice(cycle)
+    if not is_being_restored:
+        return f"{cycle.node} is left {state} ({advice})"
+    return f"{cycle.node} is still {state} and is being restored" + (f" (if that fails: {advice})" if advice else "")

@@ -12,7 +12,7 @@ from typing import TextIO
 
 from confman_tui.cluster.states import FactKind
 from confman_tui.core.clock import now
-from confman_tui.core.streams import write_result
+from confman_tui.core.streams import print_last_line, write_result
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import PLAIN, Tone, terminal_of
 from confman_tui.results.shown_names import NO_NAMES, NodeNames, display_names
@@ -86,6 +86,10 @@ class Printer:
         """Print one line. A closed stream (terminal closed, pipe without a reader) is ignored."""
         self.end_progress_bar()
         self._write(text + "\n")
+
+    def print_last_line(self, text: str) -> None:
+        """Print the line before a forced exit, without waiting for a stream that nobody reads."""
+        print_last_line(f"{_ERASE_LINE}{text}" if self._bar_shown else text)
 
     def end_progress_bar(self) -> None:
         """Erase the progress bar, so that the next output takes its line."""

@@ -21,7 +21,7 @@ from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.command import CommandResult
 from confman_tui.results.thresholds.selection import planned_scenarios, runnable_scenario_names, workload_of
-from confman_tui.session.cleanup import clean_up
+from confman_tui.session.cleanup import clean_up, impaired_nodes_text
 from confman_tui.session.cluster_access.connect_errors import environment_hint
 from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo, start_demo
 from confman_tui.session.cluster_access.data_hashes import compare_and_describe, with_data_compared
@@ -103,6 +103,7 @@ class Session:
         self._connection_class = connection_class
         self._worker_wait = WorkerWaiter(self.engine, self.emit, clock)
         self._closed = False
+        self._closing_connection: ClusterConnection | None = None
         self._last_cluster_summary: dict[str, object] = {"nodes": [], "leader": None, "term": None}
         self._hashes_compared_on: ClusterConnection | None = None
         self._shutdown_deadline = ShutdownDeadline(clock)
@@ -443,7 +444,14 @@ class Session:
             self._last_cluster_summary = connection.summary()
             for finding in connection.incidents.fault_tracker.cut_short_findings():
                 self.tree.add_finding(finding)
+            self._closing_connection = connection
             await connection.close(self.report_finding)
+            self._closing_connection = None
+
+    def impaired_nodes_text(self) -> str:
+        """Return a sentence on the user's nodes that a fault still impairs, or "". Thread-safe."""
+        connection = self.connection or self._closing_connection
+        return "" if connection is None else impaired_nodes_text(connection.incidents.injector)
 
     def abandon(self) -> None:
         """Resume paused nodes and end the demo cluster at once, without cleanup. Thread-safe."""

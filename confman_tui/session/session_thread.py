@@ -281,6 +281,9 @@ class SessionThread:
         """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""
         return leftover_data_text(self._connection)
 
+    def impaired_nodes_text(self) -> str:
+        return self._session.impaired_nodes_text() if self._session is not None else ""
+
     # -- commands: the end
 
     def quit(self) -> None:

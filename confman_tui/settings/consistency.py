@@ -68,6 +68,7 @@ def make_consistent(draft: SettingsDraft) -> None:
     resolve_launch(draft)
     _resolve_cluster(draft)
     draft.values["host_given"] = draft.is_given("host")
+    draft.values["wait_given"] = draft.is_given("wait")
     _add_url_schemes(draft)
     _check_demo_system_and_set_defaults(draft)
     _match_demo_ports_to_node_count(draft)

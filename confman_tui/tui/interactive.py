@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from confman_tui.core import errors, signals
 from confman_tui.core.machine.local_limits import exit_reason_of
+from confman_tui.core.streams import print_last_line
 from confman_tui.history.finding import Finding
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.session.cluster_access.connection import MakeDemo
@@ -99,9 +100,12 @@ def run_dashboard(
     def before_forced_exit() -> None:
         session.abandon(DEMO_SHUTDOWN_TIMEOUT_S / 2)
         restore()
+        _print_impaired_nodes(session)
 
     def on_first_signal(name: str) -> None:
-        if app.quit_started_at is not None or tui_closed:  # the user has already quit
+        quit_at = app.quit_started_at
+        # A terminal that closes makes the app quit, and sends a signal too.
+        if tui_closed if quit_at is None else app.options.clock() - quit_at >= signals.SAME_REQUEST_S:
             signals.schedule_forced_exit(before_forced_exit)
             app.request_quit_now(errors.EXIT_INTERRUPTED)
             return
@@ -128,8 +132,14 @@ def run_dashboard(
     if not ended:
         # without waiting for its thread
         sys.stderr.flush()
+        _print_impaired_nodes(session)
         os._exit(code)
     return code, app
+
+
+def _print_impaired_nodes(session: SessionThread) -> None:
+    if text := session.impaired_nodes_text():
+        print_last_line(f"confman-tui: {text}")
 
 
 def _findings_on_the_session(session: SessionThread, *, has_ended: bool) -> list[Finding]:

@@ -29,15 +29,17 @@ def _of_fault(text: str) -> Wording:
 def _cut_short(statement: Statement, names: NodeNames) -> str:
     v = values_of(statement)
     during = f"for {v.seconds:.0f} s while {nodes_text(statement, names)} was {PAST_TENSE[_fault_kind(statement)]}"
+    outcome = "so the fault was cut short (a longer --wait allows a longer election)"
     if v.downtime == DowntimeKind.NO_LEADER:
-        return f"the cluster had no working leader {during}, so the fault was cut short"
-    text = f"no write was acknowledged {during}, so the fault was cut short"
+        return f"the cluster had no working leader {during}, {outcome}"
+    text = f"no write was acknowledged {during}, {outcome}"
     return f"{text}: {v.why}" if v.why else text
 
 
 def _without_effect(statement: Statement, names: NodeNames) -> str:
     why = values_of(statement).why or "the run ended before any effect was seen"
-    return f"{nodes_text(statement, names)} was not {PAST_TENSE[_fault_kind(statement)]}: {why}"
+    advice = in_brackets(statement.values.get("advice"))
+    return f"{nodes_text(statement, names)} was not {PAST_TENSE[_fault_kind(statement)]}: {why}{advice}"
 
 
 def _not_undone(statement: Statement, names: NodeNames) -> str:
@@ -106,6 +108,10 @@ WORDINGS: dict[str, Wording] = {
     StatementKind.FAULT_AFTER_LOAD: _of_fault("{nodes} was {faulted} only after the load had ended"),
     StatementKind.FAULT_UNCONFIRMED: _of_fault("{nodes} may have been {faulted}"),
     StatementKind.FAULT_NOT_UNDONE: _not_undone,
+    StatementKind.FAULT_OVERLONG: _of_fault("{nodes} was {faulted} for {seconds:.1f} s instead of {asked_s:g} s"),
+    StatementKind.FAULT_UNDONE_BY_GUARD: _of_fault(
+        "this program was held up while {nodes} was {faulted}, so its guard process ended the fault"
+    ),
     StatementKind.GRACEFUL_KILL: template(
         "the kill of {nodes} behaved like a graceful stop, with a leadership transfer: the command probably sends "
         "SIGTERM, and a crash would cost more"

@@ -13,7 +13,15 @@ import pytest
 
 from confman_tui.core.child_process import start as child_start
 from confman_tui.core.child_process.pipes import receive, send
-from confman_tui.faults import external_nodes, guard, guard_process, local_nodes, local_process, shutdown
+from confman_tui.faults import (
+    external_nodes,
+    guard,
+    guard_commands,
+    guard_process,
+    local_nodes,
+    local_process,
+    shutdown,
+)
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.guard import Done, Guard, Task, Undo
@@ -82,7 +90,7 @@ def test_how_a_command_ends(monkeypatch, tmp_path, argv, problem, logged):
 
 def test_a_command_that_hangs_is_ended_and_its_fault_is_undone_all_the_same(monkeypatch, tmp_path):
     began, undone = tmp_path / "began", tmp_path / "undone"
-    monkeypatch.setattr(guard_process, "monotonic", lambda: 30.0 if began.exists() else 0.0)
+    monkeypatch.setattr(guard_commands, "monotonic", lambda: 30.0 if began.exists() else 0.0)
     hangs = shell(f"echo $$ > {began}.new; mv {began}.new {began}; exec sleep 60")
     task = Task("a", hangs, lasting_fault=FaultKind.ISOLATE, undo=Undo(("touch", str(undone))))
     with served(monkeypatch, tmp_path) as pipes:
@@ -136,7 +144,7 @@ def guard_that_runs(monkeypatch, text):
 
 def test_a_task_is_answered_although_its_guard_ends(monkeypatch):
     ending = guard_that_runs(monkeypatch, "read begin; read task")
-    assert ending.submit(Task("a")).result(DEADLINE_S) == "was lost with the guard that ran it"
+    assert ending.submit(Task("a")).result(DEADLINE_S).problem == "was lost with the guard that ran it"
     assert ending.close() == ()
 
 
@@ -172,7 +180,7 @@ def test_nothing_is_paused_without_a_guard(control, monkeypatch):
 def tasks(control, monkeypatch):
     """The tasks that the guard gets; it answers each at once."""
     got, done = [], Future()
-    done.set_result("")
+    done.set_result(Done(0, ""))
     monkeypatch.setattr(control.guard, "submit", lambda task: got.append(task) or done)
     return got
 

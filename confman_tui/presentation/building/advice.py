@@ -59,6 +59,7 @@ _ADVICE = {
     "ended with a node down": "bring the node back before the run ends",
     "fault not injected": "check the quorum, and run the fault's command by hand",
     "kill was graceful": "make --kill-cmd send SIGKILL",
+    "fault lasted too long": "keep this program running, and make the command that undoes the fault quick",
     "node returned early": "turn its supervisor off for the run",
     "faults": _RUN_STATUS,
     "halted": _RUN_STATUS,

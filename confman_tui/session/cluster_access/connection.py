@@ -233,7 +233,9 @@ class ClusterConnection:
     def _fault_injector(self) -> FaultInjector:
         monitor, clock, demo = self.monitor, self._clock, self.demo
         means = FaultInjectionMethods.from_settings(vars(self._settings), demo=demo is not None)
-        limits = FaultTimeLimits(self._settings.wait_s, monitor.facts.longest_election_timeout_s)
+        limits = FaultTimeLimits(
+            self._settings.wait_s, monitor.facts.longest_election_timeout_s, self._settings.election_wait_s
+        )
         in_process = means.demo and not means.commands
         log = FaultLog(monitor.view, limits, link_faults_end_with_process=in_process, health=monitor.health.tracker)
         if demo is not None:
@@ -285,7 +287,11 @@ class ClusterConnection:
         await asyncio.gather(self.monitor.start(), *([self.node_monitor.start()] if self.node_monitor else []))
         self.generator_monitor.start()
         await asyncio.gather(self.monitor.wait_all_polled(FIRST_POLLS_TIMEOUT_S), self._read_certificates())
-        await require_one_cluster(self.monitor, writing=self._settings.command not in MONITORING_COMMANDS)
+        await require_one_cluster(
+            self.monitor,
+            writing=self._settings.command not in MONITORING_COMMANDS,
+            wait_s=self._settings.election_wait_s,
+        )
         await self._refuse_wrong_endpoints()
         if self.monitor.responding_nodes():
             for text in limitations(self.monitor.membership, discover=self._settings.discover):

@@ -15,7 +15,7 @@ MAX_ELECTION_TIMEOUTS_TO_AGREE = 3
 _FOLLOWING = frozenset((NodeState.FOLLOWER,))
 
 
-async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
+async def require_one_cluster(monitor: Monitor, *, writing: bool, wait_s: float = 0.0) -> None:
     """Raise UsageError if the endpoints differ in cluster ID or, without one, in leader, or if ``writing`` to learners
     only."""
     membership = monitor.membership
@@ -28,7 +28,7 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
         require_matching_ids(monitor.view, *monitor.view_machine.reported_ids)
     if membership.reported or membership.is_one_cluster:
         return  # leaders that differ are then a finding of the health check
-    within_s = MAX_ELECTION_TIMEOUTS_TO_AGREE * monitor.facts.longest_election_timeout_s
+    within_s = max(MAX_ELECTION_TIMEOUTS_TO_AGREE * monitor.facts.longest_election_timeout_s, wait_s)
     names = monitor.view_machine.names
     if await monitor.wait_for(lambda view: not _nodes_disagreeing_on_leader(view, names, writing), within_s):
         return
@@ -38,7 +38,7 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool) -> None:
     named = ", ".join(f"{node.node} names {node.names_leader}" for node in apart)
     raise MixedClustersError(
         f"the endpoints have different leaders ({named}), so they belong to different clusters or are partitioned: "
-        "list members of one cluster"
+        "list members of one cluster, or allow a longer election with --wait"
     )
 
 

@@ -12,9 +12,10 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
 from confman_tui.faults import report
 from confman_tui.faults.control import EndedNode, FaultRefusedError
+from confman_tui.faults.deadlines import UndoDeadlines
 from confman_tui.faults.fault_log import external_undo
 from confman_tui.faults.injector import FaultInjector
-from confman_tui.faults.lifecycle import FaultCycle, FaultTransition
+from confman_tui.faults.lifecycle import FaultCycle, FaultDuration, FaultTransition
 from confman_tui.faults.power_cut import cut_power
 from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.history.finding import Finding
@@ -26,8 +27,6 @@ from confman_tui.wording.finding_text import statement_text
 
 COMMAND_LIMIT_S = 60.0
 """The max time to wait for a fault or undo command to finish and take effect."""
-MAX_LEADERLESS_ELECTION_TIMEOUTS = 5
-"""Faults are undone after this many of the cluster's longest election timeouts without a leader or a write."""
 _RENEW_FAST_POLLING_EVERY_S = 1.0
 """How often fast polling is renewed; it would end while a slow fault command has no visible effect yet."""
 _RECENT_WRITE_S = 0.3
@@ -46,6 +45,8 @@ class FaultTracker:
         self._emit = emit
         self._fast_polling_renewed_at = 0.0
         self._leaderless_since: float | None = None
+        external = injector.external_nodes
+        self._deadlines = None if external is None else UndoDeadlines(injector, external)
 
     async def prepare(self, kind: FaultKind, target: str, nodes: Sequence[str], *, by: str) -> None:
         """Poll the cluster faster, and prepare a fault on ``nodes``. ``target`` names them, such as "the leader"."""
@@ -64,16 +65,22 @@ class FaultTracker:
         *,
         keep_quorum: bool = True,
         peer: str = "",
+        time_limit: FaultDuration | None = None,
     ) -> Fault:
         """Request a fault or an undo. ``amount`` is a delay in seconds or a loss fraction, and ``peer`` the other end
         of a partition. With ``keep_quorum``, a fault that would cost the quorum is refused."""
-        request = self.injector.inject(kind, node, by, amount, keep_quorum=keep_quorum, peer=peer)
+        request = self.injector.inject(
+            kind, node, by, amount, keep_quorum=keep_quorum, peer=peer, time_limit=time_limit
+        )
+        if self._deadlines is not None and time_limit is not None and self.injector.is_guarded(kind):
+            self._deadlines.add(self.log.cycles[-1])
+            self._deadlines.update()
         self._on_fault_requested(request)
         return request
 
-    def cut_power(self, kind: FaultKind, by: str) -> list[FaultCycle]:
+    def cut_power(self, kind: FaultKind, by: str, time_limit: FaultDuration | None = None) -> list[FaultCycle]:
         """Kill, stop or pause all nodes at once, and return their faults."""
-        cycles = cut_power(self.injector, kind, by)
+        cycles = cut_power(self.injector, kind, by, time_limit)
         for cycle in cycles:
             self._on_fault_requested(cycle.fault)
         return cycles
@@ -93,7 +100,21 @@ class FaultTracker:
             if cycle.node == crash.node:
                 cycle.record_crash()
 
+    def keep_deadlines(self) -> None:
+        """Record the faults that the guard has undone because this program was late, and tell it the deadlines of the
+        others. Call this before deciding to undo a fault."""
+        if self._deadlines is None:
+            return
+        undone = self._deadlines.take_undone()
+        for cycle in undone:
+            cycle.was_undone_by_guard = True
+            self._emit_statement(report.undone_by_guard(cycle))
+        for undo in dict.fromkeys(cycle.undo for cycle in undone if cycle.undo is not None and not cycle.undo_error):
+            self._on_fault_requested(undo)
+        self._deadlines.update()
+
     def on_view(self, view: ClusterView) -> None:
+        self.keep_deadlines()
         self.log.observe(view)
         self._report_fault_transitions()
         self._undo_if_leaderless(view)
@@ -111,7 +132,7 @@ class FaultTracker:
             return
         self._leaderless_since = self._leaderless_since or view.at
         leaderless_s = view.at - self._leaderless_since
-        if leaderless_s < MAX_LEADERLESS_ELECTION_TIMEOUTS * active[0].limits.election_timeout_s:
+        if leaderless_s < active[0].limits.leaderless_s:
             return
         for cycle in active:
             if cycle.leaderless_s is None:

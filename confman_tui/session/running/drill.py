@@ -91,7 +91,7 @@ async def _plan_drill(session: Session) -> DrillPlan:
     """Plan the drill before the first write. Raises UsageError or ClusterError if it is impossible or unsafe."""
     settings, monitor, injector = session.settings, session.cluster.monitor, session.cluster.incidents.injector
     plan = DrillPlan(settings.rounds, fault_kind_of_drill(settings.fault), settings.max_unavailable_s)
-    plan = replace(plan, power_cut=settings.fault == POWER_CUT)
+    plan = replace(plan, power_cut=settings.fault == POWER_CUT).allowing_elections_of(settings.election_wait_s)
     if why := injector.fault_methods.why_drill_unsupported(settings.fault):
         raise UsageError(f"--fault {settings.fault}: {why}")
     with contextlib.suppress(StoppedError):

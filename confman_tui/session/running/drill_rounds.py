@@ -16,13 +16,14 @@ from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import ClusterError
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import external_undo
-from confman_tui.faults.lifecycle import EFFECT_WITHIN_S, FaultCycle
+from confman_tui.faults.lifecycle import EFFECT_WITHIN_S, MAX_HOLD_UP_S, FaultCycle, FaultDuration
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.faults.report import (
     cut_short,
     failed_to_recover,
     has_failed_to_restart,
+    undone_by_guard,
     why_not_recovered,
     without_effect,
 )
@@ -45,6 +46,7 @@ from confman_tui.wording.finding_text import statement_text
 _ONLY_REFUSED_S = 12.0
 """Longer than a probe write can hang, so that a cluster which fails shows at least one real failure in this time."""
 _REFUSED_TEXT = "the writes were throttled or denied, which says nothing about the cluster"
+_LONGER_WAIT_TEXT = " (a longer --wait allows more)"
 _CHECK_EVERY_S = 0.05
 _HANGING_WRITES_WAIT_S = 10.0
 """How long a round waits for the writes that hang in its downtime: they decide how long it was."""
@@ -138,7 +140,7 @@ class _RoundRunner:
             self.halted = self.halted or bool(self._plan.members)
             return DrillRound(number, self._plan.rounds, None, False, str(error), None)
         try:
-            await self._wait_for(lambda: not cycle.effect_pending, COMMAND_LIMIT_S)
+            await self._wait_for(lambda: not cycle.effect_pending, COMMAND_LIMIT_S + self._plan.election_wait_s)
             if self._plan.power_cut:
                 resumed = await self._restart_after_power_cut(cycles)
             else:
@@ -172,7 +174,8 @@ class _RoundRunner:
                 self.halted = True  # if it is refused in a steady state, it always will be
                 if plan.power_cut:
                     return sorted(host.tracker.cut_power(plan.kind, DRILL_NAME), key=lambda one: not one.was_leader)
-                host.tracker.inject(plan.kind, self._next_target_node(), DRILL_NAME)
+                time_limit = FaultDuration(MAX_HOLD_UP_S, is_renewed=True)
+                host.tracker.inject(plan.kind, self._next_target_node(), DRILL_NAME, time_limit=time_limit)
                 return self._log.cycles[-1:]
             self.lost_node = self._node_down_too_long(began)
             if self.lost_node or host.now() - began >= plan.steady_limit_s:
@@ -208,8 +211,16 @@ class _RoundRunner:
             await self._undo(cycle)
         return await self._wait_for_writes_to_resume(cycles[0])
 
+    @property
+    def _impaired_link_election_wait_s(self) -> float:
+        return max(IMPAIRED_LINK_ELECTION_WAIT_S, self._plan.election_wait_s)
+
     def _has_failed_to_restart(self) -> bool:
         return self._plan.power_cut and has_failed_to_restart(self._log.cycles)
+
+    def _has_ended_early(self, cycle: FaultCycle) -> bool:
+        """Return whether the round can no longer show how writes resume under its fault."""
+        return cycle.leaderless_s is not None or cycle.was_undone_by_guard or self._has_failed_to_restart()
 
     async def _wait_for_writes_to_resume(self, cycle: FaultCycle) -> bool:
         """Wait until the cluster accepts writes without the faulted node. Returns False if it does not, or if a leader
@@ -230,18 +241,16 @@ class _RoundRunner:
 
         # The leader may be kept, which is not a failure.
         if plan.kind.is_partial and not await self._wait_for(
-            lambda: resumed() or host.current_election() is not None, IMPAIRED_LINK_ELECTION_WAIT_S
+            lambda: resumed() or host.current_election() is not None, self._impaired_link_election_wait_s
         ):
             return False
-        if not await self._wait_for(
-            lambda: resumed() or cycle.leaderless_s is not None or self._has_failed_to_restart(), plan.recovery_limit_s
-        ):
+        if not await self._wait_for(lambda: resumed() or self._has_ended_early(cycle), plan.recovery_limit_s):
             self.unrecovered_rounds += (
                 not (host.stopping or self._writes_are_refused())
                 and (host.writes.last_ack or 0.0) < host.now() - ROLLING_RESTART_DOWN_S
             )
             return False
-        if cycle.leaderless_s is not None or self._has_failed_to_restart():
+        if self._has_ended_early(cycle):
             return False
         if host.election_of(cycle.fault) is not None:
             await self._wait_for(lambda: election_has("recover90_s"), plan.throughput_limit_s)
@@ -259,13 +268,14 @@ class _RoundRunner:
             return _REFUSED_TEXT
         self.unrecovered_rounds += 1
         self.halted = True
-        return f"writes stopped again, and none was acknowledged within {limit_s:g} s"
+        return f"writes stopped again, and none was acknowledged within {limit_s:g} s{_LONGER_WAIT_TEXT}"
 
     async def _undo(self, cycle: FaultCycle) -> None:
         """Undo the fault, even after a stop. Wait for its command first, so that a restart can't overtake the kill."""
         deadline = self._host.now() + COMMAND_LIMIT_S
         while cycle.needs_undo and not cycle.can_undo and self._host.now() < deadline:
             await self._host.sleep(_CHECK_EVERY_S)
+        self._host.tracker.keep_deadlines()
         if cycle.needs_undo:
             with suppress(FaultRefusedError):  # a supervisor may still bring it back
                 self._host.tracker.inject(UNDONE_BY[cycle.fault.kind], cycle.node, DRILL_NAME)
@@ -349,6 +359,8 @@ class _RoundRunner:
             return f"too few writes to measure: the downtime is known only to ± {election.write_uncertainty_s:.1f} s"
         if cycle.leaderless_s is not None:
             return statement_text(cut_short(cycle))
+        if cycle.was_undone_by_guard:
+            return statement_text(undone_by_guard(cycle))
         if self._host.stopping:
             return "stopped"
         if self._has_failed_to_restart():
@@ -356,11 +368,12 @@ class _RoundRunner:
         if cycle.effect_at is None:
             return statement_text(without_effect(cycle))
         if election is None and plan.kind.is_partial:
-            return f"no election within {IMPAIRED_LINK_ELECTION_WAIT_S:g} s: the leader was kept despite impaired links"
+            limit = f"{self._impaired_link_election_wait_s:g} s{_LONGER_WAIT_TEXT}"
+            return f"no election within {limit}: the leader was kept despite impaired links"
         if self._writes_are_refused():
             return _REFUSED_TEXT
         missing = "election was seen" if election is None and cycle.was_leader else "write was acknowledged"
-        return f"no {missing} within {plan.recovery_limit_s:g} s of the fault"
+        return f"no {missing} within {plan.recovery_limit_s:g} s of the fault{_LONGER_WAIT_TEXT}"
 
     def _writes_are_refused(self) -> bool:
         return self._host.writes.only_refused_since(self._host.now() - _ONLY_REFUSED_S)
@@ -372,4 +385,5 @@ class _RoundRunner:
             if self._host.stopping or self._host.now() >= until:
                 return False
             await self._host.sleep(_CHECK_EVERY_S)
+            self._host.tracker.keep_deadlines()
         return True

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import pairwise
 
 from confman_tui.checks.downtime import CHECK as DOWNTIME
@@ -27,6 +27,8 @@ MAX_UNCERTAINTY_SHARE = 0.4
 """A round is too imprecise if its shortest and longest possible write downtime differ by more than this share."""
 ALWAYS_ALLOWED_UNCERTAINTY_S = 0.3
 """Uncertainty up to this is always accepted, because retrying clients pause for this long anyway."""
+_CUT_SHORT_WITHIN_S = 5.0
+"""A round waits this much longer for writes than the fault may leave the cluster without a leader."""
 WRITES_LAG_S = 0.3
 """Writes acknowledged less than this long ago may not have been counted yet."""
 
@@ -51,6 +53,17 @@ class DrillPlan:
     """The members to restart in a rolling restart; empty if each round injects its fault into the leader."""
     power_cut: bool = False
     """Whether each round hits all nodes, and restarts them as soon as they are seen to be down."""
+    election_wait_s: float = 0.0
+    """A ``--wait`` that the user has set."""
+
+    def allowing_elections_of(self, seconds: float) -> DrillPlan:
+        """Return the plan with each limit that an election can reach extended to ``seconds``."""
+        return replace(
+            self,
+            election_wait_s=seconds,
+            steady_limit_s=max(self.steady_limit_s, seconds),
+            recovery_limit_s=max(self.recovery_limit_s, seconds + _CUT_SHORT_WITHIN_S),
+        )
 
 
 def nodes_down(view: ClusterView) -> tuple[NodeView, ...]:

@@ -17,7 +17,7 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.core.clock import Clock
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
-from confman_tui.faults.lifecycle import FaultCycle
+from confman_tui.faults.lifecycle import MAX_HOLD_UP_S, FaultCycle, FaultDuration
 from confman_tui.faults.quorum import unavailable_endpoints
 from confman_tui.results.formatting import name_list
 from confman_tui.session.events import Level, Phase
@@ -33,6 +33,8 @@ FAST_POLLING_LEAD_S = 1.0
 _CHECK_EVERY_S = 0.02
 _MISSING_NODE_WAIT_S = 2.0
 """How long a step waits for a node that is unresponsive without an injected fault: a poll may time out by chance."""
+_LOAD_ENDS_WITHIN_S = 5.0
+"""How long after its duration and the timeout of its last requests a run has certainly reached its end."""
 
 
 @dataclass(slots=True)
@@ -54,11 +56,7 @@ class _ActiveFault:
             return inf
         if any(cycle.needs_undo and not cycle.can_undo for cycle in self.together_with):
             return inf
-        began = self.cycle.effect_at or inf
-        if not self.cycle.fault.kind.ends_process:
-            # Polls show a pause or a cut link late or never.
-            began = min(began, self.cycle.finished_at or inf)
-        return -inf if self.undo_immediately else began + (self.step.for_s or inf)
+        return -inf if self.undo_immediately else (self.cycle.began_at or inf) + (self.step.for_s or inf)
 
 
 class FaultScheduler:
@@ -71,8 +69,11 @@ class FaultScheduler:
         warn: Callable[[str], None],
         clock: Clock,
         sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
+        run_ends_s: float = inf,
     ) -> None:
-        """``faults`` holds the schedule, and records which steps were carried out or missed."""
+        """``faults`` holds the schedule, and records which steps were carried out or missed. ``run_ends_s`` is the
+        latest offset at which the run is over."""
+        self._run_ends_s = run_ends_s
         self._tracker = tracker
         self._log = tracker.log
         self._faults = faults
@@ -164,7 +165,7 @@ class FaultScheduler:
 
     def _cut_power(self, step: FaultStep, kind: FaultKind) -> None:
         try:
-            cycles = self._tracker.cut_power(kind, BY_SCHEDULE)
+            cycles = self._tracker.cut_power(kind, BY_SCHEDULE, self._time_limit(step, ""))
         except FaultRefusedError as error:
             self._report_missed_step(kind, "", step, step.at_s, str(error))
             return
@@ -218,13 +219,31 @@ class FaultScheduler:
         amount = step.amount if kind is step.kind else None
         peer = peer_of_step(self._log, step) if kind is step.kind else ""
         keep_quorum = not self._intends_quorum_loss(step, node)
+        time_limit = self._time_limit(step, node) if kind is step.kind else None
         try:
-            request = self._tracker.inject(kind, node, BY_SCHEDULE, amount, keep_quorum=keep_quorum, peer=peer)
+            request = self._tracker.inject(
+                kind, node, BY_SCHEDULE, amount, keep_quorum=keep_quorum, peer=peer, time_limit=time_limit
+            )
         except FaultRefusedError as error:
             self._report_missed_step(kind, node, step, planned_s, str(error))
             return False
         self._faults.record_scheduled_request(request, step, planned_s)
         return True
+
+    def _time_limit(self, step: FaultStep, node: str) -> FaultDuration:
+        """Return how long the step's fault lasts at most: its ``for``, until a ``revive``, or to the run's end."""
+        revivals = [
+            later.at_s
+            for later in self._steps
+            if later.kind is None and later.target not in (LEADER, FOLLOWER, MAJORITY)
+            if node in target_nodes_of_step(self._log, later)
+        ]
+        now_s = self._now() - (self._faults.began or self._now())
+        left_s = max(0.0, min([self._run_ends_s, *revivals]) - now_s)
+        seconds = min(step.for_s or inf, left_s)
+        if seconds == inf:
+            return FaultDuration(MAX_HOLD_UP_S, is_renewed=True)
+        return FaultDuration(seconds, step.for_s)
 
     def _report_missed_step(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
         self._faults.record_missed_step(self._now(), kind, node, step, planned_s, why)
@@ -243,8 +262,13 @@ class FaultScheduler:
         return min((active.undo_at for active in self._active), default=inf)
 
     def _undo_expired_faults(self) -> None:
+        self._tracker.keep_deadlines()
         for active in tuple(self._active):
-            if active.undo_at <= self._now():
+            if active.cycle.was_undone_by_guard and active.cycle.undo is not None and not active.cycle.needs_undo:
+                self._active.remove(active)
+                planned_s = min(active.planned_end_s, active.cycle.undo.at - (self._faults.began or 0.0))
+                self._faults.record_scheduled_request(active.cycle.undo, active.step, planned_s)
+            elif active.undo_at <= self._now():
                 self._active.remove(active)
                 self._request_fault_or_undo(
                     UNDONE_BY[active.cycle.fault.kind], active.cycle.node, active.step, active.planned_end_s
@@ -307,8 +331,14 @@ async def running_fault_schedule(session: Session, run: ScenarioRun) -> AsyncIte
         return run.faults.began
 
     incidents = session.cluster.incidents
+    plan = run.plan
+    run_ends_s = plan.warmup_s + (plan.duration_s or inf) + plan.request_timeout_s + _LOAD_ENDS_WITHIN_S
     conductor = FaultScheduler(
-        incidents.fault_tracker, run.faults, lambda text: session.notice(text, Level.WARNING), session.clock
+        incidents.fault_tracker,
+        run.faults,
+        lambda text: session.notice(text, Level.WARNING),
+        session.clock,
+        run_ends_s=run_ends_s,
     )
     task = asyncio.create_task(conductor.run_schedule(began), name="fault schedule")
     try:

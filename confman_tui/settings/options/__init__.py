@@ -38,6 +38,7 @@ _NOT_STORED = (
     "locust_arguments",
     "payload_given",
     "host_given",
+    "wait_given",
     "launch_spec",
     "vary",
 )
@@ -68,6 +69,13 @@ class Settings(
     """The command's positional arguments."""
     host_given: bool = False
     """Whether the user named ``--host``, even if with its default value."""
+    wait_given: bool = False
+    """Whether the user set ``--wait``, even if to its default value."""
+
+    @property
+    def election_wait_s(self) -> float:
+        """How long an election may take beyond the system's own limits: ``--wait`` if the user set it, else 0."""
+        return self.wait_s if self.wait_given else 0.0
 
     @property
     def custom_scenarios(self) -> tuple[Scenario, ...]:

@@ -170,7 +170,7 @@ class ClusterOptions:
         "--wait TIME",
         NEEDS_CLUSTER | {WORKER},
         "how long to wait for a leader, for workers or a master, and for nodes to catch up after a fault and before "
-        "verification",
+        "verification; if set, an election after a fault may take this long too",
         values.seconds(0.0, 3600.0, "0 to 1 h", allow_zero=True),
         "30s",
     )

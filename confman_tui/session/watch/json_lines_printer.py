@@ -1,0 +1,50 @@
+"""Prints the events of ``watch --json`` on standard output, one JSON object per line."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import sys
+from typing import Any
+
+from confman_tui.core.clock import now
+from confman_tui.core.errors import UsageError
+from confman_tui.core.output_queue import OutputQueue
+from confman_tui.session.event_printer import Printer
+from confman_tui.session.events import Event
+from confman_tui.session.watch.watch_lines import json_lines_of
+
+_CHECK_OUTPUT_EVERY_S = 0.1
+
+
+class JsonLinesPrinter(Printer):
+    """A reader who pauses does not hold up the watch. Events that it leaves unread for long are dropped."""
+
+    def __init__(self) -> None:
+        super().__init__(sys.stderr)
+        self._lines = OutputQueue(sys.stdout)
+
+    def __call__(self, event: Event) -> None:
+        for line in json_lines_of(event, now()):
+            self.print_json_line(line)
+
+    def print_json_line(self, line: dict[str, Any]) -> None:
+        self._lines.offer(json.dumps(line) + "\n")
+
+    async def wait_until_closed(self) -> None:
+        """Wait until the output can't be written any more."""
+        while self._lines.error is None:  # noqa: ASYNC110 (another thread sets it)
+            await asyncio.sleep(_CHECK_OUTPUT_EVERY_S)
+
+    def print_summary(self, line: dict[str, Any]) -> None:
+        """Print the line that is never dropped."""
+        self._lines.put(json.dumps(line) + "\n")
+
+    def wait_until_printed(self) -> None:
+        """Wait for the reader, however long. Raises UsageError for a write error other than a closed pipe."""
+        self._lines.wait_until_written()
+        if self._lines.dropped:
+            self.print_line(f"confman-tui: {self._lines.dropped:,} events were dropped, since the output was not read")
+        error = self._lines.error
+        if error is not None and not isinstance(error, BrokenPipeError):
+            raise UsageError(f"standard output can't be written: {error.strerror}")
