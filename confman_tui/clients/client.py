@@ -31,7 +31,14 @@ from confman_tui.clients.responses import NodeResponse, unknown_system_error
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.machine.local_limits import LocalLimit, local_limit_of
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.settings.tiers import SHARED_NAMESPACES, TIERS, namespaces_of, owner_namespace, workload_namespaces
+from confman_tui.settings.tiers import (
+    SHARED_NAMESPACES,
+    TIERS,
+    marks_namespace,
+    namespaces_of,
+    owner_namespace,
+    workload_namespaces,
+)
 from confman_tui.settings.values import MAX_PAYLOAD
 from confman_tui.systems.cas import LimitsValues
 from confman_tui.systems.interface import (
@@ -58,6 +65,7 @@ OWNER_LOCK_NAMESPACES: Final = tuple(map(owner_namespace, TIERS))
 BENCHMARK_NAMESPACES: Final = (
     *(name for tier in TIERS.values() for name in (*namespaces_of(tier), *workload_namespaces(tier.name))),
     *OWNER_LOCK_NAMESPACES,
+    *map(marks_namespace, TIERS),
     *SHARED_NAMESPACES,
 )
 _OUTCOME_WITHOUT_RESPONSE: Final = {
@@ -121,6 +129,10 @@ class ClusterClient(BaseClient):
         raise self._error_from_response(response)
 
     # Entries
+
+    async def has_expired(self, node: str, namespace: str, key: str) -> bool:
+        """Return whether the store says that it has deleted this key by its own setting. Only a plug-in can tell."""
+        return False
 
     async def list_entries(self, node: str, namespace: str, *, first: int | None = None) -> list[Entry]:
         """Return a small namespace's key-value pairs, at most ``first`` of them; empty if the namespace is missing."""

@@ -26,10 +26,12 @@ class StatementKind(StrEnum):
     LINEARIZABILITY = auto()
     HISTORY_TRUNCATED = auto()
     NOTHING_TO_CHECK = auto()
-    CLAIM_LOST_IN_OUTAGE = auto()
+    CLAIM_LOST = auto()
+    CLAIM_EXPIRED = auto()
     CLAIM_GONE = auto()
     TIER_TAKEN = auto()
     KEYS_REMOVED = auto()
+    KEYS_EXPIRED = auto()
     REJECTED_WRITES_UNREAD = auto()
 
     # what clients saw

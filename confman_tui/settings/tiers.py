@@ -72,6 +72,11 @@ def owner_namespace(tier: str) -> str:
     return f"bench-{tier}-owner"
 
 
+def marks_namespace(tier: str) -> str:
+    """Return the namespace in which ``clean --force`` tells a running benchmark that it has removed the tier's data."""
+    return f"bench-{tier}-920"
+
+
 def namespaces_of(tier: Tier) -> tuple[str, ...]:
     return tuple(f"bench-{tier.name}-{number:03d}" for number in range(tier.namespaces))
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from confman_tui.checks.claim import were_keys_removed, without_accusations, without_losses
+from confman_tui.checks.claim import have_keys_expired, were_keys_removed, without_accusations, without_losses
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.read_back import verify_again
@@ -50,17 +50,18 @@ def _check_run(run: StoredRun) -> list[Finding]:
 def _check_history(saved: SavedHistory, result: ScenarioResult) -> list[Finding]:
     history, findings = saved.history, list[Finding]()
     is_disturbed = were_keys_removed(result.findings)
+    expired = have_keys_expired(result.findings)
     if result.verification is not None and not saved.truncated:
         violations = Violations()
         verification = verify_again(history.log, replace(result.verification, asked=True), violations)
         if is_disturbed:
-            findings.append(durability_finding(without_losses(verification)))
+            findings.append(durability_finding(without_losses(verification, expired=expired)))
         else:
             findings.append(replace(durability_finding(verification), evidence=violations.evidence(history)))
     if (reads := result.reads_verdict) is not None and REGISTER_NAMESPACE not in saved.truncated:
         findings.append(check_reads(history, strict=result.strict_reads, promise=(reads.promised, reads.promise))[1])
     # in part of a history, a missing operation would look like a violation
     findings += [truncation_finding(FindingStatus.INCONCLUSIVE)] if saved.truncated else run_checks(history)
-    findings = without_accusations(findings) if is_disturbed else findings
+    findings = without_accusations(findings, expired=expired) if is_disturbed else findings
     nothing = Statement(StatementKind.NOTHING_TO_CHECK)
     return findings or [Finding(HISTORY_CHECK, FindingStatus.INCONCLUSIVE, statements=(nothing,))]

@@ -19,6 +19,7 @@ from confman_tui.results.shown_names import NodeNames
 from confman_tui.wording.base import Wording, in_brackets, model_of, template, values_of
 
 _KEYS_REMOVED = "somebody removed the run's keys"
+_KEYS_EXPIRED = "the store deleted the run's keys"
 _WATCH_VIOLATIONS = {
     "missing": "missing",
     "duplicated": "duplicated",
@@ -179,10 +180,15 @@ WORDINGS: dict[str, Wording] = {
         "truncated at {saved:,} operations, so the run can't be checked again in full"
     ),
     StatementKind.NOTHING_TO_CHECK: template("nothing to check: the run wrote nothing, and --check-reads was off"),
-    StatementKind.CLAIM_LOST_IN_OUTAGE: template(
-        "the run's claim on its tier disappeared in an outage: the cluster lost it, unless somebody removed it"
+    StatementKind.CLAIM_LOST: template(
+        "the run's claim on its tier is gone: either the cluster lost acknowledged writes, as in a restore from a "
+        "snapshot, or somebody removed the run's keys without this version's `clean --force`"
     ),
-    StatementKind.CLAIM_GONE: template(f"{_KEYS_REMOVED}: its claim on the tier is gone, as after `clean --force`"),
+    StatementKind.CLAIM_EXPIRED: template(
+        f"{_KEYS_EXPIRED}: it reports the run's claim as deleted, as it does after Vault's delete_version_after"
+    ),
+    StatementKind.CLAIM_GONE: template(f"{_KEYS_REMOVED} with `clean --force`"),
+    StatementKind.KEYS_EXPIRED: template(f"not checked: {_KEYS_EXPIRED}"),
     StatementKind.TIER_TAKEN: template(f"{_KEYS_REMOVED}: {{by}} took over its tier"),
     StatementKind.KEYS_REMOVED: template(f"not checked: {_KEYS_REMOVED}"),
     StatementKind.REJECTED_WRITES_UNREAD: template("{unread:,} of {of:,} rejected writes could not be checked again"),

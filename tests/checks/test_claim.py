@@ -1,4 +1,4 @@
-"""Missing keys accuse the cluster only while the run's claim stands, or if an outage may have taken it too."""
+"""Missing keys accuse the cluster unless there is evidence of who removed them."""
 
 import pytest
 
@@ -9,13 +9,19 @@ from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 
 
 @pytest.mark.parametrize(
-    ("taken_by", "during_outage", "removed"),
-    [("", False, True), ("ann@box", False, True), ("ann@box", True, True), ("", True, False)],
+    ("taken_by", "evidence", "code"),
+    [
+        ("ann@box", {}, 11),
+        ("", {"is_marked": True}, 11),
+        ("", {"has_expired": True}, 11),
+        ("", {}, 5),
+        ("", {"is_loss_reported": True}, 0),
+    ],
 )
-def test_a_cluster_that_forgot_everything_in_an_outage_is_not_excused(taken_by, during_outage, removed):
-    finding = claim_finding(taken_by, during_outage=during_outage)
-    assert were_keys_removed([finding]) == removed
-    assert finding.exit_code == (11 if removed else 0)
+def test_only_evidence_excuses_a_missing_claim(taken_by, evidence, code):
+    finding = claim_finding(taken_by, **evidence)
+    assert were_keys_removed([finding]) == (code == 11)
+    assert finding.exit_code == code
 
 
 def test_losses_become_inconclusive_and_a_phantom_still_fails():

@@ -77,7 +77,7 @@ def run_and_disturb(cluster, folder, disturb, *flags):
     return code, {one["check"]: one for one in scenario["findings"]}
 
 
-def test_counters_and_registers_that_somebody_deleted_accuse_nobody(tmp_path):
+def test_counters_and_registers_that_vanish_without_a_mark_are_lost(tmp_path):
     prefix = {"key": b64encode(b"bench-").decode(), "range_end": b64encode(b"bench.").decode()}
     with EtcdCluster(election_timeout_ms=STEADY_MS) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
@@ -86,8 +86,8 @@ def test_counters_and_registers_that_somebody_deleted_accuse_nobody(tmp_path):
             httpx.post(f"{cluster.urls[0]}/v3/kv/deleterange", json=prefix, trust_env=False).raise_for_status()
 
         code, findings = run_and_disturb(cluster, tmp_path, delete, "--scenario", "cas-10u", "--duration", "8")
-    assert (code, findings["claim"]["status"]) == (11, "inconclusive"), findings
-    assert run(["check", "latest"], tmp_path).returncode == 11
+    assert (code, findings["claim"]["status"]) == (5, "warning"), findings
+    assert run(["check", "latest"], tmp_path).returncode == 5
 
 
 @pytest.mark.slow

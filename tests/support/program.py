@@ -82,6 +82,18 @@ RunHere = Callable[[Sequence[str]], subprocess.CompletedProcess[str]]
 """Runs the command line in the test's own process; a fixture (`tests/program/conftest.py`)."""
 
 
+def signal_until_ended(process: subprocess.Popen, number: int) -> int:
+    """Repeat a signal until the process has ended, since those within a moment are one request. Return its code."""
+
+    def has_ended() -> bool:
+        if process.poll() is None:
+            process.send_signal(number)
+        return process.poll() is not None
+
+    wait_for(has_ended, "its end")
+    return process.returncode
+
+
 class StartedProgram:
     """The program as a child, with its stderr in a file and all its descendants marked by their environment."""
 

@@ -68,6 +68,8 @@ _ADVICE = {
     "unplanned incident": "run it again on an idle machine",
     "not observed": "run it again from a machine that stays awake and connected",
     "writes did not resume": _RUN_STATUS,
+    "keys expired": "use a mount or prefix whose keys outlast the run",
+    "claim lost": "find out whether the cluster was restored, or keys that begin with bench- were deleted",
     "keys removed": "use another tier than other runs on this cluster",
     "no results": "wait for the run, or run it again",
     "failed": "see why with `confman-tui runs show`, and a failed run's ID",

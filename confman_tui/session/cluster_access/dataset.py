@@ -15,6 +15,7 @@ from confman_tui.core import paths
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError, UsageError
 from confman_tui.session.cluster_access.permanent_space import PermanentSpace
+from confman_tui.session.cluster_access.survey import mark_live_claims, survey_data
 from confman_tui.session.events import LeftoversFound, Level, NoticeGiven, Phase, ProgressMade, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings import Settings
@@ -23,14 +24,12 @@ from confman_tui.settings.tiers import (
     PROBE_NAMESPACE,
     SHARED_NAMESPACES,
     TIERS,
-    is_of_tier,
     namespaces_of,
     workload_namespaces,
 )
 from confman_tui.settings.workload import MIN_UNIQUE_VALUE_BYTES, OperationKind, Workload
 from confman_tui.storage.files.output_folder import os_error_text
 from confman_tui.workloads.data import key_registry, removal, seeding
-from confman_tui.workloads.data.claims import TierOwner, expired_owners
 from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, ClaimRemoval, LeaseHeldError, TierLease
 from confman_tui.workloads.data.removal import DataInventory
 from confman_tui.workloads.data.round_trip import check_round_trip
@@ -194,27 +193,16 @@ class Dataset:
             return []
         if look_now:
             await self._lease.check()
-        return [one for one in self._lease.removals if one.missed_at >= since]
+        return await self._lease.removals_since(since)
 
     async def _require_own_tier(self) -> None:
         if self._lease is not None:
             await self._lease.require_not_taken()
 
     async def find_benchmark_data(self) -> DataInventory:
-        """Find the benchmark's data, for the tier given to the ``clean`` command or else for all tiers. That command
-        waits to see which claims have expired."""
         node = self._leader() or self._monitor.responding_or_all_nodes()[0]
-        expired, force = set[TierOwner](), self.settings.command == CLEAN and self.settings.force
-        if self.settings.command == CLEAN:
-            await removal.require_visible_data(self._client, node, self.settings.clean_tier)
-            tiers = [name for name in TIERS if self.settings.clean_tier in (None, name) and not force]
-            expired = await expired_owners(self._client, LeaderRequests(self._leader, self._stop), tiers, self._notice)
-        seen = await removal.take_inventory(self._client, node, expired=expired, force=force)
-        if (tier := self.settings.clean_tier) is not None:
-            free = tuple(name for name in seen.unclaimed_namespaces if is_of_tier(name, tier))
-            seen = replace(
-                seen, unclaimed_namespaces=free, used_tiers=tuple(one for one in seen.used_tiers if one.tier == tier)
-            )
+        requests = LeaderRequests(self._leader, self._stop)
+        seen = await survey_data(self.settings, self._client, node, requests, self._notice)
         self._leftover_namespaces = seen.unclaimed_namespaces
         return seen
 
@@ -246,6 +234,8 @@ class Dataset:
             self._leftover_namespaces = tuple(sorted(announced.intersection(unclaimed)))
         own = set(self.namespaces) if self.seeded else set()
         removed = tuple(name for name in self._leftover_namespaces if name not in own)
+        if self.settings.command == CLEAN and self.settings.force:
+            await mark_live_claims(self._client, LeaderRequests(self._leader, self._stop), removed, self._notice)
         await self._remove_namespaces(removed, self._stop)
         if self._stop.is_set():
             self._notice("stopped: data of earlier runs is still there", Level.WARNING)
@@ -418,7 +408,7 @@ class Dataset:
             await self._remove_seeded_and_workload_data((*self.namespaces, *SHARED_NAMESPACES), asyncio.Event())
         except LeaseHeldError:
             self._notice(f"nothing is removed, because another program uses tier {self.tier.name} now", Level.WARNING)
-            self.close()
+            await self.release_tier()
             self.dirty = False
             return
         await self.release_tier()

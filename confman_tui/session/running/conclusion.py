@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from confman_tui.checks.alarms import alarms_finding
-from confman_tui.checks.claim import is_accusation, without_accusations
+from confman_tui.checks.claim import have_keys_expired, without_accusations
 from confman_tui.checks.counters import read_counters
 from confman_tui.checks.crashes import crashes_finding
 from confman_tui.checks.data_location import data_location_finding
@@ -93,8 +93,9 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
     except ResultsError as error:
         run.report_write_error(str(error))
     findings += await _conclude_local_nodes(session, run, started)
-    if await check_claim(session, run, history, look_now=any(map(is_accusation, findings))):
-        findings, reads = without_accusations(findings), None
+    if await check_claim(session, run, started, findings):
+        findings = without_accusations(findings, expired=have_keys_expired(run.findings))
+        reads = None
     for finding in findings:
         session.emit(CheckEnded(run.name, finding))
     run.findings += findings

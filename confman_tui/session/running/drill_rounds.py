@@ -46,7 +46,7 @@ from confman_tui.wording.finding_text import statement_text
 _ONLY_REFUSED_S = 12.0
 """Longer than a probe write can hang, so that a cluster which fails shows at least one real failure in this time."""
 _REFUSED_TEXT = "the writes were throttled or denied, which says nothing about the cluster"
-_LONGER_WAIT_TEXT = " (a longer --wait allows more)"
+_LONGER_WAIT_TEXT = " (--wait extends this limit)"
 _CHECK_EVERY_S = 0.05
 _HANGING_WRITES_WAIT_S = 10.0
 """How long a round waits for the writes that hang in its downtime: they decide how long it was."""
@@ -368,8 +368,8 @@ class _RoundRunner:
         if cycle.effect_at is None:
             return statement_text(without_effect(cycle))
         if election is None and plan.kind.is_partial:
-            limit = f"{self._impaired_link_election_wait_s:g} s{_LONGER_WAIT_TEXT}"
-            return f"no election within {limit}: the leader was kept despite impaired links"
+            limit_s = self._impaired_link_election_wait_s
+            return f"no election within {limit_s:g} s: the leader was kept despite impaired links{_LONGER_WAIT_TEXT}"
         if self._writes_are_refused():
             return _REFUSED_TEXT
         missing = "election was seen" if election is None and cycle.was_leader else "write was acknowledged"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from dataclasses import replace
 
-from confman_tui.checks.claim import were_keys_removed, without_losses
+from confman_tui.checks.claim import have_keys_expired, were_keys_removed, without_losses
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.replicas import ReplicaReader
@@ -65,8 +65,8 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
         violations=violations,
         has_other_members=any(member.voter for member in skipped),
     )
-    if await check_claim(session, run, history, look_now=verification.failed):
-        verification = without_losses(verification)
+    if await check_claim(session, run, history.started, [durability_finding(verification)]):
+        verification = without_losses(verification, expired=have_keys_expired(run.findings))
     if verification.checked:
         verification = _with_coverage_notes(verification, skipped, run, cluster.system.facts)
     if verification.asked and session.late_check is not None:

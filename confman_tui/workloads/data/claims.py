@@ -103,11 +103,21 @@ class TierOwner:
             return False  # the system doesn't say
         return abs(started - self.started) > _START_TIME_TOLERANCE_S
 
+    def is_newer_than(self, other: TierOwner) -> bool:
+        """Return whether this is another claim, made no earlier. An older one can come back with a restore."""
+        try:
+            return self != other and datetime.fromisoformat(self.since) >= datetime.fromisoformat(other.since)
+        except (ValueError, TypeError):
+            return False
+
     def __str__(self) -> str:
         return printable_line(f"{self.user}@{self.host}, pid {self.pid}, since {self.since}")
 
 
-async def list_claims(client: ClusterClient, node: str, tier: str) -> list[tuple[Entry, TierOwner | None]]:
+Claim = tuple[Entry, TierOwner | None]
+
+
+async def list_claims(client: ClusterClient, node: str, tier: str) -> list[Claim]:
     """Return the entries of the tier's claims and renewals, each with its owner; None if it can't be parsed."""
     return [(entry, TierOwner.parse(entry.value)) for entry in await client.list_entries(node, owner_namespace(tier))]
 
@@ -133,7 +143,7 @@ async def expired_owners(
     Time in which the cluster does not respond is not counted, because nobody can renew then."""
 
     async def entries() -> set[tuple[TierOwner, str]]:
-        async def read(leader: str) -> list[tuple[Entry, TierOwner | None]]:
+        async def read(leader: str) -> list[Claim]:
             return [claim for tier in tiers for claim in await list_claims(client, leader, tier)]
 
         return {(owner, one.value) for one, owner in await requests.run_on_leader(read) if owner and owner.may_expire}

@@ -13,7 +13,7 @@ import json
 import os
 import secrets
 from collections.abc import Callable, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from hashlib import blake2b
 from pathlib import Path
 from typing import Final
@@ -27,6 +27,7 @@ from confman_tui.settings.tiers import case_collisions, owner_namespace
 from confman_tui.workloads.data import claims
 from confman_tui.workloads.data.claims import TierOwner, expired_owners, list_claims
 from confman_tui.workloads.data.claims import tier_owners as tier_owners
+from confman_tui.workloads.data.removal_marks import is_marked, remove_marks
 
 _RELEASE_RETRY_FOR_S: Final = 3.0
 _RELEASE_TIMEOUT_S: Final = 5.0
@@ -48,7 +49,11 @@ class ClaimRemoval:
     last_seen_at: float
     missed_at: float
     taken_by: TierOwner | None
-    """The program that had claimed the tier by then."""
+    """The program that had claimed the tier by then, with a claim that is newer than this program's."""
+    is_marked: bool = False
+    """Whether ``clean --force`` said that it removed the claim."""
+    has_expired: bool = False
+    """Whether the store said that it deleted the claim by its own setting."""
 
 
 def _tier_in_use_error(tier: str, owner: TierOwner | None) -> LeaseHeldError:
@@ -194,23 +199,59 @@ class TierLease:
         async with self._busy:
             await self._look_for_claim(requests)
             if self._taken_by is None:
-                self._renewals += 1
-                text = json.dumps({**asdict(self._owner), "renewals": self._renewals})
-                await requests.run_on_leader(self._client.put_entry, self.namespace, self._renewal_key, text)
+                await self._write_renewal(requests)
+
+    async def _write_renewal(self, requests: LeaderRequests) -> None:
+        self._renewals += 1
+        text = json.dumps({**asdict(self._owner), "renewals": self._renewals})
+        await requests.run_on_leader(self._client.put_entry, self.namespace, self._renewal_key, text)
+
+    async def _is_claim_present(self, requests: LeaderRequests) -> bool:
+        asked_at = self._clock()
+        if not await requests.run_on_leader(self._client.get_entry, self.namespace, self._key):
+            return False
+        self._seen_at = asked_at
+        self._taken_by = None
+        return True
 
     async def _look_for_claim(self, requests: LeaderRequests) -> None:
-        """Record it if the claim is gone, and claim the tier again unless another program has."""
-        asked_at = self._clock()
-        if await requests.run_on_leader(self._client.get_entry, self.namespace, self._key):
-            self._seen_at, self._taken_by = asked_at, None
+        """Record it if the claim is gone, with what is known of why, and claim the tier again unless another program
+        has."""
+        if await self._is_claim_present(requests):
             return
-        others = (await self._other_claims(requests)).values()
-        self._taken_by = next((owner for owner in others if owner and not owner.has_exited), None)
+        others = filter(None, (await self._other_claims(requests)).values())
+        self._taken_by = next(
+            (owner for owner in others if owner.is_newer_than(self._owner) and not owner.has_exited), None
+        )
+        if self._taken_by is None:
+            # A leader that is still applying its log has done so by the time it acknowledges a write.
+            await self._write_renewal(requests)
+            if await self._is_claim_present(requests):
+                return
         if not self.removals or self.removals[-1].last_seen_at != self._seen_at:
-            self.removals.append(ClaimRemoval(self._seen_at, self._clock(), self._taken_by))
+            was_cleaned = await is_marked(self._client, requests, self._tier, self._owner)
+            has_expired = await requests.run_on_leader(self._client.has_expired, self.namespace, self._key)
+            self.removals.append(ClaimRemoval(self._seen_at, self._clock(), self._taken_by, was_cleaned, has_expired))
             self.on_removal()
         if self._taken_by is None:
             await self._write_claim(requests)
+
+    async def removals_since(self, since: float) -> list[ClaimRemoval]:
+        """Return the removals that were noticed since then. A newer claim counts as evidence only if it is alive."""
+        for number, removal in enumerate(tuple(self.removals)):
+            is_only_evidence = removal.missed_at >= since and not (removal.is_marked or removal.has_expired)
+            if removal.taken_by is not None and is_only_evidence and not await self._is_running(removal.taken_by):
+                self.removals[number] = replace(removal, taken_by=None)
+        return [removal for removal in self.removals if removal.missed_at >= since]
+
+    async def _is_running(self, other: TierOwner) -> bool:
+        """Return whether another claim's program runs. Only a renewal shows that of one elsewhere, within seconds."""
+        if not other.may_expire:
+            return True
+        try:
+            return other not in await expired_owners(self._client, LeaderRequests(self._leader_of), [self._tier])
+        except ClusterError:
+            return False
 
     async def check(self) -> None:
         """Bring ``removals`` up to date, if the cluster responds in time."""
@@ -236,7 +277,9 @@ class TierLease:
         """Release the tier; return False if the claim stays on the cluster, where it will expire."""
         try:
             async with asyncio.timeout(timeout_s), self._busy:  # a renewal in flight must not outlast the deletion
-                await self._delete_own_claim(LeaderRequests(self._leader_of, stall_timeout_s=_RELEASE_RETRY_FOR_S))
+                requests = LeaderRequests(self._leader_of, stall_timeout_s=_RELEASE_RETRY_FOR_S)
+                await self._delete_own_claim(requests)
+                await remove_marks(self._client, requests, self._tier, self._owner)
         except (ClusterError, TimeoutError):
             return False
         finally:

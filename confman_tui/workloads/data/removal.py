@@ -17,6 +17,7 @@ from confman_tui.settings.tiers import (
     SHARED_NAMESPACES,
     TIERS,
     is_benchmark_namespace,
+    marks_namespace,
     namespaces_of,
     owner_namespace,
     workload_namespaces,
@@ -75,7 +76,12 @@ async def take_inventory(
     for tier, owner in (await tier_owners(client, node, tuple(TIERS), expired)).items():
         if owner.is_this_program:
             continue
-        of_tier = {*namespaces_of(TIERS[tier]), *workload_namespaces(tier), owner_namespace(tier)}
+        of_tier = {
+            *namespaces_of(TIERS[tier]),
+            *workload_namespaces(tier),
+            owner_namespace(tier),
+            marks_namespace(tier),
+        }
         used.append(UsedTier(tier, owner, tuple(sorted(found & of_tier))))
         if not force:
             free -= {*of_tier, *SHARED_NAMESPACES}

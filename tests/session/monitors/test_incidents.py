@@ -21,7 +21,7 @@ def test_each_step_of_an_election_in_progress_is_reported():
     monitor = SimpleNamespace(
         nodes=NODES, recorder=book, metrics=MetricsHistory(), facts=CONFMAN.facts, register_listeners=[]
     )
-    injector = cast(Any, SimpleNamespace(log=FaultLog(view_of(NODES, NODES))))
+    injector = cast(Any, SimpleNamespace(log=FaultLog(view_of(NODES, NODES)), external_nodes=None))
     tracker = IncidentTracker(cast(Any, monitor), injector, events.append, lambda: 100.0)
     tracker.on_fact(Fact(FactKind.LEADER_SERVING, 90.0, NODES[0], 6))
     assert events == [], "nothing goes on"

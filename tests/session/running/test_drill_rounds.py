@@ -100,7 +100,10 @@ async def test_an_outage_after_the_election_that_never_ends_fails_the_drill(memb
     ended = await run_rounds(host, replace(PLAN, max_unavailable_s=limit_s, members=members))
     assert (verdict_of(ended).exit_code, downtimes(ended.rounds), len(host.faults)) == (4, [], 1)
     assert words in drill_sentence(ended)
-    assert ended.rounds[0].reason == "writes stopped again, and none was acknowledged within 60 s"
+    assert (
+        ended.rounds[0].reason
+        == "writes stopped again, and none was acknowledged within 60 s (--wait extends this limit)"
+    )
 
 
 async def test_a_round_that_is_stopped_during_a_second_outage_is_not_within_the_limit():
@@ -255,7 +258,7 @@ async def test_a_leader_that_is_kept_with_worse_links_is_no_outage():
     begun = host.now()
     ended = await run_rounds(host, replace(PLAN, rounds=2, kind=FaultKind.SLOW))
     assert [round_.reason for round_ in ended.rounds] == [
-        "no election within 10 s: the leader was kept despite impaired links"
+        "no election within 10 s: the leader was kept despite impaired links (--wait extends this limit)"
     ] * 2
     assert all(round_.return_s is not None for round_ in ended.rounds)
     assert host.now() - begun < 60.0

@@ -230,3 +230,16 @@ def test_a_leader_under_which_no_write_succeeds_does_not_count():
     finding, records = conducted("kill follower @1s for 30s", host, 40.0)
     assert timeline(records)[1][0] < 18.0
     assert finding.brief == "no writes after the fault"
+
+
+def test_a_fault_that_lasts_much_longer_than_was_asked_is_a_warning():
+    host = commanded(resume=Command(4.0, 4.0))
+    finding, _ = conducted("pause follower @1s for 1s", host, 30.0)
+    assert (finding.status, finding.brief) == (FindingStatus.WARNING, "fault lasted too long")
+    assert finding.statements[0].values["seconds"] == pytest.approx(5.0, abs=0.2)
+
+
+@pytest.mark.parametrize("slow", [{"resume": Command(1.0, 1.0)}, {"stop": Command(9.0, 0.1)}])
+def test_a_little_delay_or_a_slow_shutdown_is_no_overlong_fault(slow):
+    finding, _ = conducted("pause follower @1s for 3s; stop follower @10s for 1s", commanded(**slow), 30.0)
+    assert finding.status is FindingStatus.PASSED
