@@ -19,6 +19,7 @@ import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
+from confman_tui.core import secret
 from tests.support.ready_cluster import ready_cluster
 from tests.support.simulation.loop import SimulatedLoop
 
@@ -115,6 +116,11 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
         ordered.extend(chain.from_iterable([*programs[placed:due], tests]))
         placed = due
     items[:] = ordered if others else items
+
+
+@pytest.fixture(autouse=True)
+def no_secrets_of_earlier_tests(monkeypatch):
+    monkeypatch.setattr(secret, "_known", secret._KnownSecrets())
 
 
 @pytest.fixture

@@ -1,8 +1,22 @@
-"""The type of every API key, token and password in this program."""
+"""The secrets that this process knows, and how they are kept out of what it shows and saves.
+
+Text of others, such as a node's log or a command's output, goes through `hide` before it is cut to length. Everything
+goes through `hide_in_output` where it leaves the program. `confman_tui.core.text.secret_forms` finds the secrets."""
 
 from __future__ import annotations
 
+import html
+import json
+import re
+from collections.abc import Iterable
 from typing import SupportsIndex
+from urllib.parse import quote
+
+HIDDEN = "(hidden)"
+_MIN_DISTINCT_CHARS = 8
+"""A shorter secret is hidden only where it is a word of its own."""
+_MAY_BE_OUR_TEXT = re.compile(r"[A-Za-z_ ]{1,15}|[\d.:,+eE -]{1,20}|confman[-_]tui|confman_dev_\w+")
+"""A word, a number, or one of the demo cluster's public keys: a result may contain these by chance."""
 
 
 class Secret(str):
@@ -12,7 +26,7 @@ class Secret(str):
     __slots__ = ()
 
     def __repr__(self) -> str:
-        return "(hidden)" if self else "''"
+        return HIDDEN if self else "''"
 
     def __getitem__(self, index: SupportsIndex | slice) -> Secret:
         """Return a part that is hidden too: Rich prints the beginning of a long text."""
@@ -34,3 +48,55 @@ def decode_secret(kind: type, value: object) -> Secret:
     if kind is not Secret or not isinstance(value, str):
         raise TypeError(f"expected {kind.__name__}, got {type(value).__name__}")
     return Secret(value)
+
+
+class _KnownSecrets:
+    """Never changed, so that any thread can use one while another replaces it."""
+
+    def __init__(self, values: frozenset[str] = frozenset()) -> None:
+        self.values = values
+        spellings = {spelling for value in values for spelling in _spellings_of(value)}
+        longest_first = sorted(spellings, key=len, reverse=True)
+        self.long = [text for text in longest_first if len(text) >= _MIN_DISTINCT_CHARS]
+        self.distinct = [text for text in self.long if not _MAY_BE_OUR_TEXT.fullmatch(text)]
+        short = "|".join(re.escape(text) for text in longest_first if len(text) < _MIN_DISTINCT_CHARS)
+        self.short = re.compile(rf"(?<![^\W_])(?:{short})(?![^\W_])") if short else None
+
+
+def _spellings_of(value: str) -> set[str]:
+    """Return a secret as it is, and as JSON, Python, HTML and URLs write it."""
+    quoted = (json.dumps(value), json.dumps(value, ensure_ascii=False), repr(value))
+    in_url = quote(value, safe="", errors="replace")
+    return {value, *(text[1:-1] for text in quoted), html.escape(value), in_url}
+
+
+_known = _KnownSecrets()
+
+
+def remember(values: Iterable[str | None]) -> None:
+    """Hide these secrets from now on."""
+    global _known
+    new = {str(value) for value in values if value} - _known.values
+    if new:
+        _known = _KnownSecrets(_known.values | new)
+
+
+def known_secrets() -> tuple[Secret, ...]:
+    """Return what `remember` got, for another process."""
+    return tuple(map(Secret, _known.values))
+
+
+def hide(text: str, replacement: str = HIDDEN) -> str:
+    """Replace every known secret in a text that this program did not write."""
+    known = _known
+    for secret in known.long:
+        text = text.replace(secret, replacement)
+    return text if known.short is None else known.short.sub(replacement, text)
+
+
+def hide_in_output(text: str) -> str:
+    """Replace the known secrets, except those that may also be a word, number or field of this program's own: a
+    password such as ``failed`` must not change a result."""
+    for secret in _known.distinct:
+        text = text.replace(secret, HIDDEN)
+    return text

@@ -1,0 +1,180 @@
+"""The one rule for what is a secret: a value whose name suggests a credential, in a variable, a flag, a connection
+string or a configuration file; the password in a URL; and a private key. `confman_tui.core.secret` hides them."""
+
+from __future__ import annotations
+
+import os
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
+from urllib.parse import unquote
+
+from confman_tui.core.secret import HIDDEN, hide
+
+_PASSWORD = r"passw|passphrase|pass(?![a-z])(?<!bypass)|(?<=[_.-])pwd$"
+_PASSWORD_NAME = re.compile(rf"(?i){_PASSWORD}")
+_SECRET_NAME = re.compile(
+    rf"(?i){_PASSWORD}|token|secret|credential|key(?![a-z])|(?:api|unseal).?keys|auth(?![a-z])|authorization|encrypt$"
+)
+_SETTING_NAME = re.compile(
+    r"(?:[_.:-]|(?<=[a-z])(?=[A-Z]))(?i:ttl|timeout|interval|lifetime|expiry|duration"
+    r"|period|seconds|secs|minutes|ms|size|length|bytes|bits|count|limit|cost|rounds|enabled?|disabled?|required|type"
+    r"|mode|method|algorithm|file|path|dir|sock|socket)$"
+)
+"""Names such as ``TOKEN_TTL`` and ``KeyCacheSize``, which say how credentials or keys are handled."""
+_LOGIN_NAME = re.compile(r"(?i)(?:^|[_.-])(?:u|user)$")
+"""The value of these may be ``name:password``."""
+
+_NAMED = re.compile(
+    r"""(?<![\w.-])(?:(?P<flag>--?[\w.-]++)[ \t]++(?![-=:])"""
+    r"""|(?P<name>[\w.-]++(?:(?::[\w.-]++){1,8}+(?==))?+)["']?+(?:[ \t]*+(?:=>?+|:(?!//)|(?=\{))|>)[ \t]*+)"""
+    r"""|^[ \t]*+(?P<directive>\w[\w.-]*+)[ \t]++(?=[^\s=:{]\S*+[ \t]*+$)""",
+    re.MULTILINE,
+)
+"""A name, up to where its value begins: ``--name value``, ``name=value``, ``"name": value``, ``<name>value``, or a
+line ``name value``."""
+_VALUE = re.compile(
+    r"""(?i:(?:bearer|basic)[ ])?+(?:"(?P<double>(?:[^"\\\n]|\\.){1,4096}+)"|'(?P<single>[^'\n]{1,4096}+)'"""
+    r"""|[{\[](?P<block>[^{}\[\]]{1,4096}+)[}\]]|(?P<bare>(?![{\[])(?:[^\s"'<;]|;(?![\w .-]{1,40}=)){1,4096}+))"""
+)
+_QUOTED_ITEM = re.compile(r'"([^"\n]*+)"(\s*+[:=])?')
+_WHOLE_WORD = re.compile(r"(?:--?|/)?(?P<name>[\w.-]++(?:(?::[\w.-]++){1,8}+(?==))?+)[=:](?P<value>.+)", re.DOTALL)
+_NEXT_SETTING = re.compile(r";[\w .-]{1,40}=")
+"""Tells a connection string from a password with a semicolon."""
+_LOGIN_IN_URL = re.compile(r"://(?P<url>[^\s/]{1,4096})@|(?<![^\s=\"'])(?P<dsn>[\w.-]++:\S{1,256}?)@(?:tcp|unix)\(")
+_PRIVATE_KEY = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----([^-]++)")
+_CONFMAN_API_KEY = re.compile(r"\bconfman_(?!tui)[A-Za-z0-9]++_\w+")
+_NO_SECRET = re.compile(r"(?i)true|false|none|null|enabled|disabled|\$\{?\w+\}?|\S+\.(?:pem|key|crt)")
+_MAX_LOGIN_CHARS = 200
+_MIN_TOKEN_AS_USER_CHARS = 16
+_MIN_PASSWORD_CHARS = 4
+_MIN_SECRET_CHARS = 6
+"""Shorter values are switches or numbers more often than credentials, and would be hidden in every line."""
+
+
+class _Span(NamedTuple):
+    """Where a secret is in a text."""
+
+    start: int
+    end: int
+    is_password: bool = False
+    is_login: bool = False
+    """Whether it is ``name:password``, of which only the password is a secret elsewhere."""
+
+
+def is_secret_name(name: str) -> bool:
+    """Return whether the name of a variable, flag or setting suggests that its value is a credential."""
+    return _SECRET_NAME.search(name) is not None and _SETTING_NAME.search(name) is None
+
+
+def _span_of_value(name: str, text: str, start: int, end: int) -> Iterator[_Span]:
+    if is_secret_name(name):
+        yield _Span(start, end, is_password=_PASSWORD_NAME.search(name) is not None)
+    elif _LOGIN_NAME.search(name) and ":" in text[start:end]:
+        yield _Span(start, end, is_login=True)
+
+
+def _named_spans(text: str) -> Iterator[_Span]:
+    position = 0
+    while found := _NAMED.search(text, position):
+        position = found.end()
+        name = found["flag"] or found["name"] or found["directive"]
+        name = "password" if name.lower() == "pwd" else name  # in a connection string, unlike the variable PWD
+        if not (is_secret_name(name) or _LOGIN_NAME.search(name)):
+            continue
+        value = _VALUE.match(text, position, len(text) if is_secret_name(name) else position + _MAX_LOGIN_CHARS)
+        if value is None:
+            continue
+        form = value.lastgroup or ""
+        if form != "block":
+            yield from _span_of_value(name, text, *value.span(form))
+            position = value.end() if is_secret_name(name) else position
+        elif name.lower().endswith("s"):  # such as the tokens of Consul
+            items = _QUOTED_ITEM.finditer(text, *value.span(form))
+            yield from (_Span(*item.span(1)) for item in items if not item[2])
+
+
+def _spans_in_text(text: str) -> Iterator[_Span]:
+    yield from _named_spans(text)
+    yield from (_Span(*found.span(found.lastgroup or 0), is_login=True) for found in _LOGIN_IN_URL.finditer(text))
+    yield from (_Span(*found.span(1)) for found in _PRIVATE_KEY.finditer(text))
+    yield from (_Span(*found.span()) for found in _CONFMAN_API_KEY.finditer(text))
+
+
+def _spans_in_command(words: Sequence[str]) -> Iterator[list[_Span]]:
+    """Yield the spans of each word. The value of a flag is the rest of its word, or the next word, spaces included."""
+    for before, word in zip(("", *words), words, strict=False):
+        spans = list(_spans_in_text(word))
+        if (whole := _WHOLE_WORD.fullmatch(word)) and (word.startswith("-") or not _NEXT_SETTING.search(word)):
+            spans += _span_of_value(whole["name"], word, *whole.span("value"))
+        if re.fullmatch(r"(?:--?|/)[\w.:-]+", before) and word and not word.startswith("-"):
+            spans += _span_of_value(before, word, 0, len(word))
+        yield spans
+
+
+def _is_a_path(value: str) -> bool:
+    folder = value.rpartition("/")[0]
+    return value.startswith(("/", "./", "../")) and (os.path.exists(value) or os.path.isdir(folder))  # noqa: PTH110, PTH112 (they never raise)
+
+
+def _values_at(text: str, span: _Span) -> Iterator[str]:
+    """Yield the secret, and each part of it that may appear alone, such as a line or one of a list of keys."""
+    whole = text[span.start : span.end]
+    name, colon, password = whole.partition(":")
+    if span.is_login and not colon:
+        values = [name] if len(name) >= _MIN_TOKEN_AS_USER_CHARS else []
+    elif span.is_login:
+        values = [password]
+    elif _is_a_path(whole):
+        values = []
+    else:
+        values = [whole, *re.split(r"[\n,]", whole), re.split("[;&]", whole)[0]]
+        values += [] if password.startswith("//") else [password]
+    min_chars = _MIN_PASSWORD_CHARS if span.is_password or span.is_login else _MIN_SECRET_CHARS
+    for value in map(str.strip, values):
+        if len(value) >= min_chars and not _NO_SECRET.fullmatch(value):
+            yield from (value, unquote(value))
+
+
+def secrets_in_text(text: str) -> set[str]:
+    """Return the secrets in a configuration file, a script, a URL or a connection string."""
+    return {value for span in _spans_in_text(text) for value in _values_at(text, span)}
+
+
+def secrets_in_command(words: Sequence[str]) -> set[str]:
+    found = zip(words, _spans_in_command(words), strict=True)
+    return {value for word, spans in found for span in spans for value in _values_at(word, span)}
+
+
+def secrets_in_variables(variables: Mapping[str, str]) -> set[str]:
+    found = set[str]()
+    for name, text in variables.items():
+        found |= secrets_in_text(text)
+        found.update(value for span in _span_of_value(name, text, 0, len(text)) for value in _values_at(text, span))
+    return found
+
+
+def _without(text: str, spans: list[_Span], replacement: str) -> str:
+    parts = []
+    position = 0
+    for span in sorted(spans):
+        if span.start >= position:
+            parts += [hide(text[position : span.start], replacement), replacement]
+        position = max(position, span.end)
+    return "".join((*parts, hide(text[position:], replacement)))
+
+
+def shown_text(text: str) -> str:
+    """Return a setting's text without the secrets in it, however short, and without any other that is known."""
+    return _without(text, list(_spans_in_text(text)), HIDDEN)
+
+
+def shown_variable(name: str, value: str) -> str:
+    """Return a variable's value as it may be shown and saved."""
+    spans = [*_span_of_value(name, value, 0, len(value)), *_spans_in_text(value)]
+    return _without(value, spans, HIDDEN)
+
+
+def shown_command(words: Sequence[str]) -> list[str]:
+    """Return a command's words with ``…`` for each secret."""
+    return [_without(word, spans, "…") for word, spans in zip(words, _spans_in_command(words), strict=True)]
