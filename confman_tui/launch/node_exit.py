@@ -32,7 +32,7 @@ _COMPLAINT = re.compile(r"(?i)(==> )?([\w./-]+: )?(error:|flag (provided|needs)|
 _NAMES_A_MISTAKE = re.compile(r"(?i)error|flag|option|argument|unknown|invalid|missing|required|expected|must|\bnot\b")
 _HINT = re.compile(
     r"(?i)\s*(note: .*backtrace|stack backtrace:|(for more information|try|run|see|use)\b.*(--help|\s-h)\b"
-    r"|exit status \d+$|Node\.js v\d|[{}]$|\^+$)"
+    r"|exit status \d+$|Node\.js v\d|[{}]$|\^+$|panic: \(\*logrus\.Entry\))"
 )
 _RUST_PANIC = re.compile(r"thread .* panicked at ")
 _HOW_TO_RESTART = "(r in the dashboard, or the next start)"

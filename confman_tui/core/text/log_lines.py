@@ -21,20 +21,36 @@ class LogLevel(IntEnum):
 
 
 _LEVEL_BY_WORD = {
-    **dict.fromkeys(("trace", "trce", "vrb", "debug", "dbg", "dbug"), LogLevel.DEBUG),
+    **dict.fromkeys(("trace", "trac", "trce", "trc", "vrb", "debug", "debu", "dbg", "dbug"), LogLevel.DEBUG),
     **dict.fromkeys(("info", "inf", "notice"), LogLevel.INFO),
     **dict.fromkeys(("warning", "warn", "wrn"), LogLevel.WARNING),
-    **dict.fromkeys(("error", "err", "fail"), LogLevel.ERROR),
-    **dict.fromkeys(("fatal", "ftl", "panic", "critical", "crit"), LogLevel.FATAL),
+    **dict.fromkeys(("error", "erro", "eror", "err", "fail", "severe", "dpanic"), LogLevel.ERROR),
+    **dict.fromkeys(("fatal", "fata", "ftl", "panic", "pani", "pnc", "critical", "crit"), LogLevel.FATAL),
+}
+"""Has the short words that logrus, zerolog, log15 and tint write to a terminal."""
+_LEVEL_BY_LETTER = {
+    "D": LogLevel.DEBUG,
+    "I": LogLevel.INFO,
+    "N": LogLevel.INFO,
+    "W": LogLevel.WARNING,
+    "E": LogLevel.ERROR,
+    "F": LogLevel.FATAL,
+    "C": LogLevel.FATAL,
 }
 _WORDS = "|".join(_LEVEL_BY_WORD)
 _LEVEL = re.compile(
-    rf'(?i:(?:level|severity)"?[:=] ?"?({_WORDS})\b|^(?:==> )?({_WORDS})(?:[: ])|\[({_WORDS})\])|\b({_WORDS.upper()})\b'
+    rf'(?i:(?:level|lvl|severity)"?[:=] ?"?({_WORDS})\b|^(?:==> )?({_WORDS})[: \t]|\[({_WORDS}) *\]'
+    rf"|^\d\S*\t({_WORDS})\t)|\b({_WORDS.upper()})\b"
 )
+_LEVEL_LETTER = re.compile(r"([IWEF])\d{4} \d\d:\d\d:|[\d-]{10} [\d:.]+ ([DINWEC]) \| ")
+"""The beginning of a line of glog, and of etcd 3.4."""
 _PREFIX_CHARS = 120
 _TIMED_PREFIX = re.compile(
-    rf"^\s*\[?[\d/-]*[T ]?\d\d:\d\d:\d\d[\d.,]*(?:Z|[+-][\d:]+)?\]? +(?:\[?(?:{_WORDS.upper()})\]? +(?:\| )?)?"
+    r"^\s*\[?(?:(?:[A-Z][a-z]{2} +\d+|[\d/-]*)[T ]?\d\d:\d\d:\d\d[\d.,]*(?:Z|[+-][\d:]+)?|\d\d?:\d\d[AP]M)\]?[ \t]+"
+    rf"(?:\[?(?:{_WORDS.upper()})\]?[ \t]+(?:\| )?|(?:{_WORDS})\t)?"
 )
+_LOGRUS_PREFIX = re.compile(rf"(?:{_WORDS.upper()}) *\[[^\]]*\d[^\]]*\] ")
+"""Such as ``ERRO[0000]``; the brackets hold the seconds since the start, or a time."""
 _TIME = re.compile(r"(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d[.,]\d+(?:Z|[+-]\d\d:?\d\d)?)")
 _LOGGER_NAME = re.compile(r"^[\w./]+: ")
 _EXCEPTION = re.compile(
@@ -53,6 +69,8 @@ def printable(line: str) -> str:
 
 def level_of(line: str) -> LogLevel | None:
     """Return the level that a line states; None if it has none, like the continuation of a message."""
+    if found := _LEVEL_LETTER.match(line):
+        return _LEVEL_BY_LETTER[found[1] or found[2]]
     if found := _LEVEL.search(line, 0, _PREFIX_CHARS):
         return _LEVEL_BY_WORD[found[found.lastindex or 0].lower()]
     return None
@@ -83,5 +101,7 @@ def message_of(line: str) -> str:
             logged = json.loads(line)
             fields = [str(logged[name]) for name in ("msg", "message", "@message", "error") if name in logged]
             return printable(": ".join(fields)) or line
+    if prefix := _LOGRUS_PREFIX.match(line, 0, _PREFIX_CHARS):
+        return " ".join(line[prefix.end() :].split())  # the message is padded, so that its fields are aligned
     text, timed = _TIMED_PREFIX.subn("", line)
     return (_LOGGER_NAME.sub("", text) if timed else text).strip()
