@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 from collections.abc import Sequence
 from pathlib import Path
 
 from confman_tui.core.errors import UsageError
-from confman_tui.systems.launch import LaunchKind, LaunchSpec
+from confman_tui.systems.launch import SHELLS, LaunchKind, LaunchSpec
 
 _FIRST_LINE_BYTES = 256
 _BYTE_ORDER_MARK = b"\xef\xbb\xbf"
 _SHELL_BUILTINS = frozenset({"cd", "export", "source", ".", "set", "unset", "ulimit", "umask", "if", "for", "while"})
+_VARIABLE = re.compile(r"\$\{\w+\}|(?<![^=:/])\$[A-Z_]+\b")
 _WINDOWS_LINE_ENDS = "has Windows line ends (CRLF); convert it, for example with dos2unix"
 
 
@@ -63,7 +65,7 @@ def _first_line(path: Path) -> bytes:
 
 def likely_mistake(words: Sequence[str], launch_folder: Path) -> str:
     """Return advice for a command that has failed, if one of its arguments looks like a known mistake."""
-    is_shell = Path(words[0]).name in ("sh", "bash", "dash", "zsh")
+    is_shell = any(Path(word).name in SHELLS for word in words)
     for word in words[1:]:
         path = word.rpartition("=")[2]
         if os.path.isfile(launch_folder / path):  # noqa: PTH113 (never raises)
@@ -71,6 +73,6 @@ def likely_mistake(words: Sequence[str], launch_folder: Path) -> str:
                 return f"a command runs in a folder of its own, so write {{here}}/{path} for the file beside this one"
             if is_shell and _first_line(Path(path)).endswith(b"\r\n"):
                 return f"{path} {_WINDOWS_LINE_ENDS}"
-        elif "${" in word and not is_shell:
-            return "no shell runs the command, so ${NAME} is not replaced; use {env:NAME}"
+        elif not is_shell and (variable := _VARIABLE.search(word)):
+            return f"no shell runs the command, so {variable[0]} is not replaced; use {{env:NAME}}"
     return ""

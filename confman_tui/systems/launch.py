@@ -12,6 +12,7 @@ from pathlib import Path
 CONFMAN_PROGRAM = "Confman.Api.dll"
 DEFAULT_WARMUP_S = 5.0
 DEFAULT_START_TIMEOUT_S = 60.0
+SHELLS = frozenset(("sh", "bash", "dash", "ash", "ksh", "mksh", "zsh", "fish", "csh", "tcsh"))
 _SECRET_NAME = re.compile(r"(?i)token|secret|passw|credential|key(?![a-z])|auth(?![a-z])")
 _SETTING_NAME = re.compile(
     r"(?:[_.:-]|(?<=[a-z])(?=[A-Z]))(?i:ttl|timeout|interval|lifetime|expiry|duration"

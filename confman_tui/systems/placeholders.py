@@ -4,7 +4,7 @@ becomes a word of its own. Other text in braces, such as JSON or ``${HOME}``, st
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
@@ -14,12 +14,15 @@ BUILT_IN = ("number", "index", "name", "dir", "host", "port", "url", "nodes", "h
 PROXY, RELAY_PREFIX = "proxy", "relay:"
 SETUP_FOLDER, API_KEY_FILE = "setup", "api-key"
 """The folder in which ``setup`` runs, beside the nodes' folders, and the file in it that may get the API key."""
+MAX_LIST_DEPTH = 8
+MAX_FILLED_CHARS = 4_000_000
+"""The limit for all templates of a launch together, once they are filled in for one node of the largest cluster."""
 _PLACEHOLDER = re.compile(
     r"(?a)\{(?P<escaped>\{[\w:]+\})\}"
     r"|(?<!\$)\{(?:(?P<name>(?:relay:)?[A-Za-z_]\w*)\}|env:(?P<variable>[^{}]+)\}|(?P<list>all|others|first|each):)"
 )
 _EACH = "{each:"
-_ASSIGNMENT = re.compile(r"(?as)([A-Za-z_]\w*)=(.*)")
+_ASSIGNMENT = re.compile(r"(?a)[A-Za-z_]\w*=")
 _SECRET_SETTING = re.compile(r"""(?i)(?:token|secret|password|passwd)["']?\s*[:=]\s*["']?([^\s"',]+)""")
 _MIN_SECRET_CHARS = 6
 """A shorter value, such as ``true``, is a switch, and would be hidden in every line."""
@@ -69,12 +72,12 @@ class Placeholders:
 
     def command(self, templates: Sequence[str]) -> Command:
         """Fill in a command, whose first words may set variables: ``NAME=value``."""
-        own = {}
-        while templates and (assignment := _ASSIGNMENT.fullmatch(templates[0])):
-            own[assignment[1]], templates = self.text(assignment[2]), templates[1:]
-        if not templates:
+        at = program_position(templates)
+        if at == len(templates):
             raise TemplateError("must name a program after its variables")
-        return Command(self.words(templates), {**self.variables, **own})
+        assignments = (template.partition("=") for template in templates[:at])
+        own = {name: self.text(value) for name, _, value in assignments}
+        return Command(self.words(templates[at:]), {**self.variables, **own})
 
     def environment(self, templates: Mapping[str, str]) -> dict[str, str]:
         """Fill in variables; a name ``{each:TEXT}`` becomes one variable for each node, with that node's values."""
@@ -108,11 +111,64 @@ class Placeholders:
 
 def _closing_brace(template: str, start: int) -> int:
     depth = 1
-    for at in range(start, len(template)):
-        depth += {"{": 1, "}": -1}.get(template[at], 0)
+    while (end := template.find("}", start)) >= 0:
+        depth += template.count("{", start, end) - 1
         if depth == 0:
-            return at
+            return end
+        start = end + 1
     raise TemplateError("a list such as {all:…} lacks its closing brace")
+
+
+def program_position(command: Sequence[str]) -> int:
+    """Return the index of a command's first word that is no ``NAME=value``; the command's length if there is none."""
+    return next((at for at, word in enumerate(command) if not _ASSIGNMENT.match(word)), len(command))
+
+
+def check_size(spec: LaunchSpec, nodes: int) -> None:
+    """Raise TemplateError if the launch's lists are nested too deeply, or if its templates would get too long in a
+    cluster of this size. Nothing is filled in, since each level of lists multiplies the text."""
+    given = {name: len(value) for name, value in spec.variables.items()}
+    longest_given = max(given.values(), default=0)
+
+    def size_in_env(template: str) -> int:
+        return _filled_size(template, nodes, lambda _: longest_given)
+
+    total = 0
+    sizes = {}
+    for name, value in spec.env.items():
+        sizes[name] = size_in_env(value)
+        total += size_in_env(name) + sizes[name] * (nodes if name.startswith(_EACH) else 1)
+    sizes |= given
+    longest = max(sizes.values(), default=0)  # for a variable whose name has a placeholder
+    for template in (*spec.command, *spec.setup, *spec.after_start, *spec.files.values()):
+        total += _filled_size(template, nodes, lambda name: sizes.get(name, longest))
+    if total > MAX_FILLED_CHARS:
+        raise TemplateError(
+            f"with {nodes} nodes, its placeholders would take about {total:,} characters; "
+            f"at most {MAX_FILLED_CHARS:,} are allowed"
+        )
+
+
+def _filled_size(template: str, nodes: int, size_of_variable: Callable[[str], int], depth: int = 0) -> int:
+    """Estimate the characters that are read and written to fill in a template. A node's value counts as long as its
+    placeholder."""
+    if depth > MAX_LIST_DEPTH:
+        raise TemplateError(
+            f"lists such as {{all:…}} are nested too deeply; at most {MAX_LIST_DEPTH} levels are allowed"
+        )
+    size = 0
+    at = 0
+    while found := _PLACEHOLDER.search(template, at):
+        size += found.end() - at
+        at = found.end()
+        if found["variable"]:
+            size += size_of_variable(found["variable"])
+        elif found["list"]:
+            end = _closing_brace(template, at)
+            item = 1 + _filled_size(template[at:end], nodes, size_of_variable, depth + 1)
+            size += end - at + (item if found["list"] == "first" else item * nodes)
+            at = end + 1
+    return size + len(template) - at
 
 
 def node_values(

@@ -101,7 +101,7 @@ def test_a_failed_start_keeps_the_logs_without_filled_in_secrets(tmp_path):
         (f"{sys.executable} node", b"", "write {here}/node"),
         ("'.\\node'", b"", "is a Windows path"),
         ("export A", b"", "no shell runs the command, so export"),
-        ("./node ${HOME}", b"#!/bin/sh\nexit 1\n", "is not replaced"),
+        ("./node '${HOME}'", b"#!/bin/sh\nexit 1\n", "is not replaced"),
     ],
 )
 def test_a_habit_that_does_not_work_is_named(tmp_path, command, script, said):
@@ -133,6 +133,12 @@ def test_a_habit_that_does_not_work_is_named(tmp_path, command, script, said):
             "Caused by: a.BindException: in use",
         ),
         ("Error: in use\n    at listen (net:1)\n}\n\nNode.js v20.1.0\n", "Error: in use"),
+        ("ERRO[0000] no journal      file=a\nINFO[0001] stopped\n", "no journal file=a; its last line: stopped"),
+        ("\x1b[31mFATA\x1b[0m[2026-01-01T00:00:00Z] no disk\nINFO[0001] stopped\n", "no disk"),
+        ("PANI[0000] no disk\npanic: (*logrus.Entry) 0xc000\n\ngoroutine 1 [running]:\n", "no disk"),
+        ("3:04PM PNC no disk\n3:04PM INF stopped\n", "no disk"),
+        ("2026-01-01T00:00:00.000Z\tfatal\tno disk\n2026-01-01T00:00:00.000Z\tinfo\tstopped\n", "no disk"),
+        ("Jan  2 15:04:05.000 ERR no disk\nJan  2 15:04:05.000 INF stopped\n", "no disk; its last line: stopped"),
         ("usage: 3 of 4 GB\nopening\nFATAL no space\n", "FATAL no space"),
     ],
 )

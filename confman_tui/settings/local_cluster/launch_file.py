@@ -25,10 +25,14 @@ from confman_tui.systems.launch import (
     confman_launch,
     etcd_launch,
 )
-from confman_tui.systems.placeholders import BUILT_IN, TemplateError, node_values, placeholders_of
+from confman_tui.systems.placeholders import BUILT_IN, TemplateError, check_size, node_values, placeholders_of
 
 FORMAT_VERSION = 1
+MAX_LAUNCHED_NODES = 9
 MAX_EXTRA_PORTS = 16
+MAX_COMMAND_CHARS = 100_000
+MAX_MARK_CHARS = 10_000
+_MAX_TIME_CHARS = 100
 _ALLOWED = f"a folder with {CONFMAN_PROGRAM}, an etcd program, or a launch file (.toml)"
 _SAMPLE_SECRET = "\0secret"
 """Stands for ``{secret}`` when the templates are checked; no template can contain it."""
@@ -46,6 +50,7 @@ def load_launch(source: str, variables: Mapping[str, str] | None = None) -> Laun
     spec = _spec_at(path).with_variables(variables or {})
     if spec.kind is LaunchKind.FILE:
         try:
+            check_size(spec, MAX_LAUNCHED_NODES)
             _check_templates(spec)
         except ValueError as error:
             raise UsageError(f"{path}: {error}") from None
@@ -159,8 +164,18 @@ def _boolean(value: object) -> bool:
     return values.boolean(_scalar(value))
 
 
+def _within(max_chars: int, text: str) -> str:
+    if len(text) > max_chars:
+        raise ValueError(f"has {len(text):,} characters; at most {max_chars:,} are allowed")
+    return text
+
+
 def _command(value: object) -> tuple[str, ...]:
-    words = tuple(map(_scalar, value)) if isinstance(value, list) else split_command(_string(value))
+    if isinstance(value, list):
+        words = tuple(map(_scalar, value))
+        _within(MAX_COMMAND_CHARS, " ".join(words))
+    else:
+        words = split_command(_within(MAX_COMMAND_CHARS, _string(value)))
     if not words or not words[0]:
         raise ValueError("must name a program")
     return words
@@ -200,6 +215,7 @@ def _files(value: object) -> dict[str, str]:
 
 def _marks(value: object) -> tuple[str, ...]:
     patterns = _strings(value)
+    _within(MAX_MARK_CHARS, "".join(patterns))
     for pattern in patterns:
         try:
             matches_everything = re.compile(pattern).search("") is not None
@@ -219,8 +235,8 @@ _PARSER_BY_KEY: Mapping[str, Callable[[object], object]] = {
     "setup": _command,
     "after_start": _command,
     "setup_needs_leader": _boolean,
-    "start_timeout": lambda value: values.seconds(1.0, 3600.0, "1 s to 1 h")(_scalar(value)),
-    "warmup": lambda value: BY_NAME["warmup"].parse(_scalar(value)),
+    "start_timeout": lambda value: values.seconds(1.0, 3600.0, "1 s to 1 h")(_within(_MAX_TIME_CHARS, _scalar(value))),
+    "warmup": lambda value: BY_NAME["warmup"].parse(_within(_MAX_TIME_CHARS, _scalar(value))),
     "marks": _marks,
     "env": _table,
     "files": _files,

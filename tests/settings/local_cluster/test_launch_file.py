@@ -107,6 +107,37 @@ def test_a_wrong_file_gets_one_sentence(tmp_path, text, words):
 
 
 @pytest.mark.parametrize(
+    ("text", "words"),
+    [
+        (MINIMAL.replace("{port}", "{all:" * 40 + "}" * 40), "at most 8 levels"),
+        (MINIMAL + f'[files]\na = "{"{first:" * 1000}{"}" * 1000}"', "at most 8 levels"),
+        (MINIMAL + f'[env]\nA = "{"{all:" * 8}x{"}" * 8}"', "at most 4,000,000"),
+        (MINIMAL + f'[env]\nA = "{"a" * 10_000}"\n[files]\na = "{"{env:A}" * 10_000}"', "at most 4,000,000"),
+        (MINIMAL.replace("{port}", "a " * 60_000), "command: .*at most 100,000"),
+        (MINIMAL + f'marks = ["{"a" * 20_000}"]', "marks: .*at most 10,000"),
+        (MINIMAL + f'warmup = "{"1s" * 100_000}x"', "warmup: .*at most 100"),
+    ],
+    ids=lambda value: value[-20:],
+)
+def test_a_file_that_would_take_too_long_is_told_the_limit(tmp_path, text, words):
+    with pytest.raises(UsageError, match=words):
+        load_launch(launch_file(tmp_path, text))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        MINIMAL + "\n" * 300_000,
+        f'system = "etcd"\ncommand = """server{" #" * 45_000}"""',
+        MINIMAL.replace("{port}", "{first:" * 5 + "{all:{others:{all:{port}}}}" + "}" * 5),
+    ],
+    ids=["blank lines", "comments", "eight levels"],
+)
+def test_a_file_within_the_limits_is_read(tmp_path, text):
+    assert load_launch(launch_file(tmp_path, text)).command[0] == "server"
+
+
+@pytest.mark.parametrize(
     ("name", "words"), [(".", "has no Confman.Api.dll"), ("gone", "does not exist"), ("notes", "is not executable")]
 )
 def test_a_wrong_path_is_told_what_is_allowed(tmp_path, name, words):

@@ -8,6 +8,10 @@ from confman_tui.core.errors import UsageError
 from confman_tui.settings.local_cluster.launch_file import load_launch
 
 
+def literal(text):
+    return f"'''{text} '''"
+
+
 def command_of(folder, toml_value):
     (folder / "a.toml").write_bytes(f'system = "consul"\ncommand = {toml_value}\n'.encode())
     return list(load_launch(str(folder / "a.toml")).command)
@@ -21,7 +25,16 @@ def command_of(folder, toml_value):
         ("'''s \\\n -a \\  \n # -b \\\n -c\\\n -d'''", ["s", "-a", "-c", "-d"]),
         ("'''s \\\r\n -a\r\n -b'''", ["s", "-a", "-b"]),
         ("\"exec s ~/a '~/b' ''\"", ["s", f"{Path.home()}/a", "~/b", ""]),
-        ("'''A={secret} sh -c \"a | b $A\" '>' ${B} '''", ["A={secret}", "sh", "-c", "a | b $A", ">", "${B}"]),
+        ("'''A={secret} sh -c \"a | b $A\" '>' '${B}' '''", ["A={secret}", "sh", "-c", "a | b $A", ">", "${B}"]),
+        (
+            literal('nice /bin/bash -o pipefail -ec "s ${A} $(b)"'),
+            ["nice", "/bin/bash", "-o", "pipefail", "-ec", "s ${A} $(b)"],
+        ),
+        (
+            literal(r"""s '$A' "\$A" \$A "a$" "$"A "${a.b}" "\"a\\" """),
+            ["s", "$A", "$A", "$A", "a$", "$A", "${a.b}", '"a\\'],
+        ),
+        ('["s", "$A"]', ["s", "$A"]),
     ],
 )
 def test_words(tmp_path, value, words):
@@ -35,6 +48,17 @@ def test_words(tmp_path, value, words):
         ('"s 2>/dev/null"', "2> means nothing"),
         ('"a; s"', "; means nothing"),
         ('"s --data $HOME/a"', r"\$HOME is not replaced"),
+        (literal('s --data "$A/{name}"'), r"\$A is not replaced"),
+        (literal('s --data="it\'s $A"'), r"\$A is not replaced"),
+        (literal('s "${A}"'), r"\$\{A\} is not replaced"),
+        (literal("s ${A:-b}"), "is not replaced"),
+        (literal('B="$A" s'), "is not replaced"),
+        (literal('s "$(nproc)"'), "is not replaced"),
+        (literal('s -c "$A"'), "is not replaced"),
+        (literal('sh s.sh "$A"'), "is not replaced"),
+        (literal('sh -c "s $1" sh "$A"'), "is not replaced"),
+        ('"s"\nsetup = ' + literal('s "$A"'), "setup: .*is not replaced"),
+        ('"s"\nafter_start = ' + literal('s "$A"'), "after_start: .*is not replaced"),
         ('"s $(nproc)"', r"\$\( is not replaced"),
         ("'.\\bin\\server'", "Windows path"),
         ('".\\target\\release"', "Windows path"),
