@@ -60,8 +60,21 @@ def signal_trees(trees: Sequence[tuple[Path, int | None]], number: int) -> list[
     return found
 
 
+def program_with_hidden_sockets(folder: Path, group: int | None) -> str:
+    """Return the name of a node's process whose sockets this user may not list; empty if there is none. Linux hides
+    those of a program that has a file capability or is setuid, even from the user who has started it."""
+    for process in processes_of(folder, group):
+        with suppress(psutil.Error, OSError):
+            try:
+                process.net_connections("tcp")
+            except psutil.AccessDenied:
+                if is_alive(process):
+                    return str(process.name())
+    return ""
+
+
 class SocketOwners:
-    """Finds the node whose processes own a TCP socket. It needs no privileges, because they are the user's own."""
+    """Finds the node whose processes own a TCP socket, unless `program_with_hidden_sockets` names them."""
 
     def __init__(self, cluster_folder: Path) -> None:
         self._folder = cluster_folder

@@ -9,6 +9,7 @@ from confman_tui.launch.data_folder import DataFolder
 from confman_tui.launch.links.link_states import RelayPlan
 from confman_tui.launch.links.relayed_links import RelayedLinks
 from confman_tui.launch.node_processes import NodeProcess, ProcessCluster
+from confman_tui.launch.process_tree import program_with_hidden_sockets
 
 
 class RelayedCluster(ProcessCluster):
@@ -93,8 +94,19 @@ class RelayedCluster(ProcessCluster):
                 raise FaultRefusedError(f"a link fault needs a relay, and this {self.title} was started without one")
             for node in nodes:
                 if not self._links.carries_traffic_of(self._find_node(node).name):
-                    raise FaultRefusedError(
-                        f"no traffic between {node} and its peers has passed the relay, so its links can't be cut or "
-                        "slowed: each node must advertise its {relay:NAME} port, or call its peers through {proxy}"
-                    )
+                    raise FaultRefusedError(self._why_no_traffic(node))
             return self._links
+
+    def _why_no_traffic(self, node: str) -> str:
+        if any(entrance.caller is None for entrance in self._relay_plan().entrances):
+            hidden = (program_with_hidden_sockets(each.folder, each.group) for each in self._nodes.values())
+            if program := next(filter(None, hidden), ""):
+                return (
+                    f"the links of {node} can't be cut or slowed, because the relay has no permission to see the "
+                    f"sockets of {program}, as happens if a program has a file capability (see getcap) or is setuid: "
+                    "launch a plain copy of it, made with cp"
+                )
+        return (
+            f"no traffic between {node} and its peers has passed the relay, so its links can't be cut or "
+            "slowed: each node must advertise its {relay:NAME} port, or call its peers through {proxy}"
+        )

@@ -1,7 +1,12 @@
 """Link faults on a Confman build, whose stand-in calls its peers with curl: an ordinary client of ``http_proxy``."""
 
 import json
+import os
+import re
 import shutil
+import subprocess
+import sys
+from pathlib import Path
 
 import pytest
 
@@ -10,7 +15,7 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.launch.launched import LaunchedCluster
 from confman_tui.launch.ports import free_ports
 from confman_tui.settings.local_cluster.launch_file import load_launch
-from tests.support.launches import confman_build
+from tests.support.launches import confman_build, write_program
 from tests.support.needed_programs import missing
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -101,3 +106,36 @@ def test_faults_and_latency_are_refused_if_the_traffic_bypasses_the_relay(build)
             cluster.wait_ready(DEADLINE_S)
         with pytest.raises(FaultRefusedError, match=r"no traffic .* has passed the relay"):
             cluster.isolate(cluster.urls[0])
+
+
+HIDDEN_NODE = """
+import ctypes, pathlib, time
+
+PR_SET_DUMPABLE = 4
+ctypes.CDLL(None).prctl(PR_SET_DUMPABLE, 0, 0, 0, 0)  # as the kernel does for a program with a file capability
+pathlib.Path("hidden").touch()
+time.sleep(600)
+"""
+CHECK_LINKS = """
+import sys
+from confman_tui.launch.launched import LaunchedCluster
+from confman_tui.settings.local_cluster.launch_file import load_launch
+from tests.support.waiting import wait_for
+
+with LaunchedCluster(load_launch(sys.argv[1]), nodes=2, relay=True) as cluster:
+    wait_for(lambda: all((folder / "hidden").exists() for folder in cluster.node_folders.values()), "hidden nodes")
+    cluster.check_links(cluster.urls[0])
+"""
+
+
+@pytest.mark.linux
+def test_sockets_that_are_hidden_from_the_relay_are_named_as_the_cause(tmp_path):
+    write_program(tmp_path / "store", HIDDEN_NODE)
+    (tmp_path / "s.toml").write_text('system = "etcd"\ncommand = "./store {relay:port}"')
+    unprivileged = ["setpriv", "--bounding-set", "-sys_ptrace", "--inh-caps", "-all"] if os.geteuid() == 0 else []
+    if unprivileged and shutil.which("setpriv") is None:
+        missing("no setpriv on the PATH")
+    command = [*unprivileged, sys.executable, "-c", CHECK_LINKS, str(tmp_path / "s.toml")]
+    repository = Path(__file__).parents[3]
+    done = subprocess.run(command, cwd=repository, capture_output=True, text=True, timeout=2 * DEADLINE_S, check=False)
+    assert re.search(r"sockets of store, .*file capability.*plain copy", done.stderr), done.stderr
