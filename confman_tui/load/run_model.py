@@ -419,6 +419,8 @@ class RunOutcome(AllPercentiles):
     """The highest number of users that a locustfile's load shape reached; None without a shape."""
     error_causes: Mapping[str, Cause] = field(default_factory=dict)
     """The cause of each of the ``error_texts``."""
+    reset_ignored: bool = False
+    """Whether a locustfile reset Locust's statistics during the run, which these totals don't follow."""
 
     @property
     def rps(self) -> float:

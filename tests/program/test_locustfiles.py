@@ -39,6 +39,7 @@ class Idle(HttpUser):
 """
 RAMP = "class Ramp(LoadTestShape):\n    def tick(self): return 2, 2\n"
 REQUIRED = "events.init_command_line_parser.add_listener(lambda parser: parser.add_argument('--mine', required=True))\n"
+BROKEN_PARSER = REQUIRED.replace("required=True", "default={}['absent']")
 
 
 def write(folder, text, name="own.py"):
@@ -186,6 +187,48 @@ def test_several_workers_have_one_master_that_prepares_sends_messages_and_sees_a
     assert f"requests {row['requests']}\n" in (tmp_path / "results/small-own_output.log").read_text()
 
 
+EARLY_EVENTS = """
+import locust.runners
+
+locust.runners.CPU_MONITOR_INTERVAL = 0.01
+state = {}
+
+@events.init.add_listener
+def prepare(environment, **_):
+    environment.runner.register_message("hello", lambda **_: open("greeted", "a").write("x"))
+    time.sleep(0.1)
+    state["ready"] = True
+    events.report_to_master.add_listener(lambda data, **_: data.update(mine=1))
+    events.worker_connect.add_listener(lambda client_id: environment.runner.send_message("hello", None, client_id))
+
+for event in (events.report_to_master, events.usage_monitor, events.heartbeat_received):
+    event.add_listener(lambda **_: state["ready"])
+events.worker_report.add_listener(lambda data, **_: data["mine"])
+"""
+
+
+def test_no_event_or_message_comes_before_init(node, tmp_path):
+    write(tmp_path, IDLE + EARLY_EVENTS)
+    done, row = headless(node.urls[0], tmp_path, "--users", "2", "--workers", "2")
+    assert (finding(row, "locustfile")["status"], (tmp_path / "greeted").read_text()) == ("passed", "xx"), done.stderr
+
+
+@pytest.mark.parametrize(
+    ("event", "reset", "workers", "status"),
+    [
+        ("spawning_complete", "reset_all()", "1", "warning"),
+        ("worker_report", "clear_all()", "2", "warning"),
+        ("test_start", "reset_all()", "2", "passed"),
+    ],
+)
+def test_a_reset_of_the_statistics_is_a_warning_once_users_run(node, tmp_path, event, reset, workers, status):
+    listener = f"events.{event}.add_listener(lambda **_: environment.stats.{reset})"
+    write(tmp_path, f"{IDLE}@events.init.add_listener\ndef prepare(environment, **_):\n    {listener}\n")
+    done, row = headless(node.urls[0], tmp_path, "--users", "2", "--workers", workers, "--duration", "4")
+    found = finding(row, "locustfile")
+    assert (found["status"], "--warmup" in found["summary"]) == (status, status == "warning"), done.stderr
+
+
 @pytest.mark.slow
 def test_stock_locust_does_the_same_with_two_processes(node, tmp_path):
     write(tmp_path, DISTRIBUTED)
@@ -324,6 +367,8 @@ def test_exceptions_are_counted_with_their_tracebacks_and_fail_the_run(node, tmp
         (IDLE + RAMP, "--workers 2", "a load shape (Ramp) runs in one worker"),
         (IDLE + RAMP, "-- --reset-stats", "--reset-stats is not supported with a load shape"),
         (IDLE + REQUIRED, "", "the following arguments are required: --mine"),
+        (IDLE + BROKEN_PARSER, "-- --mine a", "own.py:9: KeyError: 'absent'"),
+        (IDLE + BROKEN_PARSER, "", "own.py:9: KeyError: 'absent'"),
         (IDLE, "-- --tgas a", "unrecognized arguments: --tgas"),
         (IDLE, "-- Idel", "Unknown User(s): Idel"),
         (IDLE, "-- --list", "option --list runs no load"),

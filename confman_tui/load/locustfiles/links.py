@@ -78,10 +78,14 @@ class WorkerLink:
     """A worker's end of its link. It holds back the master's orders while the worker can't follow them."""
 
     def __init__(self, fd: int) -> None:
+        self.init_began = Event()
+        """Set just before the file's ``init`` listeners, which register the handlers of its own messages."""
+        self.initialized = Event()
         self.run_began = Event()
         self.stopping: Any = None
         """The greenlet that stops the worker's users at the run's end; None before that."""
         self._link = _Link(fd)
+        self._is_connected = False
         self.send = self._link.send
 
     def wait_for_master(self) -> None:
@@ -90,6 +94,12 @@ class WorkerLink:
     def recv(self) -> Any:
         while True:
             message = next(self._link.messages, None) or Message("quit", None, "")
+            if message.type == "heartbeat" and not self.initialized.is_set():
+                continue  # waiting would hold back the messages that an ``init`` listener may wait for
+            if message.type == "ack":
+                self._is_connected = True
+            elif self._is_connected:
+                self.init_began.wait()
             if message.type in ("spawn", "stop", "quit"):
                 self.run_began.wait()
                 if self.stopping is not None:

@@ -74,6 +74,10 @@ class RemarkReport(Struct, tag="Remark"):
     text: str
 
 
+class ResetIgnored(Struct, tag=True):
+    """The locustfile has reset Locust's statistics, but the run's results keep the earlier requests."""
+
+
 class SecondReport(Struct, tag=True):
     """A worker's counts for second ``number`` of the run (from 1)."""
 
@@ -106,6 +110,7 @@ Message = (
     | StartUsers
     | UsersStopping
     | RemarkReport
+    | ResetIgnored
     | EndRun
     | UseTargets
     | TroubleSeen

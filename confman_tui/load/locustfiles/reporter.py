@@ -11,7 +11,14 @@ from locust.runners import STATE_CLEANUP, STATE_STOPPED
 from confman_tui.core.clock import now
 from confman_tui.load.base_run import LAST_SECOND_EXTENSION_S, TICK_S
 from confman_tui.load.locustfiles.meter import Meter
-from confman_tui.load.locustfiles.protocol import Message, RemarkReport, SecondReport, TaskErrorsReport, UsersStopping
+from confman_tui.load.locustfiles.protocol import (
+    Message,
+    RemarkReport,
+    ResetIgnored,
+    SecondReport,
+    TaskErrorsReport,
+    UsersStopping,
+)
 from confman_tui.load.locustfiles.task_errors import TaskErrorCounter
 from confman_tui.load.metrics.cpu_wait import WorkerCpu
 from confman_tui.load.metrics.stalls import STALL_THRESHOLD_S, oldest_s
@@ -25,6 +32,8 @@ class Reporter:
     def __init__(
         self, name: str, runner: Any, meter: Meter, errors: TaskErrorCounter, send: Callable[[Message], None]
     ) -> None:
+        self.has_ignored_reset = False
+        """Whether the file has reset Locust's statistics since the last report."""
         self._name = name
         self._runner = runner
         self._meter = meter
@@ -82,6 +91,7 @@ class Reporter:
         if end > recorder.second_start or recorder.pending_requests:
             self._report(end, max(self._second_number + 1, ceil(end - self._started - LAST_SECOND_EXTENSION_S)))
         self._report_errors()
+        self._report_ignored_reset()
 
     def _report(self, at: float, number: int) -> None:
         second, stats = self._meter.close_second(at, self._users, self._lag_s)
@@ -90,9 +100,15 @@ class Reporter:
         second.start, second.end = second.start + self._clock_offset_s, second.end + self._clock_offset_s
         self._report_errors()
         self._send(SecondReport(number, second, stats))
+        self._report_ignored_reset()
         if (kind := self._meter.unclassified_type) and not self._remarked:
             self._remarked = True
             self._send(RemarkReport(f"requests of the type '{kind}' count as writes; report a read with the type READ"))
+
+    def _report_ignored_reset(self) -> None:
+        if self.has_ignored_reset:
+            self.has_ignored_reset = False
+            self._send(ResetIgnored())
 
     def _report_errors(self) -> None:
         errors = [(key[0], error) for key, error in self._errors.errors.items()]

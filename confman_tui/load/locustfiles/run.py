@@ -21,6 +21,7 @@ from confman_tui.load.locustfiles.protocol import (
     LocustfileFinished,
     LocustfileLoaded,
     RemarkReport,
+    ResetIgnored,
     SecondReport,
     StartUsers,
     TaskErrorsReport,
@@ -55,6 +56,7 @@ class LocustfileRun(BaseRun):
         self._stopping_workers: set[str] = set()
         self._exits: list[LocustfileFinished] = []
         self._remarks: set[str] = set()
+        self._reset_ignored = False
         self._peak_users = 0
         self._problems: list[str] = []
         self._kill_at = float("inf")
@@ -175,6 +177,7 @@ class LocustfileRun(BaseRun):
             locustfile_exit_code=max((abs(one.exit_code) for one in self._exits if one.set_by_file), default=0),
             locust_exit_code=max((abs(one.exit_code) for one in self._exits), default=0),
             errors_accepted=bool(self._exits) and all(one.set_by_file and not one.exit_code for one in self._exits),
+            reset_ignored=self._reset_ignored,
             shape_users=self._peak_users if self._loaded.shape else None,
         )
 
@@ -223,6 +226,8 @@ class LocustfileRun(BaseRun):
             case RemarkReport(text) if text not in self._remarks:
                 self._remarks.add(text)
                 self._on_notice(f"{self._plan.scenario}: {text}")
+            case ResetIgnored():
+                self._reset_ignored = True
             case TroubleSeen(what=what):
                 self._report_trouble(what)
             case TaskErrorsReport(errors):

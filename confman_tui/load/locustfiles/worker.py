@@ -18,14 +18,14 @@ import gevent
 import gevent.socket
 from gevent.event import Event
 from gevent.lock import Semaphore
-from locust.runners import STATE_CLEANUP
+from locust.runners import STATE_CLEANUP, STATE_INIT
 
 from confman_tui.core.child_process.inside import EXIT_ORPHANED
 from confman_tui.core.clock import now
 from confman_tui.core.environment import secret_values
 from confman_tui.core.errors import UsageError
 from confman_tui.load.locust_support import locust_hacks
-from confman_tui.load.locustfiles import loader, protocol
+from confman_tui.load.locustfiles import listeners, loader, protocol
 from confman_tui.load.locustfiles.links import MasterLinks, WorkerLink
 from confman_tui.load.locustfiles.meter import Meter
 from confman_tui.load.locustfiles.options import LocustOptions, command_line
@@ -66,6 +66,7 @@ class LocustfileWorker:
         self._to_master = WorkerLink(*job.links) if job.links and not job.is_master else None
         self._options = LocustOptions(job.plan, "master" if job.is_master else "worker" if job.links else None)
         self._last_listeners: list[tuple[Any, Callable[..., None]]] = []
+        self._initialized = self._to_master.initialized if self._to_master else Event()
         self._stop_requested = Event()
         self._logged_error = ""
         self._began = self._locust_shut_down = False
@@ -89,7 +90,9 @@ class LocustfileWorker:
         loader.prepare_import(self._job)
         events: Any = locust.events
         events.init_command_line_parser.add_listener(self._on_parser)
+        listeners.raise_listener_errors(events.init_command_line_parser)
         events.init.add_listener(self._before_init)
+        listeners.hold_periodic_events(events, self._initialized)
         # Locust's closing table has a line for each name, and would push the file's own output out of the log.
         table_log = logging.getLogger("locust.stats_logger")
         events.quitting.add_listener(lambda **_: setattr(table_log, "disabled", True))  # this event fires in reverse
@@ -143,6 +146,9 @@ class LocustfileWorker:
         errors.listen(environment.events)
         environment.events.request.add_listener(meter.on_request)
         environment.events.spawning_complete.add_listener(self._on_spawning_complete)
+        listeners.watch_stats_resets(environment.stats, self._on_stats_reset)
+        if self._to_master is not None:
+            self._to_master.init_began.set()
 
     def _description(self) -> LocustfileLoaded:
         plan, environment, shape = self._job.plan, self._environment, self._environment.shape_class
@@ -163,6 +169,7 @@ class LocustfileWorker:
 
     def _after_init(self, **_: Any) -> None:
         """Wait for the run's beginning; Locust starts the users when this returns."""
+        self._initialized.set()
         remarks = self._placement.record_class_hosts()
         self._options.restore(self._environment.parsed_options)
         if self._to_workers is not None:
@@ -182,6 +189,12 @@ class LocustfileWorker:
     def _on_spawning_complete(self, **_: Any) -> None:
         if self._environment.reset_stats:
             self._reporter.drop_unreported()
+
+    def _on_stats_reset(self) -> None:
+        """Report a reset that would drop requests under Locust; one before the first request changes nothing."""
+        environment = self._environment
+        if self._began and (environment.runner.state != STATE_INIT or environment.stats.total.num_requests):
+            self._reporter.has_ignored_reset = True
 
     def _handle_messages(self) -> None:
         while True:
