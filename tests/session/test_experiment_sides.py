@@ -12,6 +12,8 @@ from tests.support.experiments import plan_of
 from tests.support.launches import write_program
 
 LAUNCH = 'system = "etcd"\ncommand = "./run {port} --config={here}/node.conf --log {here}/node.log"\n'
+ELF = "\x7fELF"
+SH = "#!/bin/sh\n"
 
 
 @pytest.fixture(autouse=True)
@@ -19,14 +21,27 @@ def builds(tmp_path, monkeypatch):
     """``old`` and ``new`` are copies: of a launch file with a script and a server, an etcd, and a Confman build."""
     monkeypatch.chdir(tmp_path)
     old = tmp_path / "old"
-    write_program(old / "run", "import os\nos.execv(os.path.dirname(__file__) + '/server', [])")
     write_program(old / "server", "1")
+    write_files(old, {"run": '#!/bin/sh\nexec "$(dirname "$0")/server" "$@"\n'})
     write_program(old / "etcd", "1")
     (old / "build").mkdir()
     for name in ("node.conf", "build/Confman.Api.dll", "build/DotNext.dll", "notes.txt"):
         (old / name).write_text("1")
     (old / "s.toml").write_text(LAUNCH.replace(" --log {here}/node.log", ""))
     shutil.copytree(old, tmp_path / "new")
+
+
+def write_files(folder, files):
+    for name, text in files.items():
+        path = Path(folder, name)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        path.chmod(0o755 if text.startswith(("#!", ELF)) else 0o644)
+
+
+def write_sides(command, files, rest=""):
+    for side in ("old", "new"):
+        write_files(side, {**files, "s.toml": f"system = 'etcd'\ncommand = '''{command} '''\n{rest}"})
 
 
 def differences(line):
@@ -68,6 +83,67 @@ def test_each_file_of_a_program_makes_a_difference_and_may_not_change(spec, file
     append(f"new/{file}")
     assert [side.changed_file() for side in before.identities.values()] == [None, Path("new", file).absolute()]
     assert [one[0] for one in differences(f"old/{spec} new/{spec}")] == ["program"]
+
+
+@pytest.mark.parametrize(
+    ("command", "files", "rest"),
+    [
+        ("LOG=info A=1 ./real", {}, ""),
+        ("env X=1 nice {here}/real", {}, ""),
+        ("PATH={here} real", {}, ""),
+        ("{env:BIN}", {}, "[env]\nBIN = './real'"),
+        ("./node-{number}", {"node-1": ELF, "node-2": ELF, "node-3": SH + "exec ${0%/*}/real"}, ""),
+        ("sh -c 'exec {here}/real {port}'", {}, ""),
+        ("sh start", {}, "[files]\nstart = 'exec {here}/real'"),
+        ("sh {here}/start.sh", {"start.sh": 'cd "$(dirname "$0")" && exec ./real'}, ""),
+        ("./bin/outer", {"bin/outer": SH + "exec ${0%/*}/inner", "bin/inner": SH + "exec ${0%/*}/../real"}, ""),
+        ("python3 {here}/main.py", {"main.py": "import helper", "helper.py": "run('real')"}, ""),
+        ("./server", {}, "setup = 'A=1 ./real'"),
+    ],
+)
+def test_a_program_is_found_however_it_is_started(command, files, rest):
+    write_sides(command, {"real": ELF, **files}, rest)
+    side = plan_of("old/s.toml new/s.toml").identities["B"]
+    append("new/real")
+    assert side.changed_file().resolve() == Path("new/real").resolve()
+    assert differences("old/s.toml new/s.toml")[0][0] == "program"
+
+
+@pytest.mark.parametrize(
+    ("command", "files", "unseen"),
+    [
+        ("./start", {"start": SH + 'cd "$(dirname "$0")"; exec "bin/$NAME"'}, "bin/store"),
+        ("./bin/start", {"bin/start": SH + 'cd "${0%/*}/.."; exec python3 -m store'}, "store/__main__.py"),
+        ("python3 {here}/bin/main.py", {"bin/main.py": "load(Path(__file__).parents[1])"}, "store.py"),
+        ("python3 {here}/main.py", {"main.py": "import store.raft", "store/__init__.py": ""}, "store/raft.py"),
+        ("./venv/bin/python -m store", {"venv/bin/python": ELF}, "venv/lib/store.py"),
+        ("java -jar {here}/app.jar", {"app.jar": "PK"}, "lib/raft.jar"),
+        ("env -C / -- true --manifest-path {here}/Cargo.toml", {"Cargo.toml": ""}, "src/main.rs"),
+        ("./bin/store", {"bin/store": ELF + "$ORIGIN/../lib"}, "lib/libraft.so"),
+        ("./launcher", {"launcher": ELF}, "libexec/store"),
+    ],
+)
+def test_equal_files_that_may_load_others_are_not_called_the_same(command, files, unseen):
+    write_sides(command, {**files, unseen: ELF})
+    append(f"new/{unseen}")
+    plan = plan_of("old/s.toml new/s.toml")
+    assert (plan.experiment.is_aa_test, plan.experiment.may_be_aa_test) == (False, True)
+    assert "is unknown" in plan.announcement
+    assert plan_of("old/s.toml old/s.toml").experiment.is_aa_test
+
+
+@pytest.mark.parametrize(
+    ("command", "files"),
+    [
+        ("LOG=info ./real", {"real": ELF}),
+        ("nice {here}/real", {"real": SH + 'exec /bin/true "$1"'}),
+        ("python3 {here}/main.py", {"main.py": "import helper", "helper.py": "serve(sys.argv[1])"}),
+    ],
+)
+def test_copies_that_load_nothing_else_are_the_same(command, files):
+    write_sides(command, files)
+    append("new/notes.txt")
+    assert plan_of("old/s.toml new/s.toml").experiment.is_aa_test
 
 
 @pytest.mark.parametrize("file", ["new/s.toml", "own.py"])

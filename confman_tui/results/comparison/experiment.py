@@ -25,6 +25,7 @@ from confman_tui.results.reasons.excuses import as_counted_by
 from confman_tui.results.verdict import State, Verdict, reasons_of, verdict_from_reasons, verdict_of_reasons
 
 _AA_TEST = Reason("A/A test")
+_NO_KNOWN_DIFFERENCE = Reason("no known difference")
 
 
 @dataclass(frozen=True)
@@ -93,6 +94,8 @@ class ExperimentResult:
             yield ExitReason(EXIT_REGRESSION, f"worse: {worse_metrics_text(self.comparisons)}", Reason(word))
         if experiment.is_aa_test and not experiment.same_spec:
             yield ExitReason(unproven, words.differences_text(experiment), _AA_TEST)
+        if experiment.may_be_aa_test and experiment.fail_on_worse:
+            yield ExitReason(EXIT_OK, words.differences_text(experiment), _NO_KNOWN_DIFFERENCE)
         if len(experiment.pairs) < experiment.planned_pairs:
             text = f"{Reason.STOPPED_EARLY}, after {len(experiment.pairs)} of {experiment.planned_pairs} pairs"
             yield ExitReason(EXIT_OK, text, Reason.STOPPED_EARLY)

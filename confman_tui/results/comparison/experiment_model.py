@@ -127,7 +127,12 @@ class Experiment(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def is_aa_test(self) -> bool:
         """Whether the sides are known to be the same."""
-        return bool(self.fingerprints) and not self.differences
+        return len(set(self.fingerprints)) == 1 and not self.differences
+
+    @property
+    def may_be_aa_test(self) -> bool:
+        """Whether no difference was found, but the sides may load other files from their different places."""
+        return len(set(self.fingerprints)) > 1 and not self.differences
 
     @property
     def varied_variables(self) -> list[str]:

@@ -105,6 +105,11 @@ def side_text(experiment: Experiment, side: SideName) -> str:
 def differences_text(experiment: Experiment) -> str:
     if experiment.is_aa_test:
         return "this is an A/A test: both sides have the same program, launch file, variables and parameters"
+    if experiment.may_be_aa_test:
+        return (
+            "whether the sides differ is unknown: the files that they name are equal, but may load others from their "
+            "own folders, which were not compared"
+        )
     parts = [_difference_text(one) for one in experiment.differences]
     return f"what differs: {_listed(parts, '; ')}" if parts else ""
 

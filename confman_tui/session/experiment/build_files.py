@@ -10,9 +10,15 @@ import shutil
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
+from confman_tui.systems.launch import SHELLS
+
 _OUTPUT_SUFFIXES = frozenset((".log", ".out", ".pid", ".lock", ".pyc"))
 """Files that nodes write, and that are no part of a build."""
-_CODE_SUFFIXES = frozenset((".py", ".sh", ".js", ".rb", ".jar", ".dll"))
+_SCRIPT_SUFFIXES = frozenset((".py", ".sh", ".js", ".mjs", ".rb", ".pl"))
+_CODE_SUFFIXES = _SCRIPT_SUFFIXES | {".jar", ".class", ".dll", ".so", ".dylib"}
+_MODULE_ENDINGS = (".py", "/__init__.py", ".js", ".rb")
+_MAX_FOLLOWED_FILES = 50
+"""A script in /usr/bin names many of its neighbours."""
 _MAX_SCRIPT_BYTES = 64 * 1024
 
 
@@ -28,26 +34,62 @@ def find_program(word: str, folder: Path, search_path: str | None = None) -> Pat
 
 
 def is_input_file(path: Path) -> bool:
-    return path.suffix not in _OUTPUT_SUFFIXES and os.path.isfile(path)  # noqa: PTH113 (never raises)
+    is_output = path.suffix in _OUTPUT_SUFFIXES and not (path.suffix == ".out" and os.access(path, os.X_OK))
+    return not is_output and os.path.isfile(path)  # noqa: PTH113 (never raises)
 
 
-def files_used_by(file: Path) -> list[Path]:
-    """Return the libraries beside a .NET program, or the programs that a script names by their absolute path or that
-    are beside it. What those load in turn is not found."""
-    if file.suffix == ".dll":
-        return sorted(file.parent.glob("*.dll"))
+def is_code(path: Path) -> bool:
+    return is_input_file(path) and (path.suffix in _CODE_SUFFIXES or ".so." in path.name or os.access(path, os.X_OK))
+
+
+def script_text(file: Path) -> str:
+    """Return the beginning of a script; empty for another file, and for one that can't be read."""
     try:
         with file.open("rb") as stream:
             head = stream.read(_MAX_SCRIPT_BYTES)
     except OSError:
-        return []
-    words = re.findall(r"[\w./+-]+", os.fsdecode(head)) if head.startswith(b"#!") else []
-    named = (path for word in words for path in (file.parent / word, file.parent / word.lstrip("/")))
-    return [
-        path
-        for path in dict.fromkeys(named)
-        if path != file and is_input_file(path) and (path.suffix in _CODE_SUFFIXES or os.access(path, os.X_OK))
-    ]
+        return ""
+    return os.fsdecode(head) if head.startswith(b"#!") or file.suffix in _SCRIPT_SUFFIXES else ""
+
+
+def is_shell_script(file: Path) -> bool:
+    first_line = script_text(file).partition("\n")[0]
+    if not first_line.startswith("#!"):
+        return file.suffix == ".sh"
+    return not SHELLS.isdisjoint(re.split(r"[\s/]", first_line))
+
+
+def code_named_in(text: str, here: Path) -> list[Path]:
+    """Return the programs and scripts whose absolute paths are in a text. Only the folder ``here`` may have blanks."""
+    paths = re.findall(rf"(?:{re.escape(str(here))}|(?<![\w./+}}-]))/[\w./+-]+", text)
+    return list(filter(is_code, map(Path, dict.fromkeys(paths))))
+
+
+def files_used_by(file: Path) -> list[Path]:
+    """Return the libraries beside a .NET program, or the programs and modules that a script names by their absolute
+    path or that are beside it."""
+    if file.suffix == ".dll" or is_input_file(file.parent / f"{file.name}.dll"):
+        return sorted(file.parent.glob("*.dll"))
+    words = dict.fromkeys(re.findall(r"[\w./+-]+", script_text(file)))
+    names = [name for word in words for name in (word, word.lstrip("/"))]
+    if not is_shell_script(file):
+        modules = dict.fromkeys(module for word in words for module in (word, word.partition(".")[0]) if module)
+        names += [module + ending for module in modules for ending in _MODULE_ENDINGS]
+    return [path for path in dict.fromkeys(file.parent / name for name in names) if path != file and is_code(path)]
+
+
+def program_files(program: Path) -> list[Path]:
+    """Return a program, the files that it uses, and those that its scripts use in turn. A name that a script computes
+    is not found."""
+    files = [program]
+    seen = {os.path.realpath(program)}
+    for file in files:
+        if file is program or (file.suffix != ".dll" and len(files) < _MAX_FOLLOWED_FILES):
+            for used in files_used_by(file):
+                if (real_path := os.path.realpath(used)) not in seen:
+                    seen.add(real_path)
+                    files.append(used)
+    return files
 
 
 class FileDigests:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import fields
 from pathlib import Path
 from urllib.parse import unquote
@@ -13,15 +13,18 @@ from confman_tui import __version__
 from confman_tui.results.comparison.experiment_model import SIDES, Difference, SideDifferenceKind
 from confman_tui.session.experiment.build_files import (
     FileDigests,
-    files_used_by,
+    code_named_in,
     find_program,
     is_input_file,
+    program_files,
     short_hash,
 )
+from confman_tui.session.experiment.sameness import run_the_same
 from confman_tui.settings import Settings
 from confman_tui.settings.options import BY_NAME
 from confman_tui.systems import ETCD
 from confman_tui.systems.launch import LaunchKind, LaunchSpec, is_secret_name
+from confman_tui.systems.placeholders import Placeholders, node_values, placeholders_of, program_position
 from confman_tui.systems.registry import is_file
 
 HIDDEN = "(hidden)"
@@ -48,25 +51,49 @@ class SideIdentity:
         self._digests = digests
         self._build: list[Path] = []
         """The files and folders that make up the program."""
+        self._nameless: list[Path] = []
+        """Those that the launch names, and whose paths are in no hash."""
+        self._followed: set[Path] = set()
         self._other_inputs = [Path(one.workload.locustfile) for one in settings.locustfile_scenarios]
         if (spec := settings.launch_spec) is not None:
             self._read_launch(spec)
         elif settings.system == ETCD.facts.name:
             self._add_program(find_program(str(settings.etcd.absolute()) if settings.etcd else "etcd", Path()))
-        self._at_start = digests.of((*self._build, *self._other_inputs))
-        self.program = short_hash([self._content_of(path) for path in self._build] or __version__)
+        self._at_start = self._read_digests()
+        contents = {path: short_hash(self._content_of(path)) for path in set(self._build)}
+        self.program = short_hash([contents[path] for path in self._build] or __version__)
 
     def changed_file(self) -> Path | None:
         """Return a file that was changed, added or removed since the experiment was planned."""
-        now = self._digests.of((*self._build, *self._other_inputs))
+        now = self._read_digests()
         return min((path for path, _ in now.items() ^ self._at_start.items()), default=None)
+
+    def _read_digests(self) -> dict[Path, str]:
+        return self._digests.of({*self._build, *self._other_inputs})
 
     def _content_of(self, path: Path) -> list[tuple[str, str]]:
         return [(str(file.relative_to(path)), digest) for file, digest in self._digests.of([path]).items()]
 
+    def is_known_to_run_the_same(self, other: SideIdentity) -> bool:
+        """Return whether a side with equal files can't load, from another place, anything that differs."""
+        if len(self._nameless) != len(other._nameless):
+            return False
+        return all(run_the_same(*both) for both in set(zip(self._nameless, other._nameless, strict=True)))
+
+    @property
+    def places(self) -> list[str]:
+        """The paths of the files and folders that count only by their content."""
+        return list(map(str, self._nameless))
+
     def _add_program(self, program: Path | None) -> None:
         if program is not None:
-            self._build += [program, *files_used_by(program)]
+            self._nameless.append(program)
+            self._add_code([program])
+
+    def _add_code(self, files: Iterable[Path]) -> None:
+        for file in files:
+            self._build += [file] if file in self._followed else program_files(file)
+            self._followed.add(file)
 
     def _read_launch(self, spec: LaunchSpec) -> None:
         self.variables = dict(spec.variables)
@@ -80,11 +107,12 @@ class SideIdentity:
     def _read_launch_file(self, spec: LaunchSpec, here: Path) -> None:
         self._other_inputs.append(spec.source)
         said = {item.name: getattr(spec, item.name) for item in fields(spec) if item.name not in _NOT_IN_LAUNCH_HASH}
+        nodes = _sample_nodes(spec, self.settings.demo_nodes)
         for name in _COMMAND_FIELDS:
             if words := said.get(name):
-                program = find_program(words[0].replace(_HERE, str(here)), here, spec.variables.get("PATH"))
-                self._add_program(program)
-                said[name] = ["" if program else words[0], *(self._without_path(word, here) for word in words[1:])]
+                said[name] = self._read_command(words, nodes, here)
+        texts = (*nodes[0].variables.values(), *map(nodes[0].text, spec.files.values()))
+        self._add_code(code_named_in("\n".join(texts), here))
         plugin = [Path(unquote(spec.system.partition("?")[0]))] if is_file(spec.system) else []
         self._other_inputs += plugin
         said["system"] = list(self._digests.of(plugin).values()) or spec.system
@@ -95,6 +123,21 @@ class SideIdentity:
                 self._without_path(value, here)
             self.variables.setdefault(name, value.replace(_HERE, str(here)))
 
+    def _read_command(self, words: Sequence[str], nodes: Sequence[Placeholders], here: Path) -> list[str]:
+        """Add what a command runs on any node to the build; return its words without the names of those files."""
+        commands = [node.command(words) for node in nodes]
+        programs = [find_program(command.words[0], here, command.variables.get("PATH")) for command in commands]
+        for program in programs if len(set(programs)) > 1 else programs[:1]:
+            self._add_program(program)
+        program_at = program_position(words)
+        said = ["" if at == program_at else self._without_path(word, here) for at, word in enumerate(words)]
+        if not all(programs):
+            said[program_at] = f"{_HERE}/{words[program_at]}" if os.sep in words[program_at] else words[program_at]
+        texts = (text for command in commands for text in (*command.words[1:], *command.variables.values()))
+        named = code_named_in("\n".join(dict.fromkeys(texts)), here)
+        self._add_code(file for file in named if file not in self._followed)
+        return said
+
     def _without_path(self, word: str, here: Path) -> str:
         """Add the file, or the folder below ``here``, that a word names to the build; return the word without it."""
         flag, equals, value = word.rpartition("=")
@@ -103,9 +146,20 @@ class SideIdentity:
             self._add_program(path)
         elif here in path.parents and ".." not in path.parts and os.path.isdir(path):  # noqa: PTH112 (never raises)
             self._build.append(path)
+            self._nameless.append(path)
         else:
             return word
         return flag + equals
+
+
+def _sample_nodes(spec: LaunchSpec, count: int) -> list[Placeholders]:
+    """Return each node's placeholders, with made-up folders and ports."""
+    ports = [0] * len(spec.ports)
+    nodes = [
+        node_values(spec, number=index + 1, nodes=count, folder="{dir}/_", url="http://host:0", ports=ports, secret="")
+        for index in range(count)
+    ]
+    return [placeholders_of(spec, nodes, index) for index in range(count)]
 
 
 def differences_between(a: SideIdentity, b: SideIdentity, flags: Mapping[str, tuple[str, str]]) -> list[Difference]:
@@ -131,8 +185,9 @@ def _shown(side: SideIdentity, variable: str) -> str | None:
 
 
 def fingerprints_of(a: SideIdentity, b: SideIdentity, differences: list[Difference]) -> Iterator[str]:
-    """Yield the fingerprint of A and of B, which are equal if nothing differs. No secret's value goes into them, since
-    a weak one could be guessed from its hash."""
+    """Yield the fingerprint of A and of B, which are equal only if the sides are known to be the same. No secret's
+    value goes into them, since a weak one could be guessed from its hash."""
+    do_places_count = not differences and not a.is_known_to_run_the_same(b)
     for name, side in zip(SIDES, (a, b), strict=True):
         variables = sorted((variable, _shown(side, variable)) for variable in side.variables)
         own = [
@@ -140,4 +195,4 @@ def fingerprints_of(a: SideIdentity, b: SideIdentity, differences: list[Differen
             for one in differences
             if one.kind is SideDifferenceKind.PARAMETER or one.a == one.b
         ]
-        yield short_hash((side.program, side.launch_file, variables, own))
+        yield short_hash((side.program, side.launch_file, variables, own, side.places if do_places_count else []))

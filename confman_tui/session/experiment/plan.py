@@ -49,7 +49,7 @@ class ExperimentPlan:
         total = time_text(2 * pairs * self.estimated_sample_s)
         text = f"{pairs} pairs of {loads}, with {experiment.warmup_s:g} s of warm-up on each new cluster: {total}"
         text += f"; fewer than {MIN_PAIRS} pairs give numbers but no answer" if pairs < MIN_PAIRS else ""
-        return f"{text}; {differences_text(experiment)}" if experiment.is_aa_test else text
+        return f"{text}; {differences_text(experiment)}" if not experiment.differences else text
 
     @property
     def estimated_sample_s(self) -> float:

@@ -96,6 +96,13 @@ def test_equal_sides_are_an_aa_test_that_passes_no_gate_unless_it_was_asked_for(
     assert (result.verdict.exit_code, result.verdict.state) == (code, state)
 
 
+@pytest.mark.parametrize(("has_gate", "state"), [(True, "marked"), (False, "passed")])
+def test_sides_without_a_known_difference_are_no_aa_test_and_a_gate_warns(has_gate, state):
+    result = result_of(drifting_pairs(8), fingerprints=("aaaa", "bbbb"), fail_on_worse=has_gate)
+    assert (result.verdict.state, result.document()["aa_test"]) == (state, False)
+    assert "whether the sides differ is unknown" in text_of(result)
+
+
 @pytest.mark.parametrize("changes", [GOGC, {}], ids=["different", "unknown"])
 def test_other_sides_are_no_aa_test(changes):
     result = result_of(drifting_pairs(8), fail_on_worse=True, **changes)
