@@ -135,7 +135,7 @@ def test_equal_files_that_may_load_others_are_not_called_the_same(command, files
 @pytest.mark.parametrize(
     ("command", "files"),
     [
-        ("LOG=info ./real", {"real": ELF}),
+        ("LOG=info ./real", {"real": ELF + "bad $ORIGIN in a zone"}),
         ("nice {here}/real", {"real": SH + 'exec /bin/true "$1"'}),
         ("python3 {here}/main.py", {"main.py": "import helper", "helper.py": "serve(sys.argv[1])"}),
     ],

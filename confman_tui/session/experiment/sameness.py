@@ -15,7 +15,8 @@ _CONFIGURATION_SUFFIXES = frozenset(
     (".cfg", ".conf", ".crt", ".hcl", ".ini", ".json", ".key", ".pem", ".properties", ".yaml", ".yml")
 )
 _NATIVE_MAGIC = (b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe")
-_LIBRARY_BY_PLACE = (b"$ORIGIN", b"${ORIGIN}", b"@loader_path", b"@executable_path")
+_LIBRARY_BY_PLACE = (re.compile(rb"\$\{?ORIGIN\}?[/:\0]"), re.compile(rb"@(?:loader|executable)_path"))
+"""Two patterns are searched faster than one. The word $ORIGIN alone is also in any program that reads DNS zones."""
 _INTERPRETER = re.compile(r"(python|pypy|java|node|deno|bun|ruby|perl|php|lua|dotnet|erl)[\d.]*")
 _FILE_BESIDE_SCRIPT = re.compile(r'(?:\$\(dirname (?:"\$0"|\$0)\)|\$\{0%/\*\})"?/([\w./+-]+)"?(?=\s|$)')
 _PLACE_IN_SHELL = re.compile(r"\$0|\$\{0|\$_\b|BASH_SOURCE|dirname|realpath|readlink|%/|/proc/|\bcaller\b")
@@ -58,7 +59,7 @@ def _is_cut(script: Path, text: str) -> bool:
 def _is_plain_native_program(file: Path) -> bool:
     """Return whether a file is a compiled program that is no interpreter, and finds no libraries by its own place."""
     with file.open("rb") as stream, mmap.mmap(stream.fileno(), 0, access=mmap.ACCESS_READ) as content:
-        if content[:4] not in _NATIVE_MAGIC or any(content.find(marker) >= 0 for marker in _LIBRARY_BY_PLACE):
+        if content[:4] not in _NATIVE_MAGIC or any(marker.search(content) for marker in _LIBRARY_BY_PLACE):
             return False
     return not any(_INTERPRETER.fullmatch(name) for name in (file.name, file.resolve().name))
 
