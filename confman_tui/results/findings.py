@@ -108,6 +108,10 @@ def _fails_on_read_violations(run: ScenarioResult | DrillEnded) -> bool:
     return run.strict_reads
 
 
+_RESET_IGNORED = "stats reset ignored"
+_RESET_ADVICE = "the results keep the requests before the locustfile reset Locust's statistics; use --warmup"
+
+
 def locustfile_finding(
     outcome: RunOutcome, failures: Sequence[FailedRequests] = (), *, excused: bool = False
 ) -> Finding:
@@ -120,7 +124,13 @@ def locustfile_finding(
         for error in outcome.task_errors
         for line in (f"{error.count:,} × {error.message}", *(f"at {frame}" for frame in error.frames))
     ]
-    brief, detail = _locustfile_problem(outcome, failures, excused=excused)
+    problem, detail = _locustfile_problem(outcome, failures, excused=excused)
+    brief = problem
+    if outcome.reset_ignored and problem:
+        detail = "; ".join(filter(None, (detail, f"{_RESET_IGNORED}: {_RESET_ADVICE}")))
+    elif outcome.reset_ignored:
+        brief = _RESET_IGNORED
+        detail = _RESET_ADVICE
     statement = Statement.of(
         StatementKind.LOCUSTFILE, problem=brief, detail=detail, is_complete=int(not outcome.invalid)
     )
@@ -133,7 +143,7 @@ def locustfile_finding(
             brief=brief,
             evidence=Evidence(tuple(notes)),
         )
-        return failed.as_warning() if outcome.errors_accepted else failed
+        return failed.as_warning() if outcome.errors_accepted or not problem else failed
     return replace(finding, status=FindingStatus.WARNING, metrics={}) if outcome.invalid else finding
 
 

@@ -105,3 +105,10 @@ def test_a_list_is_refused_only_where_it_can_be_one_number(first, second):
     else:
         assert from_fields({"users": f"{first},{second}"}).user_steps == (first, second)
     assert from_fields({"users": f"{first}, {second}"}).user_steps == (first, second), "as the sentence says"
+
+
+@pytest.mark.parametrize("line", ["{}a = 1", "[{}a]", "a = {{ {}a = 1 }}"])
+def test_a_key_of_very_many_parts_is_refused_before_it_is_parsed(tmp_path, line):
+    (path := tmp_path / "config.toml").write_text(line.format('a."b" .' * 50_000))
+    with pytest.raises(UsageError, match="at most 40 parts"):
+        resolve("bench", {}, {}, path)

@@ -38,6 +38,7 @@ _ADVICE = {
     "denied": "renew the credentials, with access to bench-",
     "plug-in error": "fix the method that it names",
     "locustfile": "fix the locustfile, or set a threshold on failures",
+    "stats reset ignored": "leave the first seconds out with --warmup",
     "no request succeeded": _RUN_STATUS,
     "failed requests": "look up their cause, and read the nodes' logs",
     "stopped early": "run it again to its end",

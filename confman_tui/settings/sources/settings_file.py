@@ -22,6 +22,11 @@ _FILE_SETTINGS = {
 }
 _ALIASES = {setting.alias.removeprefix("--"): setting.name for setting in SETTINGS if setting.alias}
 _MAX_FILE_BYTES = 1024 * 1024
+_MAX_KEY_PARTS = 40
+_LONG_DOTTED_KEY = re.compile(
+    rf"""(?m)(?:^|[\[{{,])(?:[ \t]*+(?:[\w-]++|"(?:[^"\\\n]|\\.)*+"|'[^'\n]*+')[ \t]*+\.){{{_MAX_KEY_PARTS}}}"""
+)
+"""tomllib needs quadratic time and memory for the parts of a key."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,13 +96,18 @@ def read_toml(path: Path, file_kind: str, example: str) -> dict[str, object] | N
 def _parse_toml(path: Path, text: str, file_kind: str, example: str) -> dict[str, object]:
     import tomllib  # imported here, since most users have no such file and the program starts faster without it
 
+    def load(toml: str) -> dict[str, object]:
+        if _LONG_DOTTED_KEY.search(toml):
+            raise UsageError(f"{path}: is nested too deeply: a key may have at most {_MAX_KEY_PARTS} parts")
+        return tomllib.loads(toml)
+
     try:
         try:
-            return tomllib.loads(text)
+            return load(text)
         except tomllib.TOMLDecodeError as error:
             try:
                 # word processors write quotes and blanks that TOML doesn't know
-                return tomllib.loads("\n".join(map(values.replace_lookalikes, text.split("\n"))))
+                return load("\n".join(map(values.replace_lookalikes, text.split("\n"))))
             except tomllib.TOMLDecodeError:
                 why = f"is not TOML: {error}; a line looks like {example}"
                 if re.search(r'"[^"\n]*[\w.:]\\[A-Za-z]', text):
