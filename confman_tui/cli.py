@@ -12,9 +12,11 @@ from typing import TYPE_CHECKING, Literal
 from confman_tui.core import errors
 from confman_tui.core.machine.local_limits import check_can_start_threads, exit_reason_of
 from confman_tui.core.paths import config_file, ensure_home
+from confman_tui.core.secret import remember
 from confman_tui.core.streams import check_terminal_supports_tui, open_missing_streams, try_print, write_result
+from confman_tui.core.text.secret_forms import secrets_in_command
 from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, resolve, themes
-from confman_tui.settings.command_line import parse
+from confman_tui.settings.command_line import ParsedCommandLine, parse
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.resolution import Flags
@@ -57,7 +59,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     open_missing_streams()
     ensure_home()
     try:
-        parsed = parse(sys.argv[1:] if argv is None else argv)
+        parsed = _parse_command_line(sys.argv[1:] if argv is None else argv)
         if parsed.help_keys:
             from confman_tui.tui.keys.table import key_help_text
 
@@ -93,6 +95,14 @@ def main(argv: Sequence[str] | None = None) -> int:
         traceback.print_exc()
         print("confman-tui: internal error; please report the text above", file=sys.stderr)
         return errors.EXIT_CRASH
+
+
+def _parse_command_line(words: Sequence[str]) -> ParsedCommandLine:
+    try:
+        return parse(words)
+    except errors.UsageError:
+        remember(secrets_in_command(words))  # the error may quote one of them
+        raise
 
 
 def make_demo(settings: Settings) -> DemoCluster | LaunchedCluster:

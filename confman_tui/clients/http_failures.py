@@ -10,6 +10,7 @@ import httpx
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.clients.tls import describe_tls_failure, requires_client_certificate
 from confman_tui.core.machine.local_limits import error_chain, local_limit_of
+from confman_tui.core.secret import hide
 
 PROXY_ERROR_STATUSES = (502, 503, 504)
 """Statuses of a proxy that can't reach the node behind it."""
@@ -21,8 +22,8 @@ class ClosedEarlyError(httpx.RemoteProtocolError):
 
 
 def printable_line(text: str, limit: int = _MAX_LINE_CHARS) -> str:
-    """Shorten untrusted text to one line without control characters."""
-    head = text[: 4 * limit]
+    """Shorten untrusted text to one line without secrets or control characters."""
+    head = hide(text[: 4 * limit])
     clean = " ".join("".join(char if char.isprintable() else " " for char in head).split())
     return clean if len(clean) <= limit and len(text) <= 4 * limit else clean[: limit - 1] + "…"
 

@@ -3,17 +3,14 @@
 import os
 from collections.abc import Mapping
 
-_LOCUST_ARGUMENTS = "CONFMAN_BENCH_LOCUST_ARGS"
-"""May contain credentials, but also ordinary words, which must not be hidden in texts."""
 SECRET_VARIABLES = (
-    _LOCUST_ARGUMENTS,
+    "CONFMAN_BENCH_LOCUST_ARGS",
     *("CONFMAN_BENCH_API_KEY", "CONFMAN_BENCH_PASSWORD", "CONFMAN_BENCH_WORKER_TOKEN", "BENCH_API_KEY"),
     *("ETCDCTL_PASSWORD", "ETCDCTL_USER", "ETCDCTL_AUTH_JWT_TOKEN", "CONSUL_HTTP_TOKEN", "CONSUL_HTTP_AUTH"),
     "VAULT_TOKEN",
 )
 """The variables that hold credentials; no child process gets them. ``ETCDCTL_USER`` and ``CONSUL_HTTP_AUTH`` are
 included because their value may be ``name:password``."""
-_LOGIN_VARIABLES = ("ETCDCTL_USER", "CONSUL_HTTP_AUTH")
 FOREIGN_PREFIXES = (
     *("LOCUST_", "GEVENT_", "PROMETHEUS_MULTIPROC_DIR", "WEB_CONCURRENCY", "SSLKEYLOGFILE"),
     *("TEXTUAL_PRESS", "TEXTUAL_SCREENSHOT", "TEXTUAL_DRIVER", "TEXTUAL_THEME", "TEXTUAL_SHOW_RETURN"),
@@ -24,8 +21,6 @@ SINGLE_LINE_PREFIXES = (
     *("TERM", "NO_COLOR", "ETCDCTL_", "CONSUL_", "VAULT_"),
 )
 """Name prefixes of variables whose trailing carriage return, from a file with Windows line endings, is dropped."""
-_MIN_SECRET_LENGTH = 4
-"""Hiding a shorter value would only garble texts."""
 _set_aside: dict[str, str] = {}
 """The user's variables that are not in ``os.environ``."""
 
@@ -55,12 +50,3 @@ def use_user_environment(variables: Mapping[str, str]) -> None:
     """Tell `user_environment` the variables that this process, as a child, did not inherit."""
     _set_aside.clear()
     _set_aside.update(variables)
-
-
-def secret_values(variables: Mapping[str, str]) -> list[str]:
-    """Return the credentials among the variables: of a value ``name:password``, the password."""
-    values = [
-        variables.get(name, "") for name in SECRET_VARIABLES if name not in (*_LOGIN_VARIABLES, _LOCUST_ARGUMENTS)
-    ]
-    values += [variables.get(name, "").partition(":")[2] for name in _LOGIN_VARIABLES]
-    return [value for value in values if len(value) >= _MIN_SECRET_LENGTH]

@@ -9,6 +9,8 @@ from math import inf
 from queue import SimpleQueue
 from typing import TextIO
 
+from confman_tui.core.secret import hide_in_output
+
 MAX_WAITING_TEXTS = 10_000
 _CHECK_EVERY_S = 0.002
 
@@ -57,7 +59,7 @@ class OutputQueue:
         while True:
             self._wakeups.get()
             try:
-                self._stream.write(self._waiting[0])
+                self._stream.write(hide_in_output(self._waiting[0]))
                 self._stream.flush()
             except OSError as error:
                 self.error = error

@@ -15,6 +15,7 @@ from typing import Any, TextIO, cast
 
 from confman_tui.core.errors import UsageError
 from confman_tui.core.output_queue import OutputQueue
+from confman_tui.core.secret import hide_in_output
 from confman_tui.core.text import glyphs
 
 ASCII_ERROR_HANDLER = "confman-tui-ascii"
@@ -59,7 +60,7 @@ class _BestEffortStream:
         if self.queue is not None:
             self.queue.wait_until_written()
         with contextlib.suppress(OSError):
-            self._stream.write(text)
+            self._stream.write(hide_in_output(text))
         return len(text)
 
     def flush(self) -> None:
@@ -165,7 +166,7 @@ def write_result(text: str) -> None:
     """Print a result on stdout. Raises UsageError on failure (a full disk), except for a closed pipe."""
     _wait_for_earlier_progress()
     try:
-        print(text, flush=True)
+        print(hide_in_output(text), flush=True)
     except BrokenPipeError:
         _discard_stdout()
     except OSError as error:

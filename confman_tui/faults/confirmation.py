@@ -9,9 +9,9 @@ from math import inf
 
 from confman_tui.core.errors import UsageError
 from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
-from confman_tui.faults.local_process import redact_secrets
 from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, UNDONE_BY, FaultKind, fault_kind_of_drill

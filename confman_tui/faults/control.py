@@ -88,10 +88,6 @@ class DemoControl(NodeControl, Protocol):
         """Regular expressions for the log lines that are shown on a node's lane."""
 
     @property
-    def secrets(self) -> tuple[str, ...]:
-        """The credentials that the nodes were given, and may log."""
-
-    @property
     def issued_api_key(self) -> str:
         """The API key that the cluster's setup has created; empty if there is none."""
 

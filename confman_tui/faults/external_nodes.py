@@ -21,10 +21,11 @@ from confman_tui.clients.http_failures import printable_line
 from confman_tui.cluster.elections import FaultCommand
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.link_impairment import Impair
+from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.guard import Deadline, Done, Guard, Task, Undo, UndoFailed
 from confman_tui.faults.lifecycle import EFFECT_WITHIN_S, SHUTDOWN_WITHIN_S
-from confman_tui.faults.local_process import ListeningProcess, accepts_connections, find_listener, redact_secrets
+from confman_tui.faults.local_process import ListeningProcess, accepts_connections, find_listener
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.settings.faults.injection import (
     REQUIRED_UNDO,

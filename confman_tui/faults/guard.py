@@ -19,8 +19,9 @@ from confman_tui.core.child_process.inside import STDERR
 from confman_tui.core.child_process.pipes import receive_all
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.environment import SECRET_VARIABLES
+from confman_tui.core.secret import Secret, known_secrets
+from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.faults.local_process import redact_secrets
 from confman_tui.settings.faults.kinds import PAST_TENSE, FaultKind
 
 GUARD_MODULE = "confman_tui.faults.guard_process"
@@ -33,6 +34,8 @@ class Begin(msgspec.Struct, frozen=True, tag=True):
     """The first message to the guard: the commands' environment, decoded as Latin-1 so that any bytes can be sent."""
 
     environment: dict[str, str]
+    secrets: tuple[Secret, ...] = ()
+    """What to hide in the commands' output."""
 
 
 class Undo(msgspec.Struct, frozen=True):
@@ -146,7 +149,8 @@ class Guard:
             try:
                 self._process = process = start(GUARD_MODULE, str(terminal), own_session=True, inherit=(terminal,))
                 variables = {key.decode("latin-1"): text.decode("latin-1") for key, text in os.environb.items()}
-                process.send(Begin({key: text for key, text in variables.items() if key not in SECRET_VARIABLES}))
+                environment = {key: text for key, text in variables.items() if key not in SECRET_VARIABLES}
+                process.send(Begin(environment, known_secrets()))
             except OSError as error:
                 raise FaultRefusedError(f"nothing was done: the guard can't be started ({error.strerror})") from error
             finally:

@@ -11,6 +11,8 @@ from contextlib import suppress
 from time import monotonic
 from typing import IO
 
+from confman_tui.core.secret import hide
+
 _MAX_OUTPUT_CHARS = 200
 _CHECK_EVERY_S = 0.1
 
@@ -47,6 +49,6 @@ def _open_owner_only(path: str, flags: int) -> int:
 def _last_output_line(output: IO[bytes]) -> str:
     end = output.seek(0, os.SEEK_END)
     output.seek(max(0, end - 4096))
-    lines = output.read().decode("utf-8", "replace").split("\n")
+    lines = hide(output.read().decode("utf-8", "replace")).split("\n")
     last = next((line.strip() for line in reversed(lines) if line.strip()), "")
     return f": {''.join(char if char.isprintable() else '?' for char in last[:_MAX_OUTPUT_CHARS])}" if last else ""

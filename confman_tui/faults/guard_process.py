@@ -18,6 +18,7 @@ import psutil
 
 from confman_tui.core.child_process.inside import STDIN, STDOUT
 from confman_tui.core.child_process.pipes import receive_all, send
+from confman_tui.core.secret import remember
 from confman_tui.faults.guard import Begin, Deadline, Done, Ping, Report, Task, Undo, UndoBegan, UndoFailed
 from confman_tui.faults.guard_commands import run_command
 from confman_tui.faults.local_process import accepts_connections
@@ -227,6 +228,7 @@ class GuardProcess:
         for message in receive_all(STDIN, Begin | Task | Deadline | Ping):
             match message:
                 case Begin():
+                    remember(message.secrets)
                     os.environb.clear()
                     for key, text in message.environment.items():
                         os.environb[key.encode("latin-1")] = text.encode("latin-1")

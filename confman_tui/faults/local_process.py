@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 import signal
 import socket
 from collections.abc import Sequence
@@ -15,37 +14,16 @@ import psutil
 
 from confman_tui.clients.addresses import host_of, is_loopback, port_of
 from confman_tui.clients.http_failures import printable_line
+from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.faults.control import FaultRefusedError
 
 WILDCARD_ADDRESSES = frozenset({"0.0.0.0", "::", ""})
 _LOCALHOST = frozenset({"127.0.0.1", "::1"})
 _MAX_COMMAND_CHARS = 160
-_SECRET_NAME = r"[\w.:-]*(?:key|token|secret|passw|pwd|credential|auth)[\w.:-]*"
-_SECRET_PAIR = re.compile(rf"(?i)^((?:--?|/)?{_SECRET_NAME}\s*[=:]\s*)(.+)$", re.DOTALL)
-_SECRET_OPTION = re.compile(rf"(?i)^(?:--?|/){_SECRET_NAME}$")
-_USER_IN_URL = re.compile(r"(?i)([a-z][a-z0-9+.-]*://)[^/@\s]+@")
-_CONFMAN_API_KEY = re.compile(r"confman_[A-Za-z0-9]+_\w+")
-_REDACTED = "…"
 
 
 def format_command(arguments: Sequence[str]) -> str:
     return printable_line(" ".join(redact_secrets(arguments)), _MAX_COMMAND_CHARS)
-
-
-def redact_secrets(arguments: Sequence[str]) -> list[str]:
-    """Hide the values of secret-looking options and settings, users in URLs, and Confman's API keys."""
-    shown: list[str] = []
-    hide_next = False
-    for argument in arguments:
-        if hide_next and not argument.startswith("-"):
-            shown.append(_REDACTED)
-            hide_next = False
-            continue
-        hide_next = _SECRET_OPTION.match(argument) is not None
-        text = _SECRET_PAIR.sub(lambda found: found[1] + _REDACTED, argument)
-        text = _USER_IN_URL.sub(lambda found: found[1] + _REDACTED + "@", text)
-        shown.append(_CONFMAN_API_KEY.sub(_REDACTED, text))
-    return shown
 
 
 @dataclass(frozen=True, slots=True)

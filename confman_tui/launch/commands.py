@@ -14,6 +14,7 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 
 from confman_tui.core.child_process.start import KILL_TIMEOUT_S, ChildProcess, inherited_environment, start
+from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.launch import process_tree
 from confman_tui.launch.data_folder import DataFolder
 from confman_tui.launch.node_processes import NodeProcess
@@ -33,8 +34,9 @@ _POLL_INTERVAL_S = 0.02
 class CommandRunner:
     """A command's ``owner`` is a node, or stands for ``setup`` or ``after_start``. Not thread-safe."""
 
-    def __init__(self, spec: LaunchSpec, folder: DataFolder, redact: Callable[[str], str]) -> None:
-        self._spec, self._folder, self._redact = spec, folder, redact
+    def __init__(self, spec: LaunchSpec, folder: DataFolder) -> None:
+        self._spec = spec
+        self._folder = folder
         self._owners: dict[Path, NodeProcess] = {}
         self._terminals: dict[Path, LogTerminal] = {}
 
@@ -51,7 +53,7 @@ class CommandRunner:
         Raises OSError or UsageError."""
         environment = self._environment(command, owner.folder)
         words = [find_program(self._spec, command.words[0], environment.get("PATH")), *command.words[1:]]
-        owner.command_line = self._redact(shlex.join(words))
+        owner.command_line = shlex.join(redact_secrets(words))
         self._owners[owner.folder] = owner
         with ExitStack() as stack:
             if on_terminal:

@@ -39,9 +39,10 @@ class Hooks:
         folder: Path,
         runner: CommandRunner,
         placeholders_of: Callable[[NodeProcess], Placeholders],
-        redact: Callable[[str], str],
     ) -> None:
-        self._spec, self._runner, self._placeholders_of, self._redact = spec, runner, placeholders_of, redact
+        self._spec = spec
+        self._runner = runner
+        self._placeholders_of = placeholders_of
         self._folder = folder
         self._setup = NodeProcess("setup", "", folder / SETUP_FOLDER)
         self._after_start: dict[str, _AfterStart] = {}
@@ -65,7 +66,7 @@ class Hooks:
         if not (code := self._setup.exit_code):
             return ""
         hint = "" if self._spec.setup_needs_leader else "; if it needs a leader, add setup_needs_leader = true"
-        return exit_reason(self._setup.folder, code, redact=self._redact) + hint
+        return exit_reason(self._setup.folder, code) + hint
 
     def issued_api_key(self) -> str:
         """Return the API key that ``setup`` has left in its file; empty while it runs, or if there is none."""
@@ -91,7 +92,7 @@ class Hooks:
                 one.has_succeeded = True
             elif code is not None:
                 self._runner.end(one.attempt)
-                one.failure = exit_reason(one.attempt.folder, code, redact=self._redact)
+                one.failure = exit_reason(one.attempt.folder, code)
                 one.attempt.process, one.due_at = None, time.monotonic() + RETRY_INTERVAL_S
             elif one.attempt.process is None and time.monotonic() >= one.due_at and _is_listening(one.node):
                 self._start(one.attempt, self._placeholders_of(one.node).command(self._spec.after_start))

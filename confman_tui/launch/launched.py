@@ -14,6 +14,7 @@ import psutil
 
 from confman_tui.core.child_process.start import ChildProcess
 from confman_tui.core.errors import UsageError
+from confman_tui.core.secret import hide, remember
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.launch import process_tree
 from confman_tui.launch.commands import CommandRunner
@@ -84,12 +85,11 @@ class LaunchedCluster(RelayedCluster):
     def _before_first_start(self, folder: DataFolder) -> None:
         self._ready_by = time.monotonic() + self.spec.start_timeout_s
         nodes = list(self._nodes.values())
-        self._runner = CommandRunner(self.spec, folder, self.redact)
-        self._hooks = Hooks(self.spec, folder.path, self._runner, self._placeholders, self.redact)
-        self.secrets = (
-            self._secret,
-            *{one for node in nodes for one in secrets_of(self.spec, self._placeholders(node))},
-        )
+        self._runner = CommandRunner(self.spec, folder)
+        self._hooks = Hooks(self.spec, folder.path, self._runner, self._placeholders)
+        remember([self._secret, self._api_key])
+        for node in nodes:
+            remember(secrets_of(self.spec, self._placeholders(node)))
         super()._before_first_start(folder)
 
     def _relay_plan(self) -> RelayPlan:
@@ -169,7 +169,7 @@ class LaunchedCluster(RelayedCluster):
                 hooks.start_setup(next(iter(self._nodes.values())))
             if not self.issued_api_key and (key := hooks.issued_api_key()):
                 self._api_key = self.issued_api_key = key
-                self.secrets += (key,)
+                remember([key])
             if failure := hooks.setup_failure():
                 raise self._start_error(f"The setup command of {self.spec.name} failed: {failure}")
             hooks.advance_after_start()
@@ -182,7 +182,7 @@ class LaunchedCluster(RelayedCluster):
                 return unfinished
         for node in nodes:
             if not (status := readiness_of(node.url, self.system, self._api_key)).ready:
-                return f"{node.url} {self.redact(status.problem)}; from its log: {self.last_logged_error(node.url)}"
+                return f"{node.url} {hide(status.problem)}; from its log: {self.last_logged_error(node.url)}"
         return "no node is the leader"
 
     def last_logged_error(self, node: str) -> str:
@@ -198,7 +198,7 @@ class LaunchedCluster(RelayedCluster):
         if self._ready_by is None or self.spec.kind is not LaunchKind.FILE:
             return reason
         words = self._command(node, self._placeholders(node)).words
-        return "; ".join(filter(None, (reason, self.redact(likely_mistake(words, self.spec.source.parent)))))
+        return "; ".join(filter(None, (reason, hide(likely_mistake(words, self.spec.source.parent)))))
 
     # -- signals
 

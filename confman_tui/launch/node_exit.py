@@ -5,11 +5,11 @@ from __future__ import annotations
 import os
 import re
 import signal
-from collections.abc import Callable
 from pathlib import Path
 
 from confman_tui.core.machine import disk
 from confman_tui.core.machine.disk import DamagedError
+from confman_tui.core.secret import hide
 from confman_tui.core.text.log_lines import (
     LOG_FILE,
     LogLevel,
@@ -38,18 +38,18 @@ _RUST_PANIC = re.compile(r"thread .* panicked at ")
 _HOW_TO_RESTART = "(r in the dashboard, or the next start)"
 
 
-def exit_reason(folder: Path, code: int, log_offset: int = 0, *, redact: Callable[[str], str] = str) -> str:
+def exit_reason(folder: Path, code: int, log_offset: int = 0) -> str:
     """Describe an exit by the last error that was logged after ``log_offset``, and its exit code or signal."""
     if -code in _SIGNALS_FROM_OUTSIDE:
         return short_exit_reason(code)
     how = short_exit_reason(code) if code < 0 else f"exit code {code}"
-    return f"{last_error(folder / LOG_FILE, log_offset, redact)} ({how})"
+    return f"{last_error(folder / LOG_FILE, log_offset)} ({how})"
 
 
-def last_error(log: Path, offset: int = 0, redact: Callable[[str], str] = str) -> str:
+def last_error(log: Path, offset: int = 0) -> str:
     """Return the last fatal message in a log, else its last error, else its last line. Stack traces, usage texts and
     hints on how to get them don't count."""
-    lines = _messages([redact(line) for line in log_tail(log, offset) if line.strip()])
+    lines = _messages([hide(line) for line in log_tail(log, offset) if line.strip()])
     if not lines:
         return "it left no message"
     levels = [_severity_of(line) for line in lines]

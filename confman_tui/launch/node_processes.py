@@ -78,7 +78,6 @@ class ProcessCluster:
     has_demo_exit_codes = True
     """Whether the nodes are this program's own, with the exit codes of `node_contract`."""
     marks: tuple[str, ...] = ()
-    secrets: tuple[str, ...] = ()
     results_folder: Path | None = None
     """Where the nodes' logs are kept after a failed start or a crash; None: nowhere."""
     issued_api_key = ""
@@ -140,12 +139,6 @@ class ProcessCluster:
     def node_folders(self) -> dict[str, Path]:
         with self._lock:
             return {node.url: node.folder for node in self._nodes.values()}
-
-    def redact(self, text: str) -> str:
-        """Replace the secrets that the nodes were given with ``(hidden)``."""
-        for secret in sorted((*self.secrets, self._api_key), key=len, reverse=True):
-            text = text.replace(secret, "(hidden)") if secret else text
-        return text
 
     def start(self) -> None:
         """Start the nodes without waiting for them. Raises UsageError for a taken port or an unusable data folder."""
@@ -222,7 +215,7 @@ class ProcessCluster:
         return ClusterError(f"{cause}." + (f" The logs are in {kept}" if kept else ""))
 
     def _keep_logs(self) -> Path | None:
-        return None if self.results_folder is None else keep_logs(self._logs(), self.results_folder, self.redact)
+        return None if self.results_folder is None else keep_logs(self._logs(), self.results_folder)
 
     def _logs(self) -> dict[str, Path]:
         return {node.name: node.folder / LOG_FILE for node in self._nodes.values()}
@@ -231,10 +224,10 @@ class ProcessCluster:
         """Return what the node's log says about why it does not work."""
         with self._lock:
             found = self._find_node(node)
-            return last_error(found.folder / LOG_FILE, found.log_offset, self.redact)
+            return last_error(found.folder / LOG_FILE, found.log_offset)
 
     def _exit_reason(self, node: NodeProcess, code: int) -> str:
-        return exit_reason(node.folder, code, node.log_offset, redact=self.redact)
+        return exit_reason(node.folder, code, node.log_offset)
 
     @property
     def ended(self) -> tuple[str, ...]:

@@ -9,6 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.core.secret import hide
 from confman_tui.core.text.log_lines import LogLevel, is_exception, is_stack_frame, level_of, printable, time_of
 
 MAX_LINE_CHARS = 2000
@@ -20,12 +21,11 @@ _MAX_WRITE_DELAY_S = 5.0
 
 
 class LogTail:
-    def __init__(self, node: str, path: Path, marks: Sequence[str], secrets: Sequence[str]) -> None:
+    def __init__(self, node: str, path: Path, marks: Sequence[str]) -> None:
         self.skipped = 0
         """An estimate of the lines that were not read, because the log grew too fast."""
         self._node, self._path = node, path
         self._marks = [re.compile(mark) for mark in marks]
-        self._secrets = sorted(filter(None, secrets), key=len, reverse=True)
         self._inode, self._offset, self._unfinished = -1, 0, b""
         self._level = LogLevel.INFO
         self._earliest = 0.0
@@ -60,9 +60,7 @@ class LogTail:
     def _parse(self, raw_lines: list[bytes], now: float, wall_clock_lead_s: float) -> Iterator[NodeLogLine]:
         at = now
         for raw in raw_lines:
-            text = printable(raw.decode(errors="replace")).rstrip()
-            for secret in self._secrets:
-                text = text.replace(secret, "(hidden)")
+            text = hide(printable(raw.decode(errors="replace"))).rstrip()
             if not (text := text[:MAX_LINE_CHARS]):
                 continue
             if (stated := time_of(text)) is not None:  # other lines continue the message before them

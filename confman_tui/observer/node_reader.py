@@ -17,6 +17,7 @@ from confman_tui.cluster.node_logs import BoundedLog, NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import receive, send
+from confman_tui.core.secret import Secret, remember
 from confman_tui.core.text.log_lines import LOG_FILE
 from confman_tui.observer.log_tail import LogTail
 
@@ -33,7 +34,7 @@ class ReaderOptions(msgspec.Struct, frozen=True):
     folders: dict[str, bytes]
     """Each node's folder, by base URL."""
     marks: tuple[str, ...]
-    secrets: tuple[str, ...]
+    secrets: tuple[Secret, ...]
     clock_offset_s: float
     """What turns `time.monotonic` into the program's clock."""
 
@@ -104,9 +105,10 @@ class _NodeMeter:
 
 
 def _read_until_input_ends(options: ReaderOptions, sink: int) -> None:
+    remember(options.secrets)
     folders = {node: Path(os.fsdecode(folder)) for node, folder in options.folders.items()}
     meters = {node: _NodeMeter(node, folder) for node, folder in folders.items()}
-    tails = [LogTail(node, folder / LOG_FILE, options.marks, options.secrets) for node, folder in folders.items()]
+    tails = [LogTail(node, folder / LOG_FILE, options.marks) for node, folder in folders.items()]
     log, pids, due_at, reported_skips = BoundedLog(MAX_LOG_CHARS_PER_READING), dict[str, int](), float("inf"), 0
     while True:
         request = 0

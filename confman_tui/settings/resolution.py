@@ -8,10 +8,12 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.core.errors import UsageError
+from confman_tui.core.secret import remember
 from confman_tui.settings import values
 from confman_tui.settings.consistency import make_consistent
 from confman_tui.settings.options import SETTINGS, Settings
 from confman_tui.settings.setting import BENCH, CLEAN, Setting
+from confman_tui.settings.setting_secrets import remember_secrets, shown_setting
 from confman_tui.settings.sources import settings_file
 from confman_tui.settings.sources.origins import Origin, Rank, SettingsDraft
 from confman_tui.settings.sources.precedence import Flags, origins_of
@@ -52,7 +54,7 @@ class ResolvedSettings:
             return "(all)"
         if origin.text is None:
             return "(not set)"
-        return "(set)" if setting.secret else self.settings.redact(origin.text)
+        return "(set)" if setting.secret else shown_setting(setting.name, origin.text)
 
 
 def resolve(
@@ -70,6 +72,9 @@ def resolve(
     file = settings_file.read(config_file) if config_file is not None else FileSettings()
     environ = {name: value.rstrip("\r\n") for name, value in environ.items()}  # from a file with Windows line endings
     origins = origins_of(flags, environ, file, config_file)
+    remember_secrets(
+        ((setting, origins[setting.name].text) for setting in SETTINGS if setting.name in origins), environ
+    )
     draft = SettingsDraft(command, {}, {})
     for setting in SETTINGS:
         origin = origins.get(setting.name) or Origin(Rank.DEFAULT, "default", setting.default)
@@ -83,6 +88,7 @@ def resolve(
     make_consistent(draft)
     clean_tier = draft.values["tier"] if command == CLEAN and draft.given_as_flag("tier") else None
     settings = Settings(command=command, words=arguments, keys=dict(file.keys), clean_tier=clean_tier, **draft.values)
+    remember([settings.api_key, settings.password, settings.worker_token])
     return ResolvedSettings(settings, draft.origins, config_file)
 
 

@@ -3,7 +3,6 @@ etcd. `placeholders` fills in the templates."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
@@ -13,13 +12,6 @@ CONFMAN_PROGRAM = "Confman.Api.dll"
 DEFAULT_WARMUP_S = 5.0
 DEFAULT_START_TIMEOUT_S = 60.0
 SHELLS = frozenset(("sh", "bash", "dash", "ash", "ksh", "mksh", "zsh", "fish", "csh", "tcsh"))
-_SECRET_NAME = re.compile(r"(?i)token|secret|passw|credential|key(?![a-z])|auth(?![a-z])")
-_SETTING_NAME = re.compile(
-    r"(?:[_.:-]|(?<=[a-z])(?=[A-Z]))(?i:ttl|timeout|interval|lifetime|expiry|duration"
-    r"|period|seconds|secs|minutes|ms|size|length|bytes|bits|count|limit|cost|rounds|enabled?|disabled?|required|type"
-    r"|mode|method|algorithm|file|path|dir)$"
-)
-"""Names such as ``TOKEN_TTL`` and ``KeyCacheSize``, which say how credentials or keys are handled."""
 _OF_OTHER_CLUSTERS = r"ETCD_(?!UNSUPPORTED_ARCH$).*|ETCDCTL_.*|CONSUL_HTTP_.*|VAULT_\w*ADDR"
 """These would point a node or a setup command at another cluster. etcd needs the one exception on some machines."""
 _ETCD_TIMING_VARIABLES = frozenset(("ETCD_ELECTION_TIMEOUT", "ETCD_HEARTBEAT_INTERVAL"))
@@ -80,11 +72,6 @@ class LaunchSpec:
 
     def with_variables(self, variables: Mapping[str, str]) -> LaunchSpec:
         return replace(self, variables={**self.variables, **variables})
-
-
-def is_secret_name(name: str) -> bool:
-    """Return whether an environment variable's name suggests that its value is a credential."""
-    return _SECRET_NAME.search(name) is not None and _SETTING_NAME.search(name) is None
 
 
 DEFAULT_MARKS: Mapping[str, tuple[str, ...]] = {

@@ -8,7 +8,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from confman_tui.systems.launch import LaunchKind, LaunchSpec, is_secret_name
+from confman_tui.core.text.secret_forms import secrets_in_command, secrets_in_text, secrets_in_variables
+from confman_tui.systems.launch import LaunchKind, LaunchSpec
 
 BUILT_IN = ("number", "index", "name", "dir", "host", "port", "url", "nodes", "here", "secret")
 PROXY, RELAY_PREFIX = "proxy", "relay:"
@@ -23,9 +24,6 @@ _PLACEHOLDER = re.compile(
 )
 _EACH = "{each:"
 _ASSIGNMENT = re.compile(r"(?a)[A-Za-z_]\w*=")
-_SECRET_SETTING = re.compile(r"""(?i)(?:token|secret|password|passwd)["']?\s*[:=]\s*["']?([^\s"',]+)""")
-_MIN_SECRET_CHARS = 6
-"""A shorter value, such as ``true``, is a switch, and would be hidden in every line."""
 
 
 class Command(NamedTuple):
@@ -203,12 +201,13 @@ def supports_relay(spec: LaunchSpec) -> bool:
 
 
 def secrets_of(spec: LaunchSpec, node: Placeholders) -> set[str]:
-    """Return the values of a node's variables, flags and settings whose names suggest a credential, line by line."""
-    commands = [node.command(one) for one in (spec.command, spec.setup, spec.after_start) if one]
-    values = [value for one in commands for name, value in one.variables.items() if is_secret_name(name)]
-    for text in (*map(node.text, spec.files.values()), *(word for one in commands for word in one.words)):
-        values += _SECRET_SETTING.findall(text)
-    return {line.strip() for value in values for line in value.splitlines() if len(line.strip()) >= _MIN_SECRET_CHARS}
+    """Return the secrets in a node's variables, commands and files."""
+    found = set[str]()
+    for command in map(node.command, filter(None, (spec.command, spec.setup, spec.after_start))):
+        found |= secrets_in_variables(command.variables) | secrets_in_command(command.words)
+    for template in spec.files.values():
+        found |= secrets_in_text(node.text(template))
+    return found
 
 
 def placeholders_of(spec: LaunchSpec, nodes: Sequence[Mapping[str, str]], index: int) -> Placeholders:

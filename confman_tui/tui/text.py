@@ -12,6 +12,8 @@ from typing import TypeVar
 from rich.cells import cell_len, set_cell_size
 from textual.content import Content
 
+from confman_tui.core.secret import hide_in_output
+
 MAX_CHARACTERS = 2_000
 """Longer texts are cut: a node that responds with 10 KB must not slow down the TUI."""
 
@@ -28,7 +30,7 @@ _SPACES = {"\n", "\r", "\t", "\v", "\f", "\u2028", "\u2029", "\u0085"}
 def clean(text: str, limit: int = MAX_CHARACTERS) -> str:
     """Return ``text`` as one printable line. Whitespace becomes spaces, ASCII control characters become symbols (␛),
     and other unprintable ones U+FFFD. Zero-width marks are dropped, since terminals disagree on their width."""
-    return _clean_cached(text[: limit * 2], limit)
+    return _clean_cached(hide_in_output(text[: limit * 2]), limit)
 
 
 @lru_cache(maxsize=512)

@@ -6,10 +6,10 @@ import pytest
 
 from confman_tui.core.secret import hide, hide_in_output, remember
 from confman_tui.core.text.secret_forms import (
+    redact_secrets,
     secrets_in_command,
     secrets_in_text,
     secrets_in_variables,
-    shown_command,
     shown_variable,
 )
 
@@ -51,7 +51,7 @@ def test_each_form_is_found_in_a_file_a_variable_and_a_script(text):
     assert secret in secrets_in_text(text)
     assert secret in secrets_in_variables({"SETTINGS": text})
     assert secret in secrets_in_command(["sh", "-c", text])
-    assert secret not in shown_variable("SETTINGS", text) + " ".join(shown_command(["sh", "-c", text]))
+    assert secret not in shown_variable("SETTINGS", text) + " ".join(redact_secrets(["sh", "-c", text]))
 
 
 @pytest.mark.parametrize(
@@ -61,7 +61,7 @@ def test_each_form_is_found_in_a_file_a_variable_and_a_script(text):
 def test_the_value_of_a_flag_is_its_whole_word(words):
     value = words[-1].rpartition("=")[2]
     assert value in secrets_in_command(["node", *words])
-    assert "words" not in " ".join(shown_command(words))
+    assert "words" not in " ".join(redact_secrets(words))
 
 
 @pytest.mark.parametrize("name", ["DB_PASS", "MYSQL_PWD", "CONSUL_HTTP_AUTH", "ETCDCTL_USER", "API_KEYS"])
@@ -75,7 +75,12 @@ def test_a_password_in_a_url_is_also_known_decoded():
 
 def test_settings_paths_and_switches_are_no_secrets(tmp_path):
     variables = {"PWD": "/nowhere/else", "TOKEN_TTL": "300000", "CLIENT_KEY": f"{tmp_path}/client", "USE_AUTH": "false"}
-    assert secrets_in_variables(variables | {"REMOTE": "ssh://git@host/repo", "USER": "somebody"}) == set()
+    assert (
+        secrets_in_variables(
+            variables | {"REMOTE": "ssh://git@host/repo", "USER": "somebody", "PATH": "/opt/token:/no/where"}
+        )
+        == set()
+    )
     assert (
         secrets_in_command(["etcd", "--key-file", "certs/server", "--password", "--verbose", "--tls-key=a.pem"])
         == set()

@@ -9,6 +9,7 @@ import psutil
 import pytest
 
 from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.core.secret import hide
 from confman_tui.launch import ports, process_tree
 from confman_tui.launch.launched import LaunchedCluster
 from confman_tui.launch.node_exit import last_error
@@ -68,7 +69,7 @@ def test_after_start_is_repeated_after_each_start_and_setup_hands_over_the_api_k
 after_start = ["sh", "-c", "cd {setup_dir}; echo >> tries; test $(wc -l < tries) != 1 && touch {dir}/unsealed"]"""
     with cluster_of(tmp_path, "./server {port} --sealed", more) as cluster:
         assert cluster.wait_ready(DEADLINE_S)
-        assert (cluster.issued_api_key, cluster.redact("a s3cret-key")) == ("s3cret-key", "a (hidden)")
+        assert (cluster.issued_api_key, hide("a s3cret-key")) == ("s3cret-key", "a (hidden)")
         tries, (node,) = cluster.data_folder / "setup" / "tries", cluster.urls
         assert tries.read_text() == "\n" * 2
         cluster.kill(node)
@@ -101,7 +102,7 @@ def test_a_failed_start_keeps_the_logs_without_filled_in_secrets(tmp_path):
         (f"{sys.executable} node", b"", "write {here}/node"),
         ("'.\\node'", b"", "is a Windows path"),
         ("export A", b"", "no shell runs the command, so export"),
-        ("./node '${HOME}'", b"#!/bin/sh\nexit 1\n", "is not replaced"),
+        ("./node ${HOME}", b"#!/bin/sh\nexit 1\n", "is not replaced"),
     ],
 )
 def test_a_habit_that_does_not_work_is_named(tmp_path, command, script, said):

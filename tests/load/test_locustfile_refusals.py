@@ -6,6 +6,7 @@ import pytest
 from gevent import getcurrent
 
 from confman_tui.core.clock import now
+from confman_tui.core.secret import remember
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.systems import SYSTEMS
 
@@ -18,7 +19,7 @@ def test_a_refusal_has_its_own_cause_and_stalls_no_user(status, cause, stalled):
     prepare_locust()
     from confman_tui.load.locustfiles.meter import Meter
 
-    meter = Meter(lambda request: True, ())
+    meter = Meter(lambda request: True)
     meter.user_numbers[getcurrent()] = 0
     meter.on_request("GET", "read", 5.0, 0, RuntimeError("failed"), response=SimpleNamespace(status_code=status))
     second, _ = meter.close_second(now(), 1, 0.0)
@@ -36,7 +37,7 @@ def test_consuls_503_is_throttled_and_no_sign_of_an_outage_only_for_a_rate_limit
     prepare_locust()
     from confman_tui.load.locustfiles.meter import Meter
 
-    meter = Meter(lambda request: False, (), SYSTEMS["consul"])
+    meter = Meter(lambda request: False, SYSTEMS["consul"])
     meter.on_request("PUT", "put", 5.0, 0, RuntimeError(), response=SimpleNamespace(status_code=503, content=body))
     assert [found for _, found, _ in meter.close_second(now(), 1, 0.0)[0].failures] == [cause]
     assert bool(meter.outage_text) == (cause != "throttled")
@@ -46,7 +47,8 @@ def test_names_of_any_length_that_differ_anywhere_keep_their_own_rows():
     prepare_locust()
     from confman_tui.load.locustfiles.meter import Meter
 
-    meter = Meter(lambda request: True, ("s3cret",))
+    remember(["s3cret"])
+    meter = Meter(lambda request: True)
     for middle in "ab":
         meter.on_request("GET", "s3cret" + "x" * 1000 + middle + "y" * 1000, 5.0, 0)
     labels = meter.close_second(now(), 1, 0.0)[0].named

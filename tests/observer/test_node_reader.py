@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 
 from confman_tui.cluster.node_logs import BoundedLog, NodeLogLine
 from confman_tui.cluster.node_usage import NodeResources, NodeUsage, UsageTotals
+from confman_tui.core.secret import remember
 from confman_tui.core.text.log_lines import LogLevel
 from confman_tui.observer import log_tail
 from confman_tui.observer.log_tail import LogTail
@@ -26,7 +27,7 @@ def append(path, text):
 
 def test_confmans_lines_get_their_time_level_and_mark(tmp_path):
     append(log := tmp_path / "node.log", "[2026-12-26T11:54:58.000Z DBG] Raft: no ERROR here\n" + CRASH_LOG)
-    lines = LogTail("a", log, DEFAULT_MARKS["confman"], ()).read(NOW)
+    lines = LogTail("a", log, DEFAULT_MARKS["confman"]).read(NOW)
     assert [(round(NOW - line.at, 3), line.level.name, line.marked) for line in lines] == [
         (1.0, "DEBUG", False),
         (0.9, "ERROR", True),
@@ -46,14 +47,15 @@ def test_confmans_lines_get_their_time_level_and_mark(tmp_path):
     ],
 )
 def test_other_formats(tmp_path, text, level, age_s):
-    tail = LogTail("a", log := tmp_path / "node.log", (), ())
+    tail = LogTail("a", log := tmp_path / "node.log", ())
     assert tail.read(NOW - 1) == []
     append(log, text + "\n")
     assert tail.read(NOW) == [NodeLogLine(NOW - age_s, "a", level, text)]
 
 
 def test_a_secret_is_hidden_even_if_it_is_written_in_parts_or_coloured(tmp_path):
-    tail = LogTail("a", log := tmp_path / "node.log", (), ("hunter22", ""))
+    remember(["hunter22", ""])
+    tail = LogTail("a", log := tmp_path / "node.log", ())
     append(log, "key hunt")
     assert tail.read(NOW) == []
     append(log, b"er\x1b[0m22 \xff\x07\r\n" + b"x" * (log_tail.MAX_LINE_CHARS - 4) + b"hunter22\n")
@@ -64,7 +66,7 @@ def test_a_secret_is_hidden_even_if_it_is_written_in_parts_or_coloured(tmp_path)
 
 def test_a_replaced_log_is_read_from_its_start_and_a_flood_from_its_end(tmp_path, monkeypatch):
     monkeypatch.setattr(log_tail, "MAX_READ_BYTES", 100)
-    tail = LogTail("a", log := tmp_path / "node.log", (), ())
+    tail = LogTail("a", log := tmp_path / "node.log", ())
     append(log, "".join(f"line {number:04}\n" for number in range(100)))
     lines = tail.read(NOW)
     assert (lines[-1].text, len(lines) + tail.skipped) == ("line 0099", 100)

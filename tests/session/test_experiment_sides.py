@@ -5,9 +5,10 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.core.secret import remember
+from confman_tui.core.text.secret_forms import is_secret_name
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.session.experiment.log_mentions import line_that_names
-from confman_tui.systems.launch import is_secret_name
 from tests.support.experiments import plan_of
 from tests.support.launches import write_program
 
@@ -226,4 +227,5 @@ def test_a_setting_about_credentials_is_none(name):
 def test_a_log_line_that_names_a_variable_is_quoted_in_part(tmp_path, variable, line):
     (tmp_path / "node.log").write_text(f"started\nraft:interval is 5\n{500 * 'x'} GOGC=hunter {500 * 'y'}\n")
     folders = [tmp_path / "gone", tmp_path]
-    assert line_that_names(variable, folders, lambda text: text.replace("hunter", "(hidden)")) == line
+    remember(["hunter"])
+    assert line_that_names(variable, folders) == line

@@ -26,8 +26,8 @@ _LOGIN_NAME = re.compile(r"(?i)(?:^|[_.-])(?:u|user)$")
 """The value of these may be ``name:password``."""
 
 _NAMED = re.compile(
-    r"""(?<![\w.-])(?:(?P<flag>--?[\w.-]++)[ \t]++(?![-=:])"""
-    r"""|(?P<name>[\w.-]++(?:(?::[\w.-]++){1,8}+(?==))?+)["']?+(?:[ \t]*+(?:=>?+|:(?!//)|(?=\{))|>)[ \t]*+)"""
+    r"""(?<![\w./-])(?:(?P<flag>--?[\w.-]++)[ \t]++(?![-=:])"""
+    r"""|(?P<name>[\w.-]++(?:(?::[\w.-]++){1,8}+(?==))?+)["']?+(?:[ \t]*+(?:=>?+|:(?!//|:)|(?=\{))|>)[ \t]*+)"""
     r"""|^[ \t]*+(?P<directive>\w[\w.-]*+)[ \t]++(?=[^\s=:{]\S*+[ \t]*+$)""",
     re.MULTILINE,
 )
@@ -126,13 +126,13 @@ def _values_at(text: str, span: _Span) -> Iterator[str]:
     elif span.is_login:
         values = [password]
     elif _is_a_path(whole):
-        values = []
+        return
     else:
         values = [whole, *re.split(r"[\n,]", whole), re.split("[;&]", whole)[0]]
         values += [] if password.startswith("//") else [password]
     min_chars = _MIN_PASSWORD_CHARS if span.is_password or span.is_login else _MIN_SECRET_CHARS
     for value in map(str.strip, values):
-        if len(value) >= min_chars and not _NO_SECRET.fullmatch(value):
+        if len(value) >= min_chars and not (_NO_SECRET.fullmatch(value) or _is_a_path(value)):
             yield from (value, unquote(value))
 
 
@@ -165,7 +165,8 @@ def _without(text: str, spans: list[_Span], replacement: str) -> str:
 
 
 def shown_text(text: str) -> str:
-    """Return a setting's text without the secrets in it, however short, and without any other that is known."""
+    """Return a command or a list of variables without the secrets in it, however short."""
+    text = hide(text)
     return _without(text, list(_spans_in_text(text)), HIDDEN)
 
 
@@ -175,6 +176,6 @@ def shown_variable(name: str, value: str) -> str:
     return _without(value, spans, HIDDEN)
 
 
-def shown_command(words: Sequence[str]) -> list[str]:
+def redact_secrets(words: Sequence[str]) -> list[str]:
     """Return a command's words with ``…`` for each secret."""
     return [_without(word, spans, "…") for word, spans in zip(words, _spans_in_command(words), strict=True)]

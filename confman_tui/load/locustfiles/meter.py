@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from functools import wraps
 from hashlib import blake2b
 from math import inf
@@ -17,7 +17,6 @@ from locust.exception import CatchResponseError
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import now
 from confman_tui.load.locust_support.batched_stats import BatchedStats
-from confman_tui.load.locustfiles.protocol import hide_secrets
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import MAX_TEXT_LENGTH, NO_NODE, SecondCounts
 from confman_tui.load.metrics.stalls import StallMeter
@@ -50,9 +49,8 @@ class Meter:
     schedule: Schedule | None = None
     """Always None: a locustfile's users set their own pace, so there is no fixed-rate schedule."""
 
-    def __init__(self, is_read: IsRead, secrets: Iterable[str], system: System | None = None) -> None:
-        """``is_read`` is the test for reads of the ``system``, which also knows its refusals. ``secrets`` are hidden in
-        all texts."""
+    def __init__(self, is_read: IsRead, system: System | None = None) -> None:
+        """``is_read`` is the test for reads of the ``system``, which also knows its refusals."""
         self.recorder = Recorder(now())
         self.stalls = StallMeter()
         self.in_flight: dict[int, float] = {}
@@ -68,7 +66,6 @@ class Meter:
         """The requests since the last `close_second` in Locust's format, for the CSV files."""
         self._is_read = is_read
         self._system = system
-        self._secrets = tuple(secrets)
         self._node_names: dict[str, str] = {}
         """Each node's short name for error texts, by its base URL."""
         self._node_by_address: dict[str, str] = {}
@@ -84,7 +81,7 @@ class Meter:
 
     def sanitize(self, text: object, max_length: int = 200) -> str:
         """Return text from the locustfile as one printable line of limited length, with secrets hidden."""
-        return sanitize_text(hide_secrets(str(text), self._secrets), max_length)
+        return sanitize_text(str(text), max_length)
 
     def track_in_flight(self, request: Callable[..., Any], user_number: int) -> Callable[..., Any]:
         """Wrap an HTTP client's ``request`` to notice hanging requests: Locust has no event for a request's start."""

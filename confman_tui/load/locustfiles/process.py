@@ -18,8 +18,10 @@ import gevent.socket
 from msgspec.structs import replace as replace_fields
 
 from confman_tui.core.child_process.start import child_environment, start
-from confman_tui.core.environment import secret_values, user_environment
+from confman_tui.core.environment import user_environment
 from confman_tui.core.errors import UsageError
+from confman_tui.core.secret import hide, remember
+from confman_tui.core.text.secret_forms import secrets_in_variables
 from confman_tui.load.locustfiles import protocol
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.workers.clock_offset import clock_anchor
@@ -49,7 +51,7 @@ class WorkerProcess:
         self._plan = plan
         self._output = bytearray()
         variables = user_environment()
-        self._secrets = [plan.api_key, *secret_values(variables)]
+        remember([plan.api_key, *secrets_in_variables(variables)])
         ours, theirs = socket.socketpair()
         self._pipe, sink = os.pipe()
         try:
@@ -92,8 +94,8 @@ class WorkerProcess:
         if loaded is None:
             raise UsageError(f"{path} ended its worker while loading: {self.describe_exit()}")
         if loaded.error:
-            raise UsageError(sanitize_text(protocol.hide_secrets(loaded.error, self._secrets), 600))
-        self._secrets += loaded.secrets
+            raise UsageError(sanitize_text(loaded.error, 600))
+        remember(loaded.secrets)
         return replace_fields(loaded, secrets=())
 
     def describe_exit(self) -> str:
@@ -106,7 +108,7 @@ class WorkerProcess:
     @property
     def output(self) -> str:
         """What the locustfile printed and logged, with secrets hidden."""
-        return protocol.hide_secrets(self._output.decode(errors="replace"), self._secrets)
+        return hide(self._output.decode(errors="replace"))
 
     def _read_output(self) -> None:
         gevent.os.make_nonblocking(self._pipe)

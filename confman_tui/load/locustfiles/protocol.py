@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Generator, Iterable
+from collections.abc import Generator
 from typing import Any
 
 import msgspec
@@ -136,9 +136,3 @@ def frames(connection: Any) -> Generator[bytes, None, None]:
     with contextlib.suppress(OSError), connection.makefile("rb") as stream:
         while (size := int.from_bytes(stream.read(4))) and len(data := stream.read(size)) == size:
             yield data
-
-
-def hide_secrets(text: str, secrets: Iterable[str]) -> str:
-    for secret in sorted(filter(None, secrets), key=len, reverse=True):
-        text = text.replace(secret, "(hidden)")
-    return text

@@ -22,8 +22,9 @@ from locust.runners import STATE_CLEANUP, STATE_INIT
 
 from confman_tui.core.child_process.inside import EXIT_ORPHANED
 from confman_tui.core.clock import now
-from confman_tui.core.environment import secret_values
 from confman_tui.core.errors import UsageError
+from confman_tui.core.secret import hide, remember
+from confman_tui.core.text.secret_forms import secrets_in_command, secrets_in_variables
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.locustfiles import listeners, loader, protocol
 from confman_tui.load.locustfiles.links import MasterLinks, WorkerLink
@@ -107,6 +108,10 @@ class LocustfileWorker:
         self._to_master.wait_for_master()
         return self._to_master
 
+    def _remember_secrets(self) -> None:
+        remember(secrets_in_variables(os.environ) | secrets_in_command(self._job.arguments))
+        remember([self._job.plan.api_key, *self._options.secrets])
+
     def _refuse(self, error: BaseException, path: str) -> None:
         if isinstance(error, UsageError):
             text = str(error)
@@ -116,8 +121,8 @@ class LocustfileWorker:
             text = f"Locust can't run {path}: {self._logged_error}"
         else:
             raise error  # the main process quotes the last line of the output
-        text = protocol.hide_secrets(text, self._options.secrets)
-        self._send(LocustfileLoaded(error=text.encode(errors="replace").decode()))
+        self._remember_secrets()
+        self._send(LocustfileLoaded(error=hide(text).encode(errors="replace").decode()))
 
     def _note_logged_error(self, record: logging.LogRecord) -> bool:
         if record.levelno >= logging.ERROR:
@@ -138,7 +143,8 @@ class LocustfileWorker:
         job, options, self._environment = self._job, self._options, environment
         self._send(self._description())
         targets = self._receive().targets
-        meter = Meter(read_test_of(self._system), (*secret_values(os.environ), *options.secrets), self._system)
+        self._remember_secrets()
+        meter = Meter(read_test_of(self._system), self._system)
         errors = TaskErrorCounter(meter.sanitize)
         self._reporter = Reporter(job.name, environment.runner, meter, errors, self._send)
         self._placement = UserPlacement(environment, job, meter, options.host, self._system.facts.ports)

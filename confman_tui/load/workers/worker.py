@@ -16,7 +16,7 @@ from locust.exception import RPCError
 from locust.stats import RequestStats
 
 from confman_tui.core.clock import now
-from confman_tui.core.signals import schedule_forced_exit, unignored_exit_signals
+from confman_tui.core.signals import is_new_request, schedule_forced_exit, unignored_exit_signals
 from confman_tui.load.locust_support.batched_stats import BatchedStats
 from confman_tui.load.run import LONGEST_REQUEST_S, STOP_GRACE_S, USER_CLASSES, new_environment
 from confman_tui.load.workers.locust_worker import LocustWorker
@@ -53,6 +53,8 @@ def serve_master(options: WorkerConfig, print_status: Callable[[str], None] = la
     interrupted, again = Event(), Event()
 
     def on_signal(number: signal.Signals) -> None:
+        if not is_new_request() and interrupted.is_set():
+            return
         if interrupted.is_set():
             again.set()
             schedule_forced_exit()  # even if it still waits for something

@@ -9,6 +9,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from confman_tui.core.errors import ConfmanTuiError, UsageError
+from confman_tui.core.secret import hide_in_output
 from confman_tui.presentation.building.command_pages import led_by_verdict
 from confman_tui.presentation.building.comparisons import comparison_page, experiment_page
 from confman_tui.presentation.building.saved import command_of, saved_page
@@ -142,7 +143,7 @@ def append_github_summary(text: str, environ: Mapping[str, str]) -> Path | None:
     path = Path(name)
     try:
         with path.open("a", encoding="utf-8") as stream:
-            stream.write(text + "\n")
+            stream.write(hide_in_output(text) + "\n")
     except (OSError, ValueError) as error:
         why = os_error_text(error) if isinstance(error, OSError) else str(error)
         raise ResultsError(f"{STEP_SUMMARY_VARIABLE}: {one_line(name)} can't be written: {why}") from error

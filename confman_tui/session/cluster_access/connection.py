@@ -180,11 +180,8 @@ class ClusterConnection:
             self.make_cpu_meter(), self.monitor.pop_max_loop_lag_s, emit, clock=clock
         )
         self.incidents = IncidentTracker(self.monitor, self._fault_injector(), emit, clock)
-        secrets = tuple(filter(None, (settings.api_key, settings.password, settings.worker_token)))
         on_crash = self.incidents.fault_tracker.on_crash
-        self.node_monitor = (
-            None if demo is None else NodeMonitor(demo, secrets, on_crash, emit, clock, self.start_child)
-        )
+        self.node_monitor = None if demo is None else NodeMonitor(demo, on_crash, emit, clock, self.start_child)
         """None unless this program runs the nodes."""
         self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
         self.dataset = (ExistingData if settings.read_only else Dataset)(

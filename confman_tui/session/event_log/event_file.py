@@ -15,6 +15,7 @@ from typing import BinaryIO
 import msgspec
 
 from confman_tui import __version__
+from confman_tui.core.secret import hide_in_output
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.events import Event
 from confman_tui.storage.files.event_lines import DROPPED_EVENTS_LINE, FORMAT_VERSION, GZIP_WBITS, EventLogHeader
@@ -90,7 +91,7 @@ class EventsWriter:
             self._report_write_error(error)
 
     def _flush(self, final: bool) -> None:
-        plain = self._unwritten_header + b"".join(self._pop_encoded_lines())
+        plain = self._unwritten_header + hide_in_output(b"".join(self._pop_encoded_lines()).decode()).encode()
         self._unwritten_header = b""
         if not plain and not final:
             return

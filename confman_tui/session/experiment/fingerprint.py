@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import fields
 from pathlib import Path
 from urllib.parse import unquote
 
 from confman_tui import __version__
+from confman_tui.core.text.secret_forms import shown_variable
 from confman_tui.results.comparison.experiment_model import SIDES, Difference, SideDifferenceKind
 from confman_tui.session.experiment.build_files import (
     FileDigests,
@@ -23,20 +23,14 @@ from confman_tui.session.experiment.sameness import run_the_same
 from confman_tui.settings import Settings
 from confman_tui.settings.options import BY_NAME
 from confman_tui.systems import ETCD
-from confman_tui.systems.launch import LaunchKind, LaunchSpec, is_secret_name
+from confman_tui.systems.launch import LaunchKind, LaunchSpec
 from confman_tui.systems.placeholders import Placeholders, node_values, placeholders_of, program_position
 from confman_tui.systems.registry import is_file
 
-HIDDEN = "(hidden)"
 _HERE = "{here}"
 _COMMAND_FIELDS = ("command", "setup", "after_start")
 _NOT_IN_LAUNCH_HASH = ("source", "system", "env", "variables", "marks", "warmup_s", "start_timeout_s")
 """The fields of a launch that are compared by themselves, or don't change what the nodes do."""
-
-
-def shown_value(settings: Settings, variable: str, value: str) -> str:
-    """Return a variable's value as it may be shown and saved: without credentials, also those within a URL."""
-    return HIDDEN if is_secret_name(variable) else re.sub(r"(?<=://)[^/@\s]+@", f"{HIDDEN}@", settings.redact(value))
 
 
 class SideIdentity:
@@ -181,7 +175,7 @@ def differences_between(a: SideIdentity, b: SideIdentity, flags: Mapping[str, tu
 
 
 def _shown(side: SideIdentity, variable: str) -> str | None:
-    return shown_value(side.settings, variable, side.variables[variable]) if variable in side.variables else None
+    return shown_variable(variable, side.variables[variable]) if variable in side.variables else None
 
 
 def fingerprints_of(a: SideIdentity, b: SideIdentity, differences: list[Difference]) -> Iterator[str]:

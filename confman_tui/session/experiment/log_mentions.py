@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from pathlib import Path
 
+from confman_tui.core.secret import hide
 from confman_tui.core.text.log_lines import LOG_FILE, printable
 
 _MAX_LOG_BYTES = 4 * 1024 * 1024
@@ -14,7 +15,7 @@ _MAX_LOG_BYTES = 4 * 1024 * 1024
 _CHARS_BEFORE, _CHARS_AFTER = 120, 80
 
 
-def line_that_names(variable: str, node_folders: Iterable[Path], redact: Callable[[str], str]) -> str:
+def line_that_names(variable: str, node_folders: Iterable[Path]) -> str:
     """Return the first such line, or the part of a long one around the name; empty if there is none. Case is ignored,
     and ``A__B`` is also found as .NET's ``A:B``."""
     name = "(?:__|:)".join(map(re.escape, re.split("__|:", variable)))
@@ -22,7 +23,7 @@ def line_that_names(variable: str, node_folders: Iterable[Path], redact: Callabl
     for folder in node_folders:
         with contextlib.suppress(OSError), (folder / LOG_FILE).open("rb") as log:
             for line in filter(pattern.search, log.read(_MAX_LOG_BYTES).decode(errors="replace").split("\n")):
-                if found := pattern.search(text := redact(printable(line)).strip()):
+                if found := pattern.search(text := hide(printable(line)).strip()):
                     first, last = max(0, found.start() - _CHARS_BEFORE), found.end() + _CHARS_AFTER
                     return "…" * (first > 0) + text[first:last] + "…" * (last < len(text))
     return ""

@@ -20,7 +20,6 @@ from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.tree import saved_id_of
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.events import Event, Sink
-from confman_tui.session.experiment.fingerprint import HIDDEN, shown_value
 from confman_tui.session.experiment.log_mentions import line_that_names
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_scenarios_in_turn
@@ -105,16 +104,9 @@ class SampleTaker:
         """Look at the nodes for the last time, on the thread that is about to stop them and remove their folders."""
         nodes.take_ended()
         self._note_crashes()
-        folders, settings = list(nodes.node_folders.values()), self.session.settings
+        folders = list(nodes.node_folders.values())
         self.file_system = file_system_of(folders[0]).name if folders else ""
-        secrets = [value for name, value in settings.launch_env if shown_value(settings, name, value) != value]
-
-        def redact(text: str) -> str:
-            for secret in sorted(filter(None, (*secrets, *nodes.secrets)), key=len, reverse=True):
-                text = text.replace(secret, HIDDEN)
-            return settings.redact(text)
-
-        lines = {name: line_that_names(name, folders, redact) for name in self._experiment.varied_variables}
+        lines = {name: line_that_names(name, folders) for name in self._experiment.varied_variables}
         self.log_mentions = {name: line for name, line in lines.items() if line}
 
     # -- the results

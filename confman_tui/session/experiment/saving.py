@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 
+from confman_tui.core.secret import hide
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.manifest import ClusterInfo, Manifest, ManifestMetrics
 from confman_tui.session.experiment.plan import ExperimentPlan
@@ -30,7 +31,7 @@ class ExperimentFolder:
             scenario=name,
             of_scenario=loads[0].name if len(loads) == 1 else "",
             tier=settings.tier,
-            label=settings.redact(settings.label or ""),
+            label=hide(settings.label or ""),
             warmup_s=plan.experiment.warmup_s,
             versions=here.versions,
             machine=here.machine,

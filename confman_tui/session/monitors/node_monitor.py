@@ -12,6 +12,7 @@ from confman_tui.core.child_process.pipes import MessagePipe
 from confman_tui.core.child_process.start import ChildProcess, StartChild, start
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
+from confman_tui.core.secret import known_secrets
 from confman_tui.faults.control import DemoControl, EndedNode
 from confman_tui.observer.node_reader import NodeReading, ReaderCommand, ReaderOptions
 from confman_tui.session.events import Level, NodesSampled, NoticeGiven, Sink
@@ -26,18 +27,15 @@ class NodeMonitor:
     def __init__(
         self,
         nodes: DemoControl,
-        secrets: Sequence[str],
         on_crash: Callable[[EndedNode], None],
         emit: Sink,
         clock: Clock,
         start_child: StartChild = start,
     ) -> None:
-        """``secrets`` are removed from the logs, besides those that the nodes were given."""
         self.crashes: list[tuple[float, EndedNode]] = []
         """Each node that has ended by itself, with the time at which that was noticed."""
         self._nodes, self._on_crash, self._emit, self._clock = nodes, on_crash, emit, clock
         self._start_child = start_child
-        self._secrets = (*secrets, *nodes.secrets)
         self._reader: tuple[ChildProcess, MessagePipe] | None = None
         self._task: asyncio.Task[None] | None = None
         self._pids: dict[str, int] = {}
@@ -56,7 +54,7 @@ class NodeMonitor:
             return
         pipe = process.message_pipe(asyncio.get_running_loop(), NodeReading, self._on_reading, self._on_reader_end)
         self._reader = (process, pipe)
-        pipe.send(ReaderOptions(folders, self._nodes.marks, self._secrets, self._clock() - time.monotonic()))
+        pipe.send(ReaderOptions(folders, self._nodes.marks, known_secrets(), self._clock() - time.monotonic()))
         await self.read_now()
 
     async def stop(self) -> None:

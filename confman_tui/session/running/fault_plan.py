@@ -7,8 +7,8 @@ from collections.abc import Sequence
 
 from confman_tui.clients.addresses import host_of, port_of
 from confman_tui.core.errors import UsageError
+from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.faults.confirmation import confirmation_required_error, schedule_commands
-from confman_tui.faults.local_process import redact_secrets
 from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.injection import CommandTarget, FaultInjectionMethods

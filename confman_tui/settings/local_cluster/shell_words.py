@@ -15,9 +15,8 @@ _TOKEN = re.compile(
 )
 _QUOTED = re.compile(r"""'(?P<single>[^']*)'|"(?P<double>(?:[^"\\]|\\.)*+)"|\\(?P<escaped>\W)""", re.DOTALL)
 _OPERATOR = re.compile(r"^(?:\d?[<>]+(?:&\d)?|[|&]+)|&&|\|\||[;&|]$")
-_PLAIN_EXPANSION = re.compile(r"\$[A-Za-z_]\w*|\$\(|`")
-_EXPANSION = re.compile(_PLAIN_EXPANSION.pattern + r"|\$\{[A-Za-z_]\w*(?:\}|:?[-=?+]|[#%])")
-"""Leaves out what no shell would replace, such as Java's ``${user.home}``."""
+_EXPANSION = re.compile(r"\$[A-Za-z_]\w*|\$\(|`")
+"""Leaves out ``${NAME}``, which many servers replace themselves."""
 _ESCAPE_IN_SCRIPT = re.compile(r'\\(["\\])')
 _ESCAPE_IN_ARGUMENT = re.compile(r'\\(["\\`]|\$(?=[\w({]))')
 _TAKE_A_SCRIPT = SHELLS | {"su", "runuser", "sg", "flock", "script"}
@@ -86,7 +85,7 @@ def _checked_word(word: str, *, is_script: bool) -> str:
     bare = _QUOTED.sub("'", word)
     if operator := _OPERATOR.search(bare):
         raise ValueError(f"no shell runs it, so {operator[0]} means nothing; put it in a script, or use sh -c '…'")
-    if (not is_script or _PLAIN_EXPANSION.search(bare)) and (expansion := _expansion_in(word)):
+    if (not is_script or _EXPANSION.search(bare)) and (expansion := _expansion_in(word)):
         raise ValueError(
             f"no shell runs it, so {expansion} is not replaced; use {{env:NAME}} or sh -c '…', "
             "or single quotes for the text itself"

@@ -8,6 +8,8 @@ from dataclasses import dataclass, fields, replace
 from pathlib import Path
 from typing import Any
 
+from confman_tui.core.secret import hide
+from confman_tui.core.text.secret_forms import shown_variable
 from confman_tui.settings import scenarios
 from confman_tui.settings.options.checks import CheckOptions
 from confman_tui.settings.options.cluster import ClusterOptions
@@ -24,8 +26,8 @@ from confman_tui.settings.options.tui import TuiOptions
 from confman_tui.settings.options.workers import MAX_WORKERS, WorkerOptions
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.setting import AB, Setting
+from confman_tui.settings.setting_secrets import shown_setting
 from confman_tui.settings.values import VerifyMode
-from confman_tui.systems.launch import is_secret_name
 
 __all__ = ["BY_NAME", "EXPORT_FORMATS", "MAX_WORKERS", "REPORT_FORMATS", "SETTINGS", "Settings"]
 
@@ -93,17 +95,13 @@ class Settings(
         return self.scenario(self.custom_scenarios[0].name if self.custom_scenarios else scenarios.DRILL_LOAD)
 
     def redact(self, text: str) -> str:
-        """Replace the API key and the password in ``text`` with ``(hidden)``."""
-        for secret in (self.api_key, self.password):
-            text = text.replace(secret, "(hidden)") if secret else text
-        return text
+        """Replace the secrets in ``text`` with ``(hidden)``."""
+        return hide(text)
 
     @property
     def redacted_launch_env(self) -> tuple[str, ...]:
         """The variables of ``--launch-env`` as ``NAME=VALUE``, without the values that may be credentials."""
-        return tuple(
-            f"{name}={'(hidden)' if is_secret_name(name) else self.redact(value)}" for name, value in self.launch_env
-        )
+        return tuple(f"{name}={shown_variable(name, value)}" for name, value in self.launch_env)
 
     def to_redacted_dict(self) -> dict[str, Any]:
         """Return the settings as plain JSON values, without secrets."""
@@ -119,7 +117,7 @@ class Settings(
             elif isinstance(value, Mapping):
                 value = dict(value)
             elif isinstance(value, str):
-                value = self.redact(value)
+                value = shown_setting(item.name.replace("_", "-"), value)
             document[item.name] = value
         document["launch_env"] = list(self.redacted_launch_env)
         if not self.sets_raft_timing:

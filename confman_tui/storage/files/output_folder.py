@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import io
 import os
 import shutil
 import stat
@@ -11,11 +12,12 @@ import tempfile
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TextIO
+from typing import IO, TextIO
 
 from confman_tui.core.errors import ResultsError as ResultsError
 from confman_tui.core.errors import SkippedFileError as SkippedFileError
 from confman_tui.core.machine.processes import exists
+from confman_tui.core.secret import hide_in_output
 
 _SCRATCH_PREFIX = ".confman-tui-"
 _PARTIAL_SUFFIX = ".part"
@@ -104,6 +106,16 @@ def copy_permissions(source: Path, target: Path) -> None:
         os.chown(target, found.st_uid if os.geteuid() == 0 else -1, found.st_gid)
 
 
+class _TextFile(io.TextIOWrapper):
+    """A UTF-8 file that gets no secret."""
+
+    def __init__(self, file: IO[bytes]) -> None:
+        super().__init__(file, encoding="utf-8", newline="")
+
+    def write(self, text: str) -> int:
+        return super().write(hide_in_output(text))
+
+
 @contextmanager
 def replacing(path: Path) -> Iterator[TextIO]:
     """Open a text stream that replaces the file only if the block succeeds. Raises ResultsError. Symlinks are followed.
@@ -113,14 +125,14 @@ def replacing(path: Path) -> Iterator[TextIO]:
     partial = partial_path_of(target)
     try:
         if _is_stream(path):
-            with path.open("a", encoding="utf-8", newline="") as stream:
+            with _TextFile(path.open("ab")) as stream:
                 yield stream
             return
         if target.is_file() and not os.access(target.parent, os.W_OK):
-            with target.open("w", encoding="utf-8", newline="") as stream:
+            with _TextFile(target.open("wb")) as stream:
                 yield stream
             return
-        with partial.open("w", encoding="utf-8", newline="") as stream:
+        with _TextFile(partial.open("wb")) as stream:
             copy_permissions(target, partial)
             yield stream
             stream.flush()

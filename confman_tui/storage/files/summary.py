@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from statistics import median_low
@@ -51,28 +51,13 @@ def json_document(
 
 
 def _summary_document(result: ScenarioResult, settings: Settings, cluster: Mapping[str, Any]) -> dict[str, Any]:
-    """Build ``_summary.json``: the result and its environment, with the API key and password redacted."""
+    """Build ``_summary.json``: the result and its environment."""
     outcome = result.outcome
     histograms = {"all": outcome.histogram, "reads": outcome.read_histogram, "writes": outcome.write_histogram}
     histograms |= {str(kind): part.histogram for kind, part in outcome.operations.items()}
     if outcome.uncorrected is not None:
         histograms["uncorrected"] = outcome.uncorrected.histogram
-    document = {**scenario_document(result), "histograms": histograms, **environment_document(settings, cluster)}
-    return dict(_redact(settings.redact, document))
-
-
-def _redact(redact_text: Callable[[str], str], value: Any) -> Any:
-    """Replace secrets in all strings, including error texts used as keys, but not in field names."""
-    if isinstance(value, str):
-        return redact_text(value)
-    if isinstance(value, Mapping):
-        return {
-            str(name) if str(name).isidentifier() else _redact(redact_text, name): _redact(redact_text, item)
-            for name, item in value.items()
-        }
-    if isinstance(value, list):
-        return [_redact(redact_text, item) for item in value]
-    return value
+    return {**scenario_document(result), "histograms": histograms, **environment_document(settings, cluster)}
 
 
 def save_result(

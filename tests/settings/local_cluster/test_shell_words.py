@@ -25,7 +25,7 @@ def command_of(folder, toml_value):
         ("'''s \\\n -a \\  \n # -b \\\n -c\\\n -d'''", ["s", "-a", "-c", "-d"]),
         ("'''s \\\r\n -a\r\n -b'''", ["s", "-a", "-b"]),
         ("\"exec s ~/a '~/b' ''\"", ["s", f"{Path.home()}/a", "~/b", ""]),
-        ("'''A={secret} sh -c \"a | b $A\" '>' '${B}' '''", ["A={secret}", "sh", "-c", "a | b $A", ">", "${B}"]),
+        ("'''A={secret} sh -c \"a | b $A\" '>' ${B} '''", ["A={secret}", "sh", "-c", "a | b $A", ">", "${B}"]),
         (
             literal('nice /bin/bash -o pipefail -ec "s ${A} $(b)"'),
             ["nice", "/bin/bash", "-o", "pipefail", "-ec", "s ${A} $(b)"],
@@ -50,8 +50,6 @@ def test_words(tmp_path, value, words):
         ('"s --data $HOME/a"', r"\$HOME is not replaced"),
         (literal('s --data "$A/{name}"'), r"\$A is not replaced"),
         (literal('s --data="it\'s $A"'), r"\$A is not replaced"),
-        (literal('s "${A}"'), r"\$\{A\} is not replaced"),
-        (literal("s ${A:-b}"), "is not replaced"),
         (literal('B="$A" s'), "is not replaced"),
         (literal('s "$(nproc)"'), "is not replaced"),
         (literal('s -c "$A"'), "is not replaced"),

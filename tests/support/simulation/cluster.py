@@ -47,7 +47,6 @@ class SimulatedCluster(ClusterModel):
 
     urls = NODES
     marks = ()
-    secrets = ()
     issued_api_key = ""
     results_folder = None
     before_stop = None

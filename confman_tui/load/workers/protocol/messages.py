@@ -22,7 +22,7 @@ from msgspec import Meta
 
 from confman_tui import __version__
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS
-from confman_tui.core.secret import NO_SECRET, decode_secret, encode_secret
+from confman_tui.core.secret import NO_SECRET, decode_secret, encode_secret, hide
 from confman_tui.history.operation import Operation, OperationSink
 from confman_tui.load.metrics.second_counts import (
     MAX_TEXT_LENGTH,
@@ -45,9 +45,9 @@ MAX_WRITES_PER_REPORT = 2_000
 
 
 def sanitize_text(text: str, max_length: int = MAX_TEXT_LENGTH) -> str:
-    """Make text from another process safe to show: one short line without control characters, and not a formula when a
-    spreadsheet opens it (OWASP, "CSV Injection")."""
-    cleaned = "".join(letter if letter.isprintable() else "?" for letter in text)
+    """Make text from another process safe to show: one short line without secrets or control characters, and not
+    a formula when a spreadsheet opens it (OWASP, "CSV Injection")."""
+    cleaned = "".join(letter if letter.isprintable() else "?" for letter in hide(text))
     cleaned = "'" + cleaned if cleaned.startswith(("=", "+", "-", "@")) else cleaned
     return cleaned if len(cleaned) <= max_length else cleaned[: max_length - 1] + "…"
 

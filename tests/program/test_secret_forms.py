@@ -1,0 +1,100 @@
+"""Each form of a secret is given to launched nodes, which log them all, and no output of the program has any."""
+
+import gzip
+import json
+import shlex
+
+import pytest
+
+from tests.support.launches import MANUAL_FILES, PATH_WITH_PYTHON, write_manual_files
+from tests.support.program import run
+
+pytestmark = pytest.mark.heavy
+
+PLANTED = "pl4nted"
+"""The beginning of each secret."""
+LAUNCH_ENV = {
+    "DB_PASSWORD": f"{PLANTED}-variable",
+    "DATABASE_URL": f"postgres://app:{PLANTED}-url%40@db.invalid/app",
+    "CONNECTION": f"Server=db;Pwd={PLANTED}-connection;Port=1",
+}
+INHERITED = {"SERVICE_TOKEN": f"{PLANTED}-inherited", "CACHE_URL": f"redis://:{PLANTED}-inherited-url@cache.invalid"}
+FLAGS = f"--password {PLANTED}-flag --api-key={PLANTED}-joined-flag"
+TABLES = f"""
+SIGNING_SECRET = "{PLANTED}-{{name}}"
+
+[files]
+"node.yaml" = "admin:\\n  password: '{PLANTED} in a file'\\n"
+"node.json" = '{{"tokens": {{"agent": "{PLANTED}-block"}}}}'
+"""
+LOG_EVERYTHING = """
+echo "arguments: $*"; env; cat node.yaml node.json; echo
+echo "ERROR can't log in with ${DATABASE_URL#*app:} or pl4nted-url@"
+[ -z "$CRASH" ] || exit 1
+"""
+REPORTS = "--report html --report markdown --report junit"
+
+
+def run_launched(folder, line):
+    """Run a command on the launch file, and return its exit code and everything that it printed."""
+    write_manual_files(folder)
+    (folder / "node.sh").write_text(LOG_EVERYTHING + MANUAL_FILES["node.sh"])
+    launch_file = MANUAL_FILES["mykv.toml"].replace("node.sh", f"node.sh {FLAGS}")
+    (folder / "mykv.toml").write_text(f"nodes = 1\n{launch_file}{TABLES}")
+    variables = [word for name, value in LAUNCH_ENV.items() for word in ("--launch-env", f"{name}={value}")]
+    summary = str(folder / "results" / "step-summary.md")
+    arguments = [*shlex.split(line), *variables]
+    done = run(arguments, folder, timeout_s=300, PATH=PATH_WITH_PYTHON, GITHUB_STEP_SUMMARY=summary, **INHERITED)
+    return done.returncode, done.stdout + done.stderr
+
+
+def saved_texts(folder):
+    files = [path for path in (folder / "results").rglob("*") if path.is_file()]
+    contents = {
+        path: gzip.decompress(path.read_bytes()) if path.suffix == ".gz" else path.read_bytes() for path in files
+    }
+    return {path: content.decode(errors="replace") for path, content in contents.items()}
+
+
+def leaks(texts):
+    return [(name, line[:300]) for name, text in texts.items() for line in text.splitlines() if PLANTED in line]
+
+
+def test_a_run_its_files_and_its_reports(tmp_path):
+    line = f"--headless --launch mykv.toml --scenario write-1u --duration 1 --label {PLANTED}-flag --verbose {REPORTS}"
+    _, printed = run_launched(tmp_path, line)
+    saved = saved_texts(tmp_path)
+    by_name = {path.name: text for path, text in saved.items()}
+    assert {"run.json", "nodes.log", "events.ndjson.gz", "step-summary.md"} <= by_name.keys(), printed
+    assert "arguments: --password (hidden) --api-key=(hidden)" in by_name["nodes.log"]
+    assert "DATABASE_URL=postgres://(hidden)@db.invalid/app" in json.loads(by_name["run.json"])["cluster"]["launch_env"]
+    assert leaks({**saved, "printed": printed}) == []
+
+
+def test_a_crash_and_its_kept_logs(tmp_path):
+    code, printed = run_launched(tmp_path, "status --launch mykv.toml --launch-env CRASH=1")
+    assert (code, "can't log in with (hidden)" in printed) == (3, True), printed
+    assert leaks({**saved_texts(tmp_path), "printed": printed}) == []
+
+
+def test_an_experiment(tmp_path):
+    vary = f"--vary QUEUE_URL=amqp://a:{PLANTED}-one@q,amqp://a:{PLANTED}-two@q"
+    _, printed = run_launched(tmp_path, f"ab mykv.toml {vary} --pairs 1 --users 1 --duration 1 --warmup 0 {REPORTS}")
+    saved = saved_texts(tmp_path)
+    assert any(path.name == "experiment.json" for path in saved), printed
+    assert leaks({**saved, "printed": printed}) == []
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "--print-config --launch mykv.toml",
+        f"--launch mykv.toml --launch-env postgres://app:{PLANTED}-mistake@db",
+        f"--launch mykv.toml --pasword --password={PLANTED}-mistake",
+        f"--print-config --launch mykv.toml --isolate-cmd 'cut -u a:{PLANTED} {{port}}' --heal-cmd 'heal {{port}}'",
+    ],
+)
+def test_the_settings_and_errors_that_quote_them(tmp_path, line):
+    _, printed = run_launched(tmp_path, line)
+    assert printed
+    assert leaks({"printed": printed}) == []
