@@ -678,6 +678,7 @@ systems.consul_health > systems.builtin.consul_health
 systems.etcd > systems.builtin.etcd
 systems.etcd_health > systems.builtin.etcd_health
 systems.etcd_messages > systems.builtin.etcd_messages
+systems.launch: is_secret_name>core.text.secret_forms.is_secret_name
 systems.members: Member>RaftMember
 systems.plugin_system > systems.plugins.adapter: failure_text>systems.plugins.guard.failure_text
   request_of>systems.plugins.guard.request_of

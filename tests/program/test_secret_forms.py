@@ -40,7 +40,7 @@ def run_launched(folder, line):
     write_manual_files(folder)
     (folder / "node.sh").write_text(LOG_EVERYTHING + MANUAL_FILES["node.sh"])
     launch_file = MANUAL_FILES["mykv.toml"].replace("node.sh", f"node.sh {FLAGS}")
-    (folder / "mykv.toml").write_text(f"nodes = 1\n{launch_file}{TABLES}")
+    (folder / "mykv.toml").write_text(launch_file + TABLES)
     variables = [word for name, value in LAUNCH_ENV.items() for word in ("--launch-env", f"{name}={value}")]
     summary = str(folder / "results" / "step-summary.md")
     arguments = [*shlex.split(line), *variables]
@@ -77,9 +77,10 @@ def test_a_crash_and_its_kept_logs(tmp_path):
     assert leaks({**saved_texts(tmp_path), "printed": printed}) == []
 
 
+@pytest.mark.slow
 def test_an_experiment(tmp_path):
     vary = f"--vary QUEUE_URL=amqp://a:{PLANTED}-one@q,amqp://a:{PLANTED}-two@q"
-    _, printed = run_launched(tmp_path, f"ab mykv.toml {vary} --pairs 1 --users 1 --duration 1 --warmup 0 {REPORTS}")
+    _, printed = run_launched(tmp_path, f"ab mykv.toml {vary} --pairs 3 --users 1 --duration 1 --warmup 0 {REPORTS}")
     saved = saved_texts(tmp_path)
     assert any(path.name == "experiment.json" for path in saved), printed
     assert leaks({**saved, "printed": printed}) == []
