@@ -28,9 +28,13 @@ SIGNING_SECRET = "{PLANTED}-{{name}}"
 "node.json" = '{{"tokens": {{"agent": "{PLANTED}-block"}}}}'
 """
 LOG_EVERYTHING = """
-echo "arguments: $*"; env; cat node.yaml node.json; echo
-echo "ERROR can't log in with ${DATABASE_URL#*app:} or pl4nted-url@"
+log() {
+  echo "arguments: $*"; env; cat node.yaml node.json; echo
+  echo "ERROR can't log in with ${DATABASE_URL#*app:} or pl4nted-url@"
+}
+log "$@"
 [ -z "$CRASH" ] || exit 1
+while sleep 0.3; do log "$@"; done &
 """
 REPORTS = "--report html --report markdown --report junit"
 
@@ -61,7 +65,7 @@ def leaks(texts):
 
 
 def test_a_run_its_files_and_its_reports(tmp_path):
-    line = f"--headless --launch mykv.toml --scenario write-1u --duration 1 --label {PLANTED}-flag --verbose {REPORTS}"
+    line = f"--headless --launch mykv.toml --scenario write-1u --duration 3 --label {PLANTED}-flag --verbose {REPORTS}"
     _, printed = run_launched(tmp_path, line)
     saved = saved_texts(tmp_path)
     by_name = {path.name: text for path, text in saved.items()}
