@@ -1,7 +1,8 @@
 """Makes all TLS contexts, which decide which nodes with ``https`` addresses are trusted.
 
 A node's certificate must be valid for the host in the node's address. CAs come only from ``--ca-file`` if given, else
-only from ``SSL_CERT_FILE`` or ``SSL_CERT_DIR``, else from the system and certifi.
+only from ``SSL_CERT_FILE`` or ``SSL_CERT_DIR``, else from the system and certifi. Each handshake uses the
+files as they are at that moment, so certificates may be renewed while the program runs.
 """
 
 from __future__ import annotations
@@ -9,12 +10,12 @@ from __future__ import annotations
 import inspect
 import os
 import ssl
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import cache, partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
-from weakref import WeakKeyDictionary
+from typing import TYPE_CHECKING, Any, Final
 
 from confman_tui.core.errors import UsageError
 from confman_tui.core.text.encoding import decode_text
@@ -56,7 +57,60 @@ class TlsOptions:
 
 
 DEFAULT_TLS_OPTIONS: Final = TlsOptions()
-_HTTP2_CONTEXT_FACTORIES: Final[WeakKeyDictionary[ssl.SSLContext, Callable[[], ssl.SSLContext]]] = WeakKeyDictionary()
+
+
+class _Handshakes:
+    """Starts the handshakes of a context. OpenSSL can't unload a CA, so renewed files need another context behind the
+    one that the transports hold."""
+
+    def __init__(self, options: TlsOptions, kind: type[ssl.SSLContext]) -> None:
+        self._options = options
+        self._kind = kind
+        self._alpn_protocols: list[str] = []
+        self._file_versions = _file_versions(options)
+        self.context = _load_context(options, kind)
+        self.http2_twin = cache(partial(make_context, options, kind))
+
+    def reload_if_changed(self) -> str:
+        """Load the files if they have changed. Return why they can't be used, or "". The earlier ones then stay in use,
+        because a renewal may have written half of a file, or the certificate but not yet its key."""
+        versions = _file_versions(self._options)
+        if versions == self._file_versions:
+            return ""
+        try:
+            context = _load_context(self._options, self._kind)
+        except (UsageError, OSError) as error:
+            return str(error)
+        if self._alpn_protocols:
+            context.set_alpn_protocols(self._alpn_protocols)
+        self.context = context
+        self._file_versions = versions
+        return ""
+
+    def set_alpn_protocols(self, protocols: Iterable[str]) -> None:
+        self._alpn_protocols = list(protocols)
+        self._kind.set_alpn_protocols(self.context, self._alpn_protocols)
+
+    def wrap(self, method: str, *arguments: Any, **keywords: Any) -> Any:
+        """Call ``wrap_socket`` or ``wrap_bio`` of the present context, with the pinned server name if there is one."""
+        self.reload_if_changed()
+        wrap = getattr(self._kind, method)
+        if self._options.server_name is None:
+            return wrap(self.context, *arguments, **keywords)
+        bound = inspect.signature(wrap).bind(self.context, *arguments, **keywords)
+        bound.arguments["server_hostname"] = self._options.server_name
+        return wrap(*bound.args, **bound.kwargs)
+
+
+def _file_versions(options: TlsOptions) -> list[tuple[int, ...]]:
+    """Return what changes when one of the files is rewritten or replaced, also behind a symbolic link."""
+    ca_path = options.ca_file or os.environ.get("SSL_CERT_FILE") or os.environ.get("SSL_CERT_DIR")
+    versions: list[tuple[int, ...]] = []
+    for path in filter(None, (options.cert_file, options.key_file, ca_path)):
+        with suppress(OSError, ValueError):
+            stat = Path(path).stat()
+            versions.append((stat.st_ino, stat.st_size, stat.st_mtime_ns, stat.st_ctime_ns))
+    return versions
 
 
 def needs_tls(nodes: Iterable[str]) -> bool:
@@ -65,10 +119,29 @@ def needs_tls(nodes: Iterable[str]) -> bool:
 
 def make_context(options: TlsOptions, kind: type[ssl.SSLContext] = ssl.SSLContext) -> ssl.SSLContext:
     """Make a context of class ``kind`` (gevent has its own), or raise UsageError. Takes some 20 ms, so share it."""
+    handshakes = _Handshakes(options, kind)
+    # Done in the context, so that it holds for every transport.
+    vars(handshakes.context).update(
+        handshakes=handshakes,
+        set_alpn_protocols=handshakes.set_alpn_protocols,
+        wrap_socket=partial(handshakes.wrap, "wrap_socket"),
+        wrap_bio=partial(handshakes.wrap, "wrap_bio"),
+    )
+    return handshakes.context
+
+
+def _handshakes_of(context: ssl.SSLContext) -> _Handshakes | None:
+    return vars(context).get("handshakes")
+
+
+def why_files_unusable(context: ssl.SSLContext) -> str:
+    """Return why a context has to go on with earlier certificates than those on disk; empty if it does not."""
+    handshakes = _handshakes_of(context)
+    return "" if handshakes is None else handshakes.reload_if_changed()
+
+
+def _load_context(options: TlsOptions, kind: type[ssl.SSLContext]) -> ssl.SSLContext:
     context = kind(ssl.PROTOCOL_TLS_CLIENT)
-    _HTTP2_CONTEXT_FACTORIES[context] = cache(partial(make_context, options, kind))
-    if options.server_name is not None:
-        _pin_server_name(context, options.server_name)
     if options.cert_file is not None:
         _load_client_certificate(context, options.cert_file, options.key_file)
     if options.insecure:
@@ -93,7 +166,8 @@ def make_context(options: TlsOptions, kind: type[ssl.SSLContext] = ssl.SSLContex
 def http2_context(context: ssl.SSLContext) -> ssl.SSLContext:
     """Return a copy of a `make_context` context that offers HTTP/2: ALPN is set per context, and metrics still need
     HTTP/1.1. A context from elsewhere can't be copied, so for safety the result then trusts no CA."""
-    twin = _HTTP2_CONTEXT_FACTORIES.get(context, plain_context)()
+    handshakes = _handshakes_of(context)
+    twin = plain_context() if handshakes is None else handshakes.http2_twin()
     twin.set_alpn_protocols(["h2"])
     return twin
 
@@ -105,21 +179,6 @@ def plain_context() -> ssl.SSLContext:
 
 def context_for(nodes: Iterable[str], options: TlsOptions) -> ssl.SSLContext:
     return make_context(options) if needs_tls(nodes) else plain_context()
-
-
-def _pin_server_name(context: ssl.SSLContext, name: str) -> None:
-    """Replace the host name in every handshake. Done in the context, so that it holds for every transport."""
-
-    def pinned(wrap: Callable[..., object]) -> Callable[..., object]:
-        def call(*arguments: object, **keywords: object) -> object:
-            bound = inspect.signature(wrap).bind(*arguments, **keywords)
-            bound.arguments["server_hostname"] = name
-            return wrap(*bound.args, **bound.kwargs)
-
-        return call
-
-    for method in ("wrap_socket", "wrap_bio"):
-        setattr(context, method, pinned(getattr(context, method)))
 
 
 def _load_client_certificate(context: ssl.SSLContext, cert: str, key: str | None) -> None:
