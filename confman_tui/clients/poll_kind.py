@@ -1,5 +1,6 @@
 """How a request to a node ended, as far as the connection is concerned."""
 
+from dataclasses import dataclass
 from enum import StrEnum
 
 
@@ -27,3 +28,15 @@ class PollKind(StrEnum):
     def is_refusal(self) -> bool:
         """Whether the request was throttled or denied, which says nothing about the node."""
         return self in (PollKind.THROTTLED, PollKind.DENIED)
+
+
+@dataclass(frozen=True, slots=True)
+class ConnectionCheck:
+    """What is wrong with new connections to a node that responds over an old one."""
+
+    error: str = ""
+    """How the latest attempt failed, once two in a row have."""
+    in_doubt: bool = False
+    """Whether a single attempt has failed, so that the next one decides."""
+    not_checked: str = ""
+    """The lasting problem of this machine that prevents the check."""

@@ -10,7 +10,7 @@ import json
 import ssl
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import replace
-from math import ceil
+from math import ceil, inf
 
 import httpx
 
@@ -45,6 +45,7 @@ STAGGER_S = 0.004
 """The delay between the polls of two nodes, so that one node's latency excludes our work for the others."""
 MIN_LOGIN_INTERVAL_S = 2.0
 """The minimum time between logins at one node, so that a wrong password can't keep the cluster busy."""
+RECENT_STATUS_S = 30.0
 
 LogIn = Callable[[Mapping[str, str], str, Meaning], Awaitable[Mapping[str, str]]]
 """Takes the rejected headers, the node and the rejection's meaning; logs in, and returns new auth headers."""
@@ -130,6 +131,8 @@ class _NodePoller:
         self.throttle = Throttle(DEFAULT_POLL_S)
         """Slows the polls down while the node throttles or denies them."""
         self._retry_after = ""
+        self.status_seen_at: dict[int, float] = {}
+        """When the node last responded with each HTTP status."""
         self.reset_status_parser()
 
     def reset_status_parser(self) -> None:
@@ -140,11 +143,15 @@ class _NodePoller:
         self._auth_headers = headers
         self._requests: dict[tuple[str, bytes | None], httpx.Request] = {}
 
-    async def _send(self, template: HttpRequest) -> tuple[int, bytes]:
+    def build_request(self, template: HttpRequest) -> httpx.Request:
         if (request := self._requests.get(template[1:3])) is None:
             headers = {**self._auth_headers, **template.headers, "Connection": "keep-alive"}
             request = httpx.Request(template.method, self._node + template.path, content=template.body, headers=headers)
             self._requests[template[1:3]] = request
+        return request
+
+    async def _send(self, template: HttpRequest) -> tuple[int, bytes]:
+        request = self.build_request(template)
         limit_s, began = (
             self._deadline_s * (1 + MAX_HANDSHAKE_ROUND_TRIPS * (self._slow_to_connect and not self._connected)),
             self._clock(),
@@ -160,6 +167,7 @@ class _NodePoller:
         if body[:1] != b"{" or len(body) > MAX_HEALTH_BYTES:
             _reject_bad_response(response.status_code, response.headers, body)
         self._retry_after = "" if response.status_code == 200 else response.headers.get("retry-after", "")
+        self.status_seen_at[response.status_code] = began
         return response.status_code, body
 
     async def poll(self) -> Poll:
@@ -242,6 +250,7 @@ class Poller:
             node, clock, deadline_s, tls, system, log_in, protocol
         )
         self._nodes = tuple(nodes)
+        self._system = system
         self._on_poll = on_poll
         self._clock = clock
         self.poll_s = poll_s
@@ -271,6 +280,14 @@ class Poller:
             if node not in self._wake_events:
                 self._wake_events[node] = asyncio.Event()
                 self._tasks.append(asyncio.create_task(self._poll_forever(node, place), name=f"poll {node}"))
+
+    def status_request(self, node: str) -> httpx.Request:
+        """Return the first request of a node's polls, with the credentials that the node has asked for."""
+        return self._pollers[node].build_request(self._system.status_request)
+
+    def got_status_lately(self, node: str, status: int) -> bool:
+        """Return whether the node has responded to a poll with this HTTP status within `RECENT_STATUS_S`."""
+        return self._clock() - self._pollers[node].status_seen_at.get(status, -inf) < RECENT_STATUS_S
 
     def skip_next_poll(self, node: str) -> None:
         self._skipped.add(node)

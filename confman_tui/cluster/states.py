@@ -7,6 +7,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+from confman_tui.clients.poll_kind import ConnectionCheck
 from confman_tui.clients.poll_kind import PollKind as PollKind
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.unobserved import Blindness
@@ -91,6 +92,8 @@ class Poll:
     """False for a proxy that responds, but gets no response from any member."""
     intended_voters: int | None = None
     """How many voters the cluster is configured to have, if the node says."""
+    new_connections: ConnectionCheck | None = None
+    """None unless something is wrong with new connections to the node."""
 
     @property
     def reached_member(self) -> bool:

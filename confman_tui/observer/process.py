@@ -29,6 +29,7 @@ from confman_tui.core.child_process.inside import STDIN, end_with_program, reser
 from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
 from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.observer.connection_checks import ConnectionChecker
 from confman_tui.observer.member_checks import MemberChecker
 from confman_tui.observer.member_tracker import BalancerDetector, MemberTracker, VoterListReader
 from confman_tui.observer.messages import (
@@ -139,6 +140,9 @@ class ObserverService:
             self._pace.poll_timeout_s,
             self._client,
         )
+        self._connection_checker = ConnectionChecker(
+            self._poller, options.access.protocol, tls, self._pace.poll_timeout_s
+        )
         others = self._view_machine.names.aliases
         self._client.set_aliases(others)
         self._registers = RegisterWorkloads(options, self._write_target_nodes, self._outbox, self._clock, tls, others)
@@ -205,6 +209,7 @@ class ObserverService:
         await self._poller.stop()
         await self._voter_lists.stop()
         await self._checker.stop()
+        await self._connection_checker.stop()
         if self._scraper is not None:
             await self._scraper.stop()
         await self._registers.stop()
@@ -280,6 +285,7 @@ class ObserverService:
     def _with_member_evidence(self, poll: Poll) -> Poll:
         membership = self._view_machine.membership
         poll = self._checker.attach(self._members.filter_poll(self._balancers.filter_poll(poll, membership)))
+        poll = self._connection_checker.attach(poll)
         return self._voter_lists.attach(poll, membership) if self._compares_member_lists else poll
 
     def _on_poll(self, poll: Poll) -> None:

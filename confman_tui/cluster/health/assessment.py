@@ -23,6 +23,10 @@ from confman_tui.core.quorum import quorum_of
 
 _MAX_VOTERS_FOR_EXACT_SEARCH: Final = 9
 """In larger clusters a voter with a broken link simply counts as failed: the exact search is exponential."""
+_NEW_CONNECTIONS_ADVICE: Final = (
+    "Only clients that are already connected are served. Check the certificates, and the limits of open files and "
+    "connections."
+)
 
 
 def assess(
@@ -118,7 +122,8 @@ def _outage_findings(health: ClusterHealth, has_leader: bool, may_serve: bool) -
     members = health.members
     voters = [member for member in members if member.voter]
     quorum, down = quorum_of(health.voter_count), sum(member.role is Role.DOWN for member in voters)
-    able = sum(member.works is not False for member in voters)
+    # A voter that accepts no new connection still replicates over its old ones.
+    able = sum(member.works is not False or bool(member.evidence.connect_error) for member in voters)
     if not voters:
         # An etcd learner lists no members, and keeps naming a leader that is gone.
         text = "no voter is observed, so the quorum is unknown"
@@ -158,7 +163,11 @@ def _may_hide_leader(voters: Sequence[MemberHealth], quorum: int) -> bool:
 
 
 def _not_serving_finding(failing: Sequence[MemberHealth]) -> HealthFinding:
-    text = f"reads fail on {', '.join(member.name for member in failing)}"
+    names = ", ".join(member.name for member in failing)
+    if all(member.evidence.connect_error for member in failing):
+        text = f"new connections fail on {names} ({failing[0].evidence.connect_error})"
+        return HealthFinding(Problem.NOT_SERVING, Severity.CRITICAL, text, _NEW_CONNECTIONS_ADVICE)
+    text = f"reads fail on {names}"
     advice = "Check the disks, the leader's first: a leader whose disk hangs may keep sending heartbeats."
     return HealthFinding(Problem.NOT_SERVING, Severity.CRITICAL, *_with_read_error(failing[0].evidence, text, advice))
 
@@ -183,6 +192,9 @@ def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthF
         yield HealthFinding(Problem.MEMBER_DOWN, Severity.DEGRADED, f"{name} {state} ({member.error})", advice, name)
     elif evidence.conflict or not (has_leader or member.role is Role.UNKNOWN or evidence.not_ready_advice):
         return
+    elif evidence.connect_error:
+        text = f"{name} is {member.problem_text}"
+        yield HealthFinding(Problem.MEMBER_STALLED, Severity.DEGRADED, text, _NEW_CONNECTIONS_ADVICE, name)
     elif False in (evidence.serves, evidence.progresses) and not evidence.not_ready_advice:
         advice = "Check its disk, its connection to the leader, and whether it is being defragmented."
         text, advice = _with_read_error(evidence, f"{name} is {member.problem_text}", advice)

@@ -80,6 +80,8 @@ class Problem(StrEnum):
     """No member responds, so nothing is known of any."""
     VOTERS_MISSING = "voters_missing"
     """The cluster has fewer voters than it is configured to have, or than it had before."""
+    NOT_CHECKED = "not_checked"
+    """The check that the finding's subject names could not be made."""
 
 
 CONTRADICTIONS: Final = (Problem.SPLIT_BRAIN, Problem.MEMBERS_DISAGREE, Problem.DATA_DIVERGED)
@@ -92,7 +94,7 @@ class HealthFinding:
     text: str
     advice: str
     subject: str = ""
-    """The name of the member or alarm; empty if it is about the whole cluster."""
+    """The name of the member, alarm or check; empty if it is about the whole cluster."""
 
     @property
     def key(self) -> tuple[Problem, Severity, str]:
@@ -152,6 +154,8 @@ class MemberEvidence:
     """The system's advice for that failure."""
     not_ready_advice: str = field(default="", kw_only=True)
     """The system's advice for the reason that the member gives for not being ready."""
+    connect_error: str = field(default="", kw_only=True)
+    """How new connections to the member fail, while it responds over old ones. It then does not count as serving."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -201,6 +205,8 @@ class MemberHealth:
         labels = {"serves": "serving", "progresses": "applying the log", "agrees": "in agreement with the others"}
         if self.role in (Role.DOWN, Role.NOT_READY, Role.REMOVED) and not evidence.conflict:
             return self.role.replace("_", " ")
+        if evidence.connect_error:
+            return f"not accepting new connections ({evidence.connect_error})"
         if failed := [text for sign, text in labels.items() if getattr(evidence, sign) is False]:
             return f"not {' and not '.join(failed)}"
         unknown = [labels[sign] for sign in labels if not (getattr(evidence, sign) or sign in evidence.unobservable)]
@@ -259,6 +265,7 @@ class ClusterHealth:
         for sign in HEALTH_SIGNALS:
             if who := [one.name for one in voters if getattr(one.evidence, sign) is None]:
                 labels.append(wording.get(sign, sign) + (f" ({', '.join(who)})" if len(who) < len(voters) else ""))
+        labels += [finding.subject for finding in self.findings if finding.kind is Problem.NOT_CHECKED]
         return (*labels, *filter(None, ("cluster size" if self.size_assumed else "", self.data_not_compared)))
 
     @property

@@ -10,7 +10,7 @@ from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Probl
 
 @dataclass(frozen=True, slots=True)
 class SeenFinding:
-    """A health finding as it first appeared, with how often (``times``) and how long (``seconds``) it occurred."""
+    """A health finding in its latest words, with how often (``times``) and how long (``seconds``) it occurred."""
 
     finding: HealthFinding
     first_at: float
@@ -43,6 +43,7 @@ class HealthRecord:
         self._seen = {
             key: replace(
                 seen,
+                finding=current.get(key, seen).finding,
                 times=seen.times + (key in current and not seen.active),
                 seconds=seen.seconds + elapsed * seen.active,
                 active=key in current,

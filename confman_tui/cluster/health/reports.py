@@ -8,6 +8,7 @@ from math import inf
 from typing import Final
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
+from confman_tui.clients.poll_kind import ConnectionCheck
 from confman_tui.cluster.states import ListedVoters, MemberCheck, Poll, PollKind
 from confman_tui.systems.vitals import Vitals
 
@@ -160,6 +161,10 @@ class EndpointReports:
             self.peers_first_listed_at = min(self.peers_first_listed_at, scrape.at)
 
     @property
+    def new_connections(self) -> ConnectionCheck:
+        return (self.poll and self.poll.new_connections) or ConnectionCheck()
+
+    @property
     def checks_inconclusive(self) -> bool:
         """Whether the node was checked, but no request has clearly succeeded or failed."""
         unclear = self.check.at > 0 and self.check.serves is None and not self.check.lacks_credentials
@@ -171,7 +176,10 @@ class EndpointReports:
         return is_checked and self.check.offered and not self.check.lacks_credentials
 
     def serves_clients(self, now: float, leader_since: float, linearizable: bool) -> bool | None:
-        """Return `serves` or, on a system without ``linearizable`` reads, whether the node answers ordinary ones."""
+        """Return `serves` or, on a system without ``linearizable`` reads, whether the node answers ordinary ones. What
+        it serves over old connections does not count if it accepts no new one."""
+        if self.new_connections.error:
+            return False
         if not linearizable and (answers := self.local_reads.serves(now, leader_since)) is not None:
             return answers
         return self.serves(now, leader_since)

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from confman_tui.clients.discovery.certificates import Expiry
 from confman_tui.clients.metrics.health import MIN_FSYNCS
+from confman_tui.clients.poll_kind import ConnectionCheck
 from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Severity
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import ClusterView
@@ -61,6 +62,13 @@ def check_certificates(expiries: Sequence[Expiry], now: float) -> Iterator[Healt
             yield HealthFinding(
                 Problem.CERTIFICATE_EXPIRY, Severity.WARNING, one.describe(now), "Renew it.", one.certificate
             )
+
+
+def unchecked_connections(checks: Iterable[ConnectionCheck]) -> Iterator[HealthFinding]:
+    if reason := next((check.not_checked for check in checks if check.not_checked), ""):
+        text = f"new connections are not checked ({reason})"
+        advice = "That says nothing about the cluster. Fix it on this machine."
+        yield HealthFinding(Problem.NOT_CHECKED, Severity.WARNING, text, advice, "new connections")
 
 
 class ExpectedVoters:

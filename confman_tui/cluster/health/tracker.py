@@ -12,10 +12,12 @@ from typing import Final
 from confman_tui.clients.discovery.certificates import Expiry
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.node_names import short_names
+from confman_tui.clients.poll_kind import ConnectionCheck
 from confman_tui.cluster.health import rules
 from confman_tui.cluster.health.agreement import ContradictionFinder
 from confman_tui.cluster.health.assessment import assess
 from confman_tui.cluster.health.behind_balancers import BalancedMembers, balancer_finding, health_through_balancer
+from confman_tui.cluster.health.links import with_links
 from confman_tui.cluster.health.model import (
     ALL_CHECKS_REFUSED_FINDING,
     HEALTH_SIGNALS,
@@ -77,17 +79,18 @@ class HealthTracker:
         self._lock = RLock()
 
     def record_poll(self, poll: Poll) -> bool:
-        """Record a poll; return whether the node's alarms or the result of its latest read changed."""
+        """Record a poll; return whether the node's alarms or the result of its latest checks changed."""
         if poll.kind.is_refusal:
             return False
         with self._lock:
             reports = self._reports[poll.node]
             alarms, before = set(reports.vitals.alarms or ()), reports.check
+            connections_changed = reports.new_connections != (poll.new_connections or ConnectionCheck())
             reports.record_poll(poll)
             if poll.response is not None:
                 self._balanced_members.add_response(poll.response, poll.check)
             read_changed = (before.serves, before.answers) != (reports.check.serves, reports.check.answers)
-            return read_changed or alarms != set(reports.vitals.alarms or ())
+            return read_changed or connections_changed or alarms != set(reports.vitals.alarms or ())
 
     def record_scrape(self, scrape: NodeScrape) -> None:
         with self._lock:
@@ -166,6 +169,7 @@ class HealthTracker:
         for member in members:
             yield from rules.check_limits(member, self._limits)
         yield from rules.check_certificates(self.certificate_expiries, view.at)
+        yield from rules.unchecked_connections(self._reports[node.node].new_connections for node in view.present)
         polls = (self._reports[node.node].poll for node in view.present)
         configured = max((poll.intended_voters or 0 for poll in polls if poll is not None), default=0)
         yield from rules.check_setup(members, view.membership, self._voters.shortfall(view.membership, configured))
@@ -194,6 +198,7 @@ class HealthTracker:
             or any(one.endpoint and one.evidence.unconfirmed_links for one in health.members)
             or (self._has_checks and len(leaders) > 1 and not health.contradictions)
             or self.agreement.member_lists.pending
+            or any(self._reports[url].new_connections.in_doubt for url in view.ready)
         )
 
     def _served_or_pending(self, view: ClusterView) -> tuple[bool, bool]:
@@ -235,7 +240,12 @@ class HealthTracker:
         members += [self._assess_without_endpoint(one, view, up, members, commits) for one in view.membership.unlisted]
         voters = [member for member in members if member.voter and member.role is not Role.DOWN]
         cut = {frozenset(pair) for pair in self.cut_links()}
-        return [self._with_peer_connectivity(one, voters, cut, view.at) if one in voters else one for one in members]
+        return [
+            with_links(member, voters, self._reports, cut, view.at, are_reported=self._reports_links)
+            if member in voters
+            else member
+            for member in members
+        ]
 
     def _assess_endpoint(self, node: NodeView, view: ClusterView, commits: CommitCounter) -> MemberHealth:
         reports, member = self._reports[node.node], view.membership.member(node.node)
@@ -252,15 +262,17 @@ class HealthTracker:
             "serves": reports.can_check_reads(self._has_checks) and role is not Role.LEARNER,
             "progresses": applied is not None,
         }
+        serves = reports.serves_clients(view.at, view.leader_since or -inf, self._has_checks) if responds else None
         evidence = MemberEvidence(
             responds,
-            reports.serves_clients(view.at, view.leader_since or -inf, self._has_checks) if responds else None,
+            serves,
             reports.progresses(commits) if has_status else None,
             unobservable=tuple(sign for sign, is_offered in offered.items() if not is_offered),
             lacks_credentials=reports.check.lacks_credentials,
             reads_elsewhere=not reports.check.offered,
             read_error=reports.check.error,
             read_advice=reports.check.advice,
+            connect_error=reports.new_connections.error,
             not_ready_advice=self.advice_on(node.detail) if role is Role.NOT_READY else "",
         )
         known = MemberHealth(reports.name, node.node, role, voter, member_id, error=error, evidence=evidence)
@@ -331,24 +343,6 @@ class HealthTracker:
         known = MemberHealth(name, None, role, member.voter, member.id, alarms=alarms, error=error, evidence=evidence)
         return health_through_balancer(known, behind[member], view, commits) if member in behind else known
 
-    def _with_peer_connectivity(
-        self, member: MemberHealth, voters: Sequence[MemberHealth], cut_links: set[frozenset[str]], now: float
-    ) -> MemberHealth:
-        links, awaited = {}, []
-        for peer in (voter for voter in voters if voter is not member):
-            ends = [self._reports.get(one.endpoint or "", EndpointReports(scraped=True)) for one in (member, peer)]
-            said = _link_reports(member, peer, *ends, now=now)
-            missed_s = [seconds for reaches, seconds in said if reaches is False]
-            if {member.endpoint, peer.endpoint} in cut_links or max(missed_s, default=0.0) >= FAILURE_GRACE_S:
-                links[peer.name] = False
-            elif not missed_s and any(reaches for reaches, _ in said):
-                links[peer.name] = True
-            elif (
-                self._reports_links and said and any(not one.scraped or one.peers_first_listed_at < inf for one in ends)
-            ):
-                awaited += [peer.name] if _may_work(member) and _may_work(peer) else []
-        return _with_links(member, links, len(voters) - 1, awaited)
-
     def _alarms_of(self, member: RaftMember | None) -> tuple[str, ...]:
         return tuple(sorted(alarm.name for alarm in self._alarms if member and alarm.raft_id == member.raft_id))
 
@@ -383,26 +377,3 @@ def _error_text(node: NodeView) -> str:
     if node.state is NodeState.NOT_READY:
         return line(node.detail) or ("it has no vote" if node.names_leader else "it knows no leader")
     return line(node.detail or STATE_TEXT[node.state], 200)
-
-
-def _may_work(member: MemberHealth) -> bool:
-    return member.works is not False and not member.error
-
-
-def _link_reports(
-    member: MemberHealth, peer: MemberHealth, own: EndpointReports, peers: EndpointReports, *, now: float
-) -> list[tuple[bool | None, float]]:
-    """Return what each end says of the link between two members: whether it is up, and for how long it was down."""
-    return [
-        (near.is_connected_to(other.id, now, far.poll_failed_at), near.link_down_s(other.id, far.poll_failed_at))
-        for near, other, far in ((own, peer, peers), (peers, member, own))
-        if other.id and other.id != other.endpoint  # without a member list, the IDs are not known
-    ]
-
-
-def _with_links(member: MemberHealth, links: dict[str, bool], peer_count: int, awaited: list[str]) -> MemberHealth:
-    """Return the member with the evidence of its known ``links``, and the peers whose links are still unconfirmed."""
-    cut_from = tuple(name for name, is_up in links.items() if not is_up)
-    connected = False if cut_from else len(links) == peer_count or None
-    evidence = replace(member.evidence, connected=connected, cut_from=cut_from, unconfirmed_links=tuple(awaited))
-    return replace(member, evidence=evidence)

@@ -56,7 +56,7 @@ class HealthMonitor:
         news = (
             before is None
             or bool(raised or cleared)
-            or _roles_and_fault_tolerance(before) != _roles_and_fault_tolerance(health)
+            or _states_and_fault_tolerance(before) != _states_and_fault_tolerance(health)
         )
         recurring = tuple(finding for finding in raised if finding.key in self._ever_raised)
         self._ever_raised.update(finding.key for finding in raised)
@@ -64,5 +64,9 @@ class HealthMonitor:
         return health
 
 
-def _roles_and_fault_tolerance(health: ClusterHealth) -> list[object]:
-    return [*((member.name, member.role, member.voter, member.works) for member in health.members), health.tolerates]
+def _states_and_fault_tolerance(health: ClusterHealth) -> list[object]:
+    states = (
+        (member.name, member.role, member.voter, member.works, member.error, member.evidence.connect_error)
+        for member in health.members
+    )
+    return [*states, health.tolerates]

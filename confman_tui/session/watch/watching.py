@@ -67,12 +67,13 @@ def health_findings(watched: WatchSummary, now: float) -> Iterator[Finding]:
         brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
         passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY)
         said = gaps is not None and finding.kind is Problem.UNREACHABLE
+        unchecked = finding.kind is Problem.NOT_CHECKED and finding.severity is Severity.WARNING
         quote = Statement.quote(finding.text + (", since cleared" if seen.cleared else ""))
         if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
             yield Finding.of_reason(EXIT_UNHEALTHY, Reason(f"{finding.subject} alarm"), quote)
         elif finding.kind in CONTRADICTIONS:
             yield Finding.of_reason(EXIT_UNHEALTHY, word, quote)
-        elif finding.severity in (Severity.CRITICAL, Severity.DEGRADED) and not (passing or said):
+        elif unchecked or (finding.severity in (Severity.CRITICAL, Severity.DEGRADED) and not (passing or said)):
             yield Finding.of_reason(EXIT_OK, word, quote)
     yield from filter(None, [gaps and replace(gaps, check="")])
 
