@@ -73,6 +73,14 @@ async def test_beside_reads_it_polls_each_node_four_times_a_second_and_writes_no
         assert [node.connections for node in watched.cluster.nodes] == before, "one kept connection each"
 
 
+async def test_each_node_gets_one_status_request_over_a_new_connection_every_five_seconds():
+    async with watching() as watched:
+        await watched.begin_run()
+        before = [node.connections for node in watched.cluster.nodes]
+        assert await watched.requests(21.0, fast=False) == ([88, 88, 88], 0)
+        assert [node.connections - 4 for node in watched.cluster.nodes] == before
+
+
 async def test_slow_polling_without_load_probes_once_a_second():
     async with watching() as watched:
         assert await watched.requests(3.0, fast=False) == ([12, 12, 12], 3)
@@ -91,7 +99,7 @@ async def test_fast_polling_polls_and_writes_twenty_times_a_second_until_writes_
         began = simulated_now()
         await until(lambda: not watched.observer.polling_fast)
         assert simulated_now() - began == pytest.approx(3.0, abs=0.1)
-        assert await watched.requests(1.0, fast=False) == ([4, 4, 4], 0)
+        assert await watched.requests(1.0, fast=False) == ([5, 5, 5], 0), "four polls, and one new connection"
 
 
 @pytest.mark.parametrize(("acknowledged", "probe_writes"), [(True, 0), (False, 20)])

@@ -39,7 +39,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     def __init__(self) -> None:
         self._seconds = 1000.0
         selector = _Selector()
-        selector.move = self._move
+        selector.move = self.stall
         selector.settle_s = self.settle_s
         super().__init__(selector)
 
@@ -55,7 +55,8 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         """Not on a thread, which the time would not wait for."""
         return socket.getaddrinfo(host, port, **hints)
 
-    def _move(self, seconds: float) -> None:
+    def stall(self, seconds: float) -> None:
+        """Let time pass in which nothing runs."""
         self._seconds += seconds
 
 

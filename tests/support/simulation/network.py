@@ -98,12 +98,14 @@ class Listener(asyncio.AbstractServer):
         self.port = port
         self.sockets = (_Socket(port),)
         self.accepts = True
+        self.is_stuck = False
+        """Whether new connections are never served, as when the server has no open files left."""
         self._make_protocol = make_protocol
         self._accepted = []
 
     def connect(self, client_protocol):
         """Return the client's end of a new connection."""
-        server_protocol = self._make_protocol()
+        server_protocol = asyncio.Protocol() if self.is_stuck else self._make_protocol()
         server_end = _Transport(server_protocol, self.port, _CLIENT_PORT)
         client_end = _Transport(client_protocol, _CLIENT_PORT, self.port)
         server_end.peer = client_end
@@ -112,6 +114,10 @@ class Listener(asyncio.AbstractServer):
         server_protocol.connection_made(server_end)
         client_protocol.connection_made(client_end)
         return client_end
+
+    @property
+    def open_connections(self):
+        return sum(not end.is_closing() for end in self._accepted)
 
     def reset_connections(self):
         for end in self._accepted:
