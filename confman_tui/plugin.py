@@ -13,7 +13,17 @@ from dataclasses import KW_ONLY, dataclass, field
 from enum import Enum, auto
 from typing import Any, TypeVar
 
-__all__ = ["Member", "NodeStatus", "Outcome", "Plugin", "PluginError", "Request", "Response", "Steps"]
+__all__ = [
+    "FollowerContact",
+    "Member",
+    "NodeStatus",
+    "Outcome",
+    "Plugin",
+    "PluginError",
+    "Request",
+    "Response",
+    "Steps",
+]
 
 
 class PluginError(Exception):
@@ -86,6 +96,16 @@ class Member:
     voter: bool = True
     url: str = ""
     """The base URL that it advertises to clients."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FollowerContact:
+    """A follower that the leader hears from."""
+
+    url: str
+    """The base URL that it advertises to clients."""
+    problem: str = ""
+    """Why the leader can't send it the log, such as a changed address; empty if it can."""
 
 
 class Outcome(Enum):
@@ -189,6 +209,10 @@ class Plugin(ABC):
 
     def members(self) -> Steps[Sequence[Member]]:
         """List all members, including those that are down."""
+        raise NotImplementedError
+
+    def follower_contacts(self) -> Steps[Sequence[FollowerContact]]:
+        """List the followers that the leader hears from. Leave out any of which it is unclear whether it is reached."""
         raise NotImplementedError
 
     def put_many(self, values: Mapping[str, str]) -> Request:

@@ -121,6 +121,7 @@ class BaseClient:
         convert: Callable[[Any], _T],
         *arguments: object,
         limit: int = bounds.MAX_HEALTH_BYTES,
+        on_request: Callable[[HttpRequest], None] = lambda request: None,
     ) -> _T:
         """Send the requests that a plug-in's method yields, and convert its result. A failed request raises."""
         assert isinstance(self.system, PluginSystem)
@@ -128,6 +129,7 @@ class BaseClient:
         try:
             step = next(steps)
             while True:
+                on_request(step.request)
                 response = await self._request(node, step.request, missing_ok=True, limit=limit)
                 step = steps.send(Response(response.status, response.body))
         except StopIteration as end:

@@ -12,6 +12,7 @@ from confman_tui.clients.poll_kind import PollKind as PollKind
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.unobserved import Blindness
 from confman_tui.core.quorum import quorum_of
+from confman_tui.systems.members import ContactReport
 from confman_tui.systems.vitals import Vitals
 
 OTHER_CLUSTER = "belongs to a different cluster"
@@ -94,6 +95,8 @@ class Poll:
     """How many voters the cluster is configured to have, if the node says."""
     new_connections: ConnectionCheck | None = None
     """None unless something is wrong with new connections to the node."""
+    contacts: ContactReport | None = None
+    """A new report of the leader on its followers, whichever node was polled."""
 
     @property
     def reached_member(self) -> bool:

@@ -30,6 +30,7 @@ from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.observer.connection_checks import ConnectionChecker
+from confman_tui.observer.follower_checks import FollowerChecker
 from confman_tui.observer.member_checks import MemberChecker
 from confman_tui.observer.member_tracker import BalancerDetector, MemberTracker, VoterListReader
 from confman_tui.observer.messages import (
@@ -143,6 +144,7 @@ class ObserverService:
         self._connection_checker = ConnectionChecker(
             self._poller, options.access.protocol, tls, self._pace.poll_timeout_s
         )
+        self._follower_checker = FollowerChecker(self._client, self._view_machine.names, self._pace.poll_timeout_s)
         others = self._view_machine.names.aliases
         self._client.set_aliases(others)
         self._registers = RegisterWorkloads(options, self._write_target_nodes, self._outbox, self._clock, tls, others)
@@ -209,6 +211,7 @@ class ObserverService:
         await self._poller.stop()
         await self._voter_lists.stop()
         await self._checker.stop()
+        await self._follower_checker.stop()
         await self._connection_checker.stop()
         if self._scraper is not None:
             await self._scraper.stop()
@@ -285,7 +288,7 @@ class ObserverService:
     def _with_member_evidence(self, poll: Poll) -> Poll:
         membership = self._view_machine.membership
         poll = self._checker.attach(self._members.filter_poll(self._balancers.filter_poll(poll, membership)))
-        poll = self._connection_checker.attach(poll)
+        poll = self._follower_checker.attach(self._connection_checker.attach(poll))
         return self._voter_lists.attach(poll, membership) if self._compares_member_lists else poll
 
     def _on_poll(self, poll: Poll) -> None:
@@ -309,6 +312,7 @@ class ObserverService:
                 self._probe.write_now(view.write_endpoint)
         self._read_member_list_if_due(poll, view)
         self._checker.start_if_due(poll, view, fast=self._polling_mode.fast)
+        self._follower_checker.start_if_due(view)
         if self._scraper is not None and poll.kind is PollKind.ANSWER:
             self._scraper.on_poll(poll.node, self._poller.poll_s, self._polling_mode.fast)
         self._outbox.put(NodePolled(poll), at_once=bool(facts) or self._view_machine.changed)

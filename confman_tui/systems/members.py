@@ -64,6 +64,28 @@ class MemberList:
         return (self.cluster_id,) if self.cluster_id else tuple(member.id for member in self.members) or self.names
 
 
+@dataclass(frozen=True, slots=True)
+class LeaderContact:
+    """A follower that the leader hears from. All text is printable ASCII."""
+
+    url: str
+    """The base URL that it advertises to clients."""
+    problem: str = ""
+    """Why the leader can't send it the log; empty if it can."""
+    endpoint: str | None = None
+    """The endpoint that is certain to be this follower."""
+
+
+@dataclass(frozen=True, slots=True)
+class ContactReport:
+    """The leader's contacts with its followers, as requested at the time ``at``."""
+
+    at: float
+    contacts: tuple[LeaderContact, ...] = ()
+    not_checked: str = ""
+    """Why the leader does not tell them."""
+
+
 @runtime_checkable
 class ListsMembers(Protocol):
     members_request: HttpRequest

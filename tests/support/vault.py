@@ -22,6 +22,7 @@ path "secret/data/bench-*" { capabilities = ["create", "read", "update"] }
 path "secret/metadata/bench-*" { capabilities = ["list", "delete"] }
 path "old/bench-*" { capabilities = ["create", "read", "update", "delete", "list"] }
 path "sys/storage/raft/configuration" { capabilities = ["read"] }
+path "sys/ha-status" { capabilities = ["read"] }
 """
 """All that the benchmark's token may do, so a request for any other secret would fail."""
 
@@ -30,18 +31,30 @@ class Server:
     def __init__(self, name: str, folder: Path) -> None:
         port, cluster_port = server_port(), server_port()
         self.url = f"http://127.0.0.1:{port}"
+        self.cluster_port = cluster_port
         self.log = folder / f"{name}.log"
         (folder / name).mkdir()
         raft = {"path": str(folder / name), "node_id": name, "performance_multiplier": "2"}
         listener = {"address": f"127.0.0.1:{port}", "cluster_address": f"127.0.0.1:{cluster_port}", "tls_disable": True}
-        config = {
+        self._config: dict = {
             "storage": {"raft": {**raft, "autopilot_reconcile_interval": "1s", "autopilot_update_interval": "1s"}},
             "listener": [{"tcp": listener}],
             "api_addr": self.url,
             "cluster_addr": f"https://127.0.0.1:{cluster_port}",
             "disable_mlock": True,
         }
-        (file := folder / f"{name}.json").write_text(json.dumps(config))
+        self._start()
+
+    def restart(self, cluster_port: int) -> None:
+        """Start the server anew, sealed, with this port for Raft."""
+        self.process.terminate()
+        self.process.wait()
+        self._config["listener"][0]["tcp"]["cluster_address"] = f"127.0.0.1:{cluster_port}"
+        self._config["cluster_addr"] = f"https://127.0.0.1:{cluster_port}"
+        self._start()
+
+    def _start(self) -> None:
+        (file := self.log.with_suffix(".json")).write_text(json.dumps(self._config))
         with self.log.open("a") as log:
             command = ["vault", "server", "-config", str(file)]
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)

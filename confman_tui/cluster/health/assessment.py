@@ -10,6 +10,7 @@ from itertools import combinations
 from typing import Final
 
 from confman_tui.cluster.health.model import (
+    UNREACHABLE_FOLLOWER_ADVICE,
     ClusterHealth,
     HealthFinding,
     MemberEvidence,
@@ -192,9 +193,9 @@ def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthF
         yield HealthFinding(Problem.MEMBER_DOWN, Severity.DEGRADED, f"{name} {state} ({member.error})", advice, name)
     elif evidence.conflict or not (has_leader or member.role is Role.UNKNOWN or evidence.not_ready_advice):
         return
-    elif evidence.connect_error:
-        text = f"{name} is {member.problem_text}"
-        yield HealthFinding(Problem.MEMBER_STALLED, Severity.DEGRADED, text, _NEW_CONNECTIONS_ADVICE, name)
+    elif evidence.connect_error or evidence.leader_contact_error:
+        advice = _NEW_CONNECTIONS_ADVICE if evidence.connect_error else UNREACHABLE_FOLLOWER_ADVICE
+        yield HealthFinding(Problem.MEMBER_STALLED, Severity.DEGRADED, f"{name} is {member.problem_text}", advice, name)
     elif False in (evidence.serves, evidence.progresses) and not evidence.not_ready_advice:
         advice = "Check its disk, its connection to the leader, and whether it is being defragmented."
         text, advice = _with_read_error(evidence, f"{name} is {member.problem_text}", advice)

@@ -107,6 +107,9 @@ def as_sentence(advice: str) -> str:
     return advice and f"{advice[0].upper()}{advice[1:]}."
 
 
+UNREACHABLE_FOLLOWER_ADVICE: Final = (
+    "Restore its address, or remove the member and add it anew, before any maintenance."
+)
 UNREACHABLE_FINDING: Final = HealthFinding(
     Problem.UNREACHABLE,
     Severity.CRITICAL,
@@ -156,6 +159,8 @@ class MemberEvidence:
     """The system's advice for the reason that the member gives for not being ready."""
     connect_error: str = field(default="", kw_only=True)
     """How new connections to the member fail, while it responds over old ones. It then does not count as serving."""
+    leader_contact_error: str = field(default="", kw_only=True)
+    """Why the leader can't reach the member, which then does not count as progressing."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -207,6 +212,8 @@ class MemberHealth:
             return self.role.replace("_", " ")
         if evidence.connect_error:
             return f"not accepting new connections ({evidence.connect_error})"
+        if evidence.leader_contact_error:
+            return f"out of the leader's reach ({evidence.leader_contact_error})"
         if failed := [text for sign, text in labels.items() if getattr(evidence, sign) is False]:
             return f"not {' and not '.join(failed)}"
         unknown = [labels[sign] for sign in labels if not (getattr(evidence, sign) or sign in evidence.unobservable)]

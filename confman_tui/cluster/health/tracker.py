@@ -17,6 +17,7 @@ from confman_tui.cluster.health import rules
 from confman_tui.cluster.health.agreement import ContradictionFinder
 from confman_tui.cluster.health.assessment import assess
 from confman_tui.cluster.health.behind_balancers import BalancedMembers, balancer_finding, health_through_balancer
+from confman_tui.cluster.health.leader_contacts import LeaderContacts
 from confman_tui.cluster.health.links import with_links
 from confman_tui.cluster.health.model import (
     ALL_CHECKS_REFUSED_FINDING,
@@ -66,6 +67,7 @@ class HealthTracker:
         """A callback that lists the endpoint pairs partitioned by an injected fault; overrides the members' reports."""
         self.agreement = ContradictionFinder()
         """Finds contradictions between the members, such as in their data or their member lists."""
+        self.leader_contacts = LeaderContacts()
         self.hash_comparison_text = ""
         """The progress or result of comparing the hashes of the members' data, as shown to the user."""
         self.certificate_expiries: Sequence[Expiry] = ()
@@ -87,6 +89,8 @@ class HealthTracker:
             alarms, before = set(reports.vitals.alarms or ()), reports.check
             connections_changed = reports.new_connections != (poll.new_connections or ConnectionCheck())
             reports.record_poll(poll)
+            if poll.contacts is not None:
+                self.leader_contacts.record(poll.contacts)
             if poll.response is not None:
                 self._balanced_members.add_response(poll.response, poll.check)
             read_changed = (before.serves, before.answers) != (reports.check.serves, reports.check.answers)
@@ -129,7 +133,12 @@ class HealthTracker:
             commits = self._leading_commits(view, up)
             served, awaited = self._served_or_pending(view)
             members = self._assess_members(view, up, commits, served or awaited)
-            findings = list(self._findings_besides_member_states(view, members))
+            reachability = self.leader_contacts.reachability(view, self._reports)
+            members = [reachability.applied_to(member) for member in members]
+            findings = [
+                *self._findings_besides_member_states(view, members),
+                *self.leader_contacts.findings(reachability),
+            ]
         if not (served or awaited) and _is_unreachable(view, members):
             return ClusterHealth(view.at, tuple(members), (UNREACHABLE_FINDING, *findings), counted_voters=voters)
         health = assess(
@@ -141,8 +150,10 @@ class HealthTracker:
             counted_voters=voters,
         )
         outstanding = self._awaits_evidence(view, health) and not self._checks_stay_inconclusive(view)
+        outstanding = (outstanding or self.leader_contacts.awaits_first_report(view)) and not reachability.unmatched
         return replace(
             health,
+            tolerates_at_most=max(health.tolerates, health.tolerates_at_most - len(reachability.unmatched)),
             commits_per_s=commits.rate() if has_leader else None,
             settled=not (outstanding or awaited),
             data_comparison=self.hash_comparison_text,

@@ -79,6 +79,8 @@ def database_size_text(member: MemberHealth) -> str:
 def _failed_checks_or_ok_text(member: MemberHealth) -> str:
     if member.evidence.connect_error:
         return "no new connections"
+    if member.evidence.leader_contact_error:
+        return "out of reach"
     if failed := [_FAILED_SIGNALS[sign] for sign in HEALTH_SIGNALS if getattr(member.evidence, sign) is False]:
         return ", ".join(failed)
     return "ok" if member.works and "serves" not in member.evidence.unobservable else ""

@@ -43,6 +43,7 @@ from confman_tui.session.events import (
 from confman_tui.session.monitors.downtime_reporter import DowntimeReporter
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems import SYSTEMS
+from confman_tui.systems.plugins.adapter import reports_contacts
 from confman_tui.systems.signs import signs_of
 
 DRAIN_INTERVAL_S = 0.2
@@ -118,6 +119,7 @@ class Monitor:
         links = options.metrics and bool(system.metrics.health.peers)
         self.health = HealthMonitor(self.facts.limits, emit, checks=signs_of(system) is not None, links=links)
         self.health.tracker.advice_on = self.facts.advice_on
+        self.health.tracker.leader_contacts.is_offered = reports_contacts(system)
         self.observer = Observer(
             options,
             self.recorder,

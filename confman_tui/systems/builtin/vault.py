@@ -7,12 +7,101 @@ own IDs, so the leader is named by its API address and members are only counted.
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from datetime import datetime
+from ipaddress import IPv4Address, IPv6Address, ip_address
+from math import inf
+from typing import Any, NamedTuple
+from urllib.parse import urlsplit
 
-from confman_tui.plugin import Member, NodeStatus, Outcome, Plugin, PluginError, Request, Response, Steps
+from confman_tui.plugin import (
+    FollowerContact,
+    Member,
+    NodeStatus,
+    Outcome,
+    Plugin,
+    PluginError,
+    Request,
+    Response,
+    Steps,
+)
 
 _AUTO = "auto"
 _PATH = re.compile(r"(?a)[\w-][\w.-]*(/[\w-][\w.-]*)*")
+
+_SILENT_AFTER_S = 6.0
+"""A standby reports to the active server at least every 5 s, and stays listed for 15 s after its last report."""
+
+
+class _Address(NamedTuple):
+    """A server's address for Raft."""
+
+    host: IPv4Address | IPv6Address | str
+    port: int | None
+
+    @classmethod
+    def parse(cls, text: str) -> _Address:
+        """Parse ``host:port``, as Raft has it, or a URL, as ``sys/ha-status`` has it."""
+        parts = urlsplit(text if "://" in text else f"//{text}")
+        host = (parts.hostname or "").rstrip(".")
+        try:
+            return cls(ip_address("127.0.0.1" if host == "localhost" else host), parts.port)
+        except ValueError:
+            return cls(host, parts.port)
+
+    def may_be(self, other: _Address) -> bool:
+        """Return whether only the cluster's name service can tell the two addresses apart."""
+        if self.port != other.port:
+            return False
+        if isinstance(self.host, str) and isinstance(other.host, str):
+            return f"{self.host}.".startswith(f"{other.host}.") or f"{other.host}.".startswith(f"{self.host}.")
+        return isinstance(self.host, str) or isinstance(other.host, str)
+
+
+class _Standby(NamedTuple):
+    url: str
+    advertised: str
+    address: _Address
+    heard_at: float
+
+
+def _standbys(nodes: Sequence[Mapping[str, Any]]) -> list[_Standby]:
+    """Return the standbys of ``sys/ha-status``. A restarted one is also listed with its last address for a while."""
+    shared_urls = {node["api_address"] for node in nodes if node["active_node"]}  # a load balancer's
+    listed = [
+        _Standby(
+            node["api_address"],
+            node["cluster_address"].rpartition("://")[2],
+            _Address.parse(node["cluster_address"]),
+            datetime.fromisoformat(node["last_echo"]).timestamp(),
+        )
+        for node in nodes
+        if not node["active_node"]
+    ]
+    listed.sort(key=lambda standby: standby.heard_at)
+    latest = {standby.address if standby.url in shared_urls else standby.url: standby for standby in listed}
+    return list(latest.values())
+
+
+def _contacts(standbys: Sequence[_Standby], servers: Sequence[Mapping[str, Any]]) -> Iterator[FollowerContact]:
+    """Yield the standbys of which the Raft configuration (``servers``) is known to have the right or a wrong address.
+
+    A standby at an unknown address has moved if one of Raft's addresses has fallen silent. Otherwise it was removed, or
+    has moved back. While it is too early to tell, the standbys that it may have replaced are left out."""
+    known = {_Address.parse(server["address"]) for server in servers}
+    expected = {_Address.parse(server["address"]) for server in servers if not server["leader"]}
+    heard_at = {standby.address: standby.heard_at for standby in standbys}
+    replaced_until = -inf
+    for stranger in (standby for standby in standbys if standby.address not in known):
+        silent_until = stranger.heard_at - _SILENT_AFTER_S
+        silent = [address for address in expected if heard_at.get(address, -inf) <= silent_until]
+        replaced_until = max(replaced_until, silent_until if silent else stranger.heard_at)
+        if silent and not any(map(stranger.address.may_be, silent)):
+            problem = f"its cluster address {stranger.advertised} is not in the Raft configuration"
+            yield FollowerContact(url=stranger.url, problem=problem)
+    for standby in standbys:
+        if standby.address in expected and standby.heard_at > replaced_until:
+            yield FollowerContact(url=standby.url)
 
 
 class Vault(Plugin):
@@ -83,6 +172,15 @@ class Vault(Plugin):
                 "but for the quorum and for faults, give the storage's servers as --nodes"
             )
         return [Member(voter=server["voter"]) for server in response.json()["data"]["config"]["servers"]]
+
+    def follower_contacts(self) -> Steps[Sequence[FollowerContact]]:
+        """Compare the standbys' addresses with Raft's. Vault does not update those, and autopilot does not notice."""
+        response = yield Request("GET", "/v1/sys/ha-status")
+        if response.status == 404:
+            raise PluginError("this Vault has no sys/ha-status")
+        standbys = _standbys(response.json()["nodes"])
+        servers = (yield Request("GET", "/v1/sys/storage/raft/configuration")).json()["data"]["config"]["servers"]
+        return list(_contacts(standbys, servers))
 
     def token_ttl(self) -> Steps[float | None]:
         response = yield Request("GET", "/v1/auth/token/lookup-self", headers=self._in_namespace)

@@ -28,7 +28,7 @@ from confman_tui.systems.interface import (
     described,
     line,
 )
-from confman_tui.systems.members import MAX_MEMBERS, MemberCount, MemberList, RaftMember
+from confman_tui.systems.members import MAX_MEMBERS, LeaderContact, MemberCount, MemberList, RaftMember
 from confman_tui.systems.plugins.guard import PluginCallError, PluginGuard, Step, checked_headers
 from confman_tui.systems.plugins.keys import PluginRead, PluginWriter, revision_in
 from confman_tui.systems.refusals import StatusRefusedError, status_refused
@@ -61,7 +61,7 @@ _MAX_STATUS_REQUESTS: Final = 5
 
 def _validate_plugin(plugin: public.Plugin, guard: PluginGuard) -> None:
     key = "/".join(_DUMMY_KEY)
-    for method in ("status", "get", "keys", "members", "setup", "login", "token_ttl"):
+    for method in ("status", "get", "keys", "members", "follower_contacts", "setup", "login", "token_ttl"):
         if guard.supports(method) and not inspect.isgeneratorfunction(getattr(plugin, method)):
             raise public.PluginError(f"{method} must get its response by `response = yield Request(...)`")
     guard.request("put", key, "x")
@@ -306,6 +306,15 @@ def member_list(found: Sequence[public.Member]) -> MemberList:
             for id, one in named
         )
     )
+
+
+def reports_contacts(system: object) -> bool:
+    """Return whether the system's leader tells which followers it can reach."""
+    return isinstance(system, PluginSystem) and system.guard.supports("follower_contacts")
+
+
+def leader_contacts(found: Sequence[public.FollowerContact]) -> tuple[LeaderContact, ...]:
+    return tuple(LeaderContact(line(contact.url, 200), line(contact.problem, 200)) for contact in found[:MAX_MEMBERS])
 
 
 def _printable_id(value: str | int | None) -> str | None:

@@ -1,0 +1,128 @@
+"""Decides which followers the leader can reach, on a system whose leader reports that (`ContactReport`). Pure.
+
+On a quiet cluster nothing else shows it: a follower that came back at another address names its leader, forwards
+requests, and has applied the whole log."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from math import inf
+from typing import Final
+
+from confman_tui.cluster.health.model import (
+    UNREACHABLE_FOLLOWER_ADVICE,
+    HealthFinding,
+    MemberHealth,
+    Problem,
+    Role,
+    Severity,
+)
+from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, EndpointReports
+from confman_tui.cluster.states import ClusterView, NodeView
+from confman_tui.systems.members import ContactReport, LeaderContact
+
+CONTACT_DELAY_S: Final = 0.5
+"""A report counts for a follower only this long after it began to follow: before, it may be about its last process."""
+CHECK_NAME: Final = "whether the leader reaches its followers"
+
+
+@dataclass(frozen=True, slots=True)
+class Reachability:
+    """Which followers the leader reaches. A follower that is in none of the fields is reached, or not checked."""
+
+    unreachable: Mapping[str, str] = field(default_factory=dict)
+    """The reason, by endpoint."""
+    unconfirmed: frozenset[str] = frozenset()
+    unmatched: tuple[LeaderContact, ...] = ()
+    """Unreachable followers that may be at any `unconfirmed` endpoint, or at none."""
+
+    def applied_to(self, member: MemberHealth) -> MemberHealth:
+        """Return the member with its progress corrected: the log reaches only a follower that the leader reaches."""
+        evidence = member.evidence
+        if reason := self.unreachable.get(member.endpoint or ""):
+            evidence = replace(evidence, progresses=False, leader_contact_error=reason)
+        elif member.endpoint in self.unconfirmed and evidence.progresses is not False:
+            unobservable = tuple(sign for sign in evidence.unobservable if sign != "progresses")
+            evidence = replace(evidence, progresses=None, unobservable=unobservable)
+        return replace(member, evidence=evidence) if member.role is Role.FOLLOWER else member
+
+
+class LeaderContacts:
+    """The leader's latest report on its followers."""
+
+    def __init__(self) -> None:
+        self.is_offered = False
+        """Whether the system has such reports, so that a follower needs one to count as working."""
+        self._report = ContactReport(-inf)
+        self._problem_since: dict[str, float] = {}
+
+    def record(self, report: ContactReport) -> None:
+        self._report = report
+        problems = (contact.problem for contact in report.contacts if contact.problem)
+        self._problem_since = {problem: self._problem_since.get(problem, report.at) for problem in problems}
+
+    def awaits_first_report(self, view: ClusterView) -> bool:
+        return self._is_expected(view) and self._report.at == -inf
+
+    def _is_expected(self, view: ClusterView) -> bool:
+        is_possible = view.leader is not None and not view.membership.unreadable
+        return self.is_offered and is_possible and not self._report.not_checked
+
+    def reachability(self, view: ClusterView, reports: Mapping[str, EndpointReports]) -> Reachability:
+        if not self._is_expected(view):
+            return Reachability()
+        is_current = self._report.at >= max(view.leader_since or -inf, view.at - STALE_S)
+        contacts = self._report.contacts if is_current else ()
+        others = [node for node in view.present if node.node not in (view.leader, *view.membership.proxies)]
+        # A follower that receives new entries is reached, however its address is spelled.
+        problems_since = max(self._problem_since.values(), default=-inf)
+        receiving = {node.node for node in others if _receives_entries(node, reports[node.node], problems_since)}
+        has_unlisted = len(view.membership.unlisted) > (1 if view.leader_has_no_endpoint else 0)
+        found = _match(others, contacts, receiving, has_unlisted)
+        too_new = {node.node for node in others if self._report.at < (node.since or inf) + CONTACT_DELAY_S} - receiving
+        unreachable = {url: reason for url, reason in found.unreachable.items() if url not in too_new}
+        return replace(found, unreachable=unreachable, unconfirmed=found.unconfirmed | too_new)
+
+    def findings(self, reachability: Reachability) -> list[HealthFinding]:
+        """Return the findings that belong to no member."""
+        if reason := self._report.not_checked:
+            advice = "Until it can be, a follower that came back at another address may count as a working voter."
+            text = f"{CHECK_NAME} was not checked: {reason}"
+            return [HealthFinding(Problem.NOT_CHECKED, Severity.INFO, text, advice, CHECK_NAME)]
+        return [
+            HealthFinding(
+                Problem.LINK_DOWN,
+                Severity.DEGRADED,
+                f"the leader can't reach the follower that advertises {contact.url} ({contact.problem})",
+                UNREACHABLE_FOLLOWER_ADVICE,
+                contact.url,
+            )
+            for contact in reachability.unmatched
+        ]
+
+
+def _receives_entries(node: NodeView, reports: EndpointReports, after: float) -> bool:
+    """Return whether the node has applied an entry since ``after``, and too long after its start for a replay."""
+    following_since = (node.since or inf) + FAILURE_GRACE_S
+    return node.ready and reports.has_advanced and reports.applied_unchanged_since > max(after, following_since)
+
+
+def _match(
+    followers: Sequence[NodeView], contacts: Sequence[LeaderContact], receiving: set[str], has_unlisted: bool
+) -> Reachability:
+    """Assign the contacts to the followers: by endpoint, and otherwise by their numbers. The endpoints in
+    ``receiving`` are known to be reached. ``has_unlisted``: whether some follower has no endpoint."""
+    by_endpoint = {contact.endpoint: contact for contact in contacts if contact.endpoint}
+    unreachable = {
+        url: contact.problem for url, contact in by_endpoint.items() if contact.problem and url not in receiving
+    }
+    rest = [node for node in followers if node.node not in by_endpoint]
+    failing = tuple(contact for contact in contacts if contact.problem and not contact.endpoint)
+    suspects = [node.node for node in rest if node.node not in receiving]
+    if len(suspects) <= len(failing) and not has_unlisted:
+        reason = ", or ".join(contact.problem for contact in failing)
+        return Reachability(unreachable | dict.fromkeys(suspects, reason))
+    reached = sum(not (contact.problem or contact.endpoint) for contact in contacts)
+    is_confirmed = not failing and reached >= sum(node.ready for node in rest)
+    return Reachability(unreachable, frozenset() if is_confirmed else frozenset(suspects), failing)
