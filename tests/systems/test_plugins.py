@@ -4,11 +4,12 @@ import pytest
 
 from confman_tui.clients.metrics.exposition import parse
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.plugin import Member
+from confman_tui.plugin import Member, Plugin
 from confman_tui.settings import resolve
 from confman_tui.systems import SYSTEMS, supports
+from confman_tui.systems.builtin.vault import Vault
 from confman_tui.systems.interface import Meaning, StatusError
-from confman_tui.systems.plugins.adapter import member_list
+from confman_tui.systems.plugins.adapter import PluginSystem, member_list, reports_contacts
 from confman_tui.systems.registry import file_reference, reference
 from tests.support.plugins import EXAMPLE, MINIMAL
 
@@ -137,3 +138,14 @@ def test_metrics_in_seconds_become_milliseconds(tmp_path):
         b"# TYPE sync_seconds summary\nsync_seconds_sum 0.5\nsync_seconds_count 2\n", system.metrics.series
     ).flushes
     assert (flushes.count, flushes.total_ms) == (2, 500)
+
+
+def test_a_plug_in_is_not_asked_whether_it_supports_a_method_that_is_newer_than_it():
+    class Released(Vault):
+        follower_contacts = Plugin.follower_contacts
+
+        def supports(self, method):
+            return method not in ("login", "put_many")
+
+    assert not reports_contacts(PluginSystem("released", Released()))
+    assert reports_contacts(PluginSystem("vault", Vault()))

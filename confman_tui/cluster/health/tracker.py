@@ -18,7 +18,6 @@ from confman_tui.cluster.health.agreement import ContradictionFinder
 from confman_tui.cluster.health.assessment import assess
 from confman_tui.cluster.health.behind_balancers import BalancedMembers, balancer_finding, health_through_balancer
 from confman_tui.cluster.health.leader_contacts import LeaderContacts
-from confman_tui.cluster.health.links import with_links
 from confman_tui.cluster.health.model import (
     ALL_CHECKS_REFUSED_FINDING,
     HEALTH_SIGNALS,
@@ -29,6 +28,7 @@ from confman_tui.cluster.health.model import (
     MemberHealth,
     Role,
 )
+from confman_tui.cluster.health.peer_links import with_links
 from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, CommitCounter, EndpointReports
 from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.cluster.states import (

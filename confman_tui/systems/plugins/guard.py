@@ -17,6 +17,7 @@ from confman_tui.systems.interface import JSON_HEADERS, HttpRequest, line
 _T = TypeVar("_T")
 NO_HEADERS: Final[dict[str, str]] = {}
 _METHODS_WITH_SECRETS: Final = ("headers", "login")
+_LATER_METHODS: Final = ("follower_contacts",)
 
 
 class PluginCallError(ClusterError):
@@ -51,6 +52,9 @@ class PluginGuard:
             raise self._error(method, error, arguments) from None
 
     def supports(self, method: str) -> bool:
+        # A plug-in's own `supports` may not know the methods that were added after it was written.
+        if method in _LATER_METHODS and not public.Plugin.supports(self._plugin, method):
+            return False
         return self.call("supports", bool, method)
 
     def request(self, method: str, *arguments: object) -> HttpRequest:
