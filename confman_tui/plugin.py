@@ -215,6 +215,10 @@ class Plugin(ABC):
         """List the followers that the leader hears from. Leave out any of which it is unclear whether it is reached."""
         raise NotImplementedError
 
+    def has_expired(self, key: str) -> Steps[bool]:
+        """Return whether the store itself has deleted a key that `get` does not find, as after a time to live."""
+        raise NotImplementedError
+
     def put_many(self, values: Mapping[str, str]) -> Request:
         """Build the request that writes up to 64 keys at once, for seeding."""
         raise NotImplementedError

@@ -96,6 +96,11 @@ class KeyByKeyClient(ClusterClient):
     ) -> Entry | None:
         return await super().get_entry(node, namespace, key, 2 * value_bytes)  # room for base64 or hex
 
+    async def has_expired(self, node: str, namespace: str, key: str) -> bool:
+        if not self.system.guard.supports("has_expired"):
+            return False
+        return await self.run_plugin_method(node, "has_expired", bool, f"{namespace}/{key}")
+
     async def put_entry(self, node: str, namespace: str, key: str, value: str) -> None:
         await self.put_entries(node, [Entry(namespace, key, value)])
 

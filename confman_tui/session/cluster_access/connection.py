@@ -71,6 +71,7 @@ MAX_PROBE_TIMEOUT_S = 10.0
 FIRST_POLLS_TIMEOUT_S = 2.0
 CERTIFICATE_REFRESH_INTERVAL_S = 600.0
 """Certificates are re-read, so that a long ``watch`` notices their renewal."""
+EXPIRED_REFRESH_INTERVAL_S = 30.0
 PROGRESS_EVERY_S = 0.5
 MAX_REFUSED_WRITES_READ_BACK = 10
 """Per run, on a system that is read back key by key."""
@@ -314,10 +315,13 @@ class ClusterConnection:
         def again() -> None:
             self._certificate_refresh = asyncio.create_task(self._read_certificates())
 
-        self.monitor.health.tracker.certificate_expiries = await read_expiries(
-            self.nodes, TlsOptions.of(self._settings)
+        expiries = await read_expiries(self.nodes, TlsOptions.of(self._settings))
+        self.monitor.health.tracker.certificate_expiries = expiries
+        # A certificate may have been renewed by the time it would expire.
+        wait_s = min([CERTIFICATE_REFRESH_INTERVAL_S, *(expiry.at - self._clock() for expiry in expiries)])
+        self._certificate_refresh = asyncio.get_running_loop().call_later(
+            max(wait_s, EXPIRED_REFRESH_INTERVAL_S), again
         )
-        self._certificate_refresh = asyncio.get_running_loop().call_later(CERTIFICATE_REFRESH_INTERVAL_S, again)
 
     async def _refuse_wrong_endpoints(self) -> None:
         """Raise ClusterError for a wrong system or rejected credentials. Commands that only monitor get a warning about

@@ -143,7 +143,7 @@ class FaultScheduler:
             self._report_missed_step(kind, "", step, step.at_s, "the schedule was halted to keep the quorum")
             return
         due = self._now()
-        while obstacle := self._reason_to_delay(step, kind, self._now() - due):
+        while obstacle := self._reason_to_delay(step, kind, self._now() - max(due, self._last_recovery_at())):
             if not self._wait_reason:
                 self._warn(f"--faults: '{step}' is waiting: {obstacle}")
             self._wait_reason = obstacle
@@ -162,6 +162,10 @@ class FaultScheduler:
                 self._active.append(
                     _ActiveFault(self._log.cycles[-1], step, inf if step.for_s is None else step.ends_s)
                 )
+
+    def _last_recovery_at(self) -> float:
+        """Return when a node last recovered. The evidence that it works, which a quorum needs, comes a moment later."""
+        return max((cycle.recovered_at or -inf for cycle in self._log.cycles), default=-inf)
 
     def _cut_power(self, step: FaultStep, kind: FaultKind) -> None:
         try:

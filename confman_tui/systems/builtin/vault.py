@@ -194,6 +194,12 @@ class Vault(Plugin):
         secret = (yield self._request("GET", "data", key)).json()["data"]
         return str((secret["data"] if self._version == "2" else secret)["value"])
 
+    def has_expired(self, key: str) -> Steps[bool]:
+        """Read the secret again. After ``delete_version_after`` it is missing, but the response has its metadata."""
+        response = yield self._request("GET", "data", key)
+        metadata = (response.json().get("data") or {}).get("metadata") or {}
+        return response.status == 404 and bool(metadata.get("deletion_time"))
+
     def delete(self, key: str) -> Request:
         # Deleting a version 2 secret under data/ would only hide its latest version.
         return self._request("DELETE", "metadata", key)

@@ -61,7 +61,17 @@ _MAX_STATUS_REQUESTS: Final = 5
 
 def _validate_plugin(plugin: public.Plugin, guard: PluginGuard) -> None:
     key = "/".join(_DUMMY_KEY)
-    for method in ("status", "get", "keys", "members", "follower_contacts", "setup", "login", "token_ttl"):
+    for method in (
+        "status",
+        "get",
+        "keys",
+        "members",
+        "follower_contacts",
+        "has_expired",
+        "setup",
+        "login",
+        "token_ttl",
+    ):
         if guard.supports(method) and not inspect.isgeneratorfunction(getattr(plugin, method)):
             raise public.PluginError(f"{method} must get its response by `response = yield Request(...)`")
     guard.request("put", key, "x")
