@@ -13,8 +13,9 @@ from typing import SupportsIndex
 from urllib.parse import quote
 
 HIDDEN = "(hidden)"
-_MIN_DISTINCT_CHARS = 8
+_MIN_CHARS_WITHIN_WORDS = 6
 """A shorter secret is hidden only where it is a word of its own."""
+_MIN_DISTINCT_CHARS = 8
 _MAY_BE_OUR_TEXT = re.compile(r"[A-Za-z_ ]{1,15}|[\d.:,+eE -]{1,20}|confman[-_]tui|confman_dev_\w+")
 """A word, a number, or one of the demo cluster's public keys: a result may contain these by chance."""
 
@@ -57,9 +58,11 @@ class _KnownSecrets:
         self.values = values
         spellings = {spelling for value in values for spelling in _spellings_of(value)}
         longest_first = sorted(spellings, key=len, reverse=True)
-        self.long = [text for text in longest_first if len(text) >= _MIN_DISTINCT_CHARS]
-        self.distinct = [text for text in self.long if not _MAY_BE_OUR_TEXT.fullmatch(text)]
-        short = "|".join(re.escape(text) for text in longest_first if len(text) < _MIN_DISTINCT_CHARS)
+        self.long = [text for text in longest_first if len(text) >= _MIN_CHARS_WITHIN_WORDS]
+        self.distinct = [
+            text for text in self.long if len(text) >= _MIN_DISTINCT_CHARS and not _MAY_BE_OUR_TEXT.fullmatch(text)
+        ]
+        short = "|".join(re.escape(text) for text in longest_first if len(text) < _MIN_CHARS_WITHIN_WORDS)
         self.short = re.compile(rf"(?<![^\W_])(?:{short})(?![^\W_])") if short else None
 
 

@@ -29,11 +29,11 @@ def _of_fault(text: str) -> Wording:
 def _cut_short(statement: Statement, names: NodeNames) -> str:
     v = values_of(statement)
     during = f"for {v.seconds:.0f} s while {nodes_text(statement, names)} was {PAST_TENSE[_fault_kind(statement)]}"
-    outcome = "so the fault was cut short (a longer --wait allows a longer election)"
+    advice = "" if v.downtime == DowntimeKind.REFUSED else "; a longer --wait allows a longer election"
     if v.downtime == DowntimeKind.NO_LEADER:
-        return f"the cluster had no working leader {during}, {outcome}"
-    text = f"no write was acknowledged {during}, {outcome}"
-    return f"{text}: {v.why}" if v.why else text
+        return f"the cluster had no working leader {during}, so the fault was cut short{advice}"
+    why = f": {v.why}" if v.why else ""
+    return f"no write was acknowledged {during}, so the fault was cut short{why}{advice}"
 
 
 def _without_effect(statement: Statement, names: NodeNames) -> str:

@@ -103,7 +103,7 @@ def test_a_secret_is_hidden_in_each_spelling():
 
 
 def test_a_secret_that_is_a_word_or_a_number_changes_no_result():
-    remember(["failed", "follower", "12345678"])
+    remember(["failed", "etcd", "follower", "12345678"])
     result = '{"verdict": "failed", "role": "follower", "at": 1712345678.5}'
     assert hide_in_output(result) == result
-    assert hide("password failed, unfailedly") == "password (hidden), unfailedly"
+    assert hide("failed with etcd in etcdserver") == "(hidden) with (hidden) in etcdserver"

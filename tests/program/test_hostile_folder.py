@@ -40,7 +40,7 @@ def taken(tmp_path, monkeypatch):
 
 def test_the_guard_of_faults(taken):
     guard = Guard()
-    assert guard.submit(Task("http://127.0.0.1:1", ("true",))).result(DEADLINE_S) == ""
+    assert guard.submit(Task("http://127.0.0.1:1", ("true",))).result(DEADLINE_S).problem == ""
     guard.close()
 
 

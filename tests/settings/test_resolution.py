@@ -22,6 +22,7 @@ _DERIVED = {
     "rate_steps",
     "payload_given",
     "host_given",
+    "wait_given",
     "workload_scenario",
     "locustfile_scenarios",
 }

@@ -1,4 +1,4 @@
-"""Vault's own refusals: a rate limit quota, and a token that ends during a run."""
+"""Vault's own refusals: a rate limit quota, a token that ends during a run, and secrets that expire."""
 
 import json
 import re
@@ -57,3 +57,16 @@ def test_the_end_of_a_token_is_warned_of_and_is_no_downtime(vault, tmp_path):
     assert re.search(r"the token expires in \d+ s, and the load alone takes 1200 s", program.said())
     assert row["failures_by_cause"]["denied"] > 0
     assert "stay on the cluster" in program.said()
+
+
+def test_secrets_that_the_mount_deletes_after_a_time_are_not_lost(vault, tmp_path):
+    vault.call(vault.leader(), "POST", "secret/config", {"delete_version_after": "3s"})
+    try:
+        program = StartedProgram([*RUN, "--duration", "6s", *vault.flags], tmp_path, CONFMAN_BENCH_API_KEY=vault.token)
+        code = program.wait_end(240)
+    finally:
+        program.process.kill()
+        vault.call(vault.leader(), "POST", "secret/config", {"delete_version_after": "0s"})
+    (row,) = json.loads(program.output.read_text())["scenarios"]
+    assert (code, row["verification"]["lost"]) == (11, 0), program.said()
+    assert "delete_version_after" in json.dumps(row["reasons"])
