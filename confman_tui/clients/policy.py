@@ -20,7 +20,7 @@ from typing import Final, NamedTuple
 
 from confman_tui.clients.redirects import FOLLOWED_STATUSES, UNSAFE_STATUSES
 from confman_tui.core.clock import now
-from confman_tui.core.secret import Secret
+from confman_tui.core.secret import Secret, remember
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access, HttpRequest, Meaning, ResponseOutcome
@@ -70,6 +70,7 @@ class Credentials:
         self.system = SYSTEMS[access.system]
         self.account = access.account
         token = self.account.token if self.account else ""
+        remember([api_key, token, self.account.password if self.account else ""])  # a node's error may repeat them
         self.headers: Mapping[str, str] = self._headers_with(api_key if self.system.facts.takes_key else token)
         """The auth headers of every request. Each login replaces the mapping."""
         self.anonymous_headers: Mapping[str, str] = self.system.headers("")

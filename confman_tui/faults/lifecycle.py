@@ -288,7 +288,7 @@ class FaultCycle:
     def _observe_undo(self, view: ClusterView, responds_again: bool) -> Iterator[FaultTransition]:
         command = None if self.undo is None else self.undo.command
         if command is not None and responds_again and command.seen is None:
-            command.seen = view.at
+            command.seen = max(view.node(self.node).since or view.at, self.ended_at or 0.0)
         if command is None or self.undo_applied:
             return
         # A restart command that runs the server in the foreground never finishes.

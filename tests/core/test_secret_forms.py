@@ -77,7 +77,13 @@ def test_settings_paths_and_switches_are_no_secrets(tmp_path):
     variables = {"PWD": "/nowhere/else", "TOKEN_TTL": "300000", "CLIENT_KEY": f"{tmp_path}/client", "USE_AUTH": "false"}
     assert (
         secrets_in_variables(
-            variables | {"REMOTE": "ssh://git@host/repo", "USER": "somebody", "PATH": "/opt/token:/no/where"}
+            variables
+            | {
+                "REMOTE": "ssh://git@host/repo",
+                "USER": "somebody",
+                "ETCD_INITIAL_CLUSTER_TOKEN": "etcd-cluster",
+                "PATH": "/opt/token:/no/where",
+            }
         )
         == set()
     )

@@ -19,9 +19,10 @@ _SECRET_NAME = re.compile(
 _SETTING_NAME = re.compile(
     r"(?:[_.:-]|(?<=[a-z])(?=[A-Z]))(?i:ttl|timeout|interval|lifetime|expiry|duration"
     r"|period|seconds|secs|minutes|ms|size|length|bytes|bits|count|limit|cost|rounds|enabled?|disabled?|required|type"
-    r"|mode|method|algorithm|file|path|dir|sock|socket)$"
+    r"|mode|method|algorithm|file|path|dir|sock|socket|initial.cluster.token)$"
 )
-"""Names such as ``TOKEN_TTL`` and ``KeyCacheSize``, which say how credentials or keys are handled."""
+"""Names such as ``TOKEN_TTL`` and ``KeyCacheSize``, which say how credentials or keys are handled. etcd's cluster
+token is a name, which those of its members often contain."""
 _LOGIN_NAME = re.compile(r"(?i)(?:^|[_.-])(?:u|user)$")
 """The value of these may be ``name:password``."""
 

@@ -11,7 +11,7 @@ from functools import partial
 
 from confman_tui.clients.addresses import is_loopback, parse_node
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.discovery.certificates import CLIENT_CERTIFICATE, read_expiries
+from confman_tui.clients.discovery.certificates import CLIENT_CERTIFICATE
 from confman_tui.clients.key_by_key import KeyByKeyClient, WrittenKeys
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError, unless_stopped
 from confman_tui.clients.tls import TlsOptions, context_for, needs_tls
@@ -32,6 +32,7 @@ from confman_tui.faults.lifecycle import FaultTimeLimits
 from confman_tui.history.finding import Finding
 from confman_tui.load.engine import Engine
 from confman_tui.observer.messages import ObserverOptions
+from confman_tui.session.cluster_access.certificate_expiries import ExpiryReader
 from confman_tui.session.cluster_access.connect_errors import check_access, reject_unusable_endpoints, why_no_leader
 from confman_tui.session.cluster_access.connection_limit import ConnectionLimit
 from confman_tui.session.cluster_access.dataset import Dataset
@@ -69,9 +70,6 @@ DATA_TIMEOUT_S = 60.0
 MAX_PROBE_TIMEOUT_S = 10.0
 """The longest timeout of a probe: a periodic test write that shows whether the cluster accepts writes."""
 FIRST_POLLS_TIMEOUT_S = 2.0
-CERTIFICATE_REFRESH_INTERVAL_S = 600.0
-"""Certificates are re-read, so that a long ``watch`` notices their renewal."""
-EXPIRED_REFRESH_INTERVAL_S = 30.0
 PROGRESS_EVERY_S = 0.5
 MAX_REFUSED_WRITES_READ_BACK = 10
 """Per run, on a system that is read back key by key."""
@@ -135,7 +133,6 @@ class ClusterConnection:
         self._stop = stop
         self._clock = clock
         self._external_nodes: ExternalNodes | None = None
-        self._certificate_refresh: asyncio.TimerHandle | asyncio.Task[None] | None = None
         self._pause_probe_task: asyncio.Task[None] | None = None
         self.connection_limit: ConnectionLimit | None = None
         host = parse_node(settings.host)
@@ -165,6 +162,7 @@ class ClusterConnection:
             discover=settings.discover,
         )
         self.monitor = Monitor(polling, emit, self.on_view, clock, self.start_child)
+        self._expiry_reader = ExpiryReader(self.monitor, options, clock)
         if demo is not None and settings.sets_raft_timing:
             longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)
             self.monitor.facts = replace(self.monitor.facts, longest_election_timeout_s=longest_s)
@@ -284,7 +282,7 @@ class ClusterConnection:
     async def _start_monitors_and_check_cluster(self) -> None:
         await asyncio.gather(self.monitor.start(), *([self.node_monitor.start()] if self.node_monitor else []))
         self.generator_monitor.start()
-        await asyncio.gather(self.monitor.wait_all_polled(FIRST_POLLS_TIMEOUT_S), self._read_certificates())
+        await asyncio.gather(self.monitor.wait_all_polled(FIRST_POLLS_TIMEOUT_S), self._expiry_reader.read_regularly())
         await require_one_cluster(
             self.monitor,
             writing=self._settings.command not in MONITORING_COMMANDS,
@@ -310,18 +308,6 @@ class ClusterConnection:
                 await self.monitor.wait_for(lambda view: tracker.assess(view).settled, FIRST_POLLS_TIMEOUT_S)
             given = self._settings.max_connections
             self.connection_limit = await ConnectionLimit.read(self.client, self.monitor.view.responding, given)
-
-    async def _read_certificates(self) -> None:
-        def again() -> None:
-            self._certificate_refresh = asyncio.create_task(self._read_certificates())
-
-        expiries = await read_expiries(self.nodes, TlsOptions.of(self._settings))
-        self.monitor.health.tracker.certificate_expiries = expiries
-        # A certificate may have been renewed by the time it would expire.
-        wait_s = min([CERTIFICATE_REFRESH_INTERVAL_S, *(expiry.at - self._clock() for expiry in expiries)])
-        self._certificate_refresh = asyncio.get_running_loop().call_later(
-            max(wait_s, EXPIRED_REFRESH_INTERVAL_S), again
-        )
 
     async def _refuse_wrong_endpoints(self) -> None:
         """Raise ClusterError for a wrong system or rejected credentials. Commands that only monitor get a warning about
@@ -443,8 +429,7 @@ class ClusterConnection:
             # while the nodes are still polled, which shows what a command did
             for left in await asyncio.to_thread(self._external_nodes.close):
                 report(Finding.of_reason(EXIT_UNAVAILABLE, Reason.FAULT_NOT_UNDONE, left.warning_text))
-        if self._certificate_refresh is not None:
-            self._certificate_refresh.cancel()
+        self._expiry_reader.stop()
         if self.node_monitor is not None:
             await self.node_monitor.stop()
         await self.generator_monitor.stop()

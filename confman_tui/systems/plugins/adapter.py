@@ -10,6 +10,7 @@ from typing import Final, NoReturn
 
 from confman_tui import plugin as public
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.secret import hide_in_output
 from confman_tui.systems.cas import Swap, Versioned
 from confman_tui.systems.interface import (
     UNKNOWN_CLIENT,
@@ -184,7 +185,8 @@ class PluginSystem:
             return ResponseOutcome(Meaning.PLUGIN_ERROR, False, str(error))
         if outcome.meaning is Meaning.DONE:
             return outcome
-        return outcome._replace(text=line(" ".join((body or b"")[:200].decode("utf-8", "replace").split()), 100))
+        text = hide_in_output((body or b"")[:1024].decode("utf-8", "replace"))
+        return outcome._replace(text=line(" ".join(text[:200].split()), 100))
 
     def encoded(self, value: bytes) -> bytes:
         """Return the value unchanged, because the plug-in itself encodes values for its write requests."""
