@@ -96,4 +96,4 @@ def test_a_drill_undoes_its_fault_when_no_leader_is_elected(tmp_path):
         document = document_of([*flags, "--restart-cmd", f"{service} start {{member}}"], tmp_path, 4)
         assert (service.parent / "calls").read_text().splitlines() == ["KILL n3", "KILL n1", "start n1"]
     assert document["reasons"][0]["word"] == "no leader after the fault"
-    assert "no working leader for 1" in document["reasons"][0]["text"]
+    assert "no working leader for 2" in document["reasons"][0]["text"], "as long as --wait"
