@@ -67,14 +67,18 @@ def leftover_data_text(connection: ClusterConnection | None) -> str:
 
 def impaired_nodes_text(injector: FaultInjector) -> str:
     """Return a sentence on each of the user's nodes that a fault impairs, with the command that restores it, or ""."""
-    cycles = [cycle for cycle in injector.log.unrecovered() if injector.is_guarded(cycle.fault.kind)]
-    impaired = [cycle for cycle in cycles if cycle.returned_early_at is None and not _is_undone(cycle)]
-    return "; ".join(_impaired_node_text(injector, cycle) for cycle in impaired)
+    cycles = [cycle for cycle in injector.log.cycles if injector.is_guarded(cycle.fault.kind)]
+    return "; ".join(_impaired_node_text(injector, cycle) for cycle in cycles if _may_be_in_force(cycle))
 
 
-def _is_undone(cycle: FaultCycle) -> bool:
+def _may_be_in_force(cycle: FaultCycle) -> bool:
+    """Return whether the fault is not known to be over. A cut link may be in force although polls did not show it."""
+    if cycle.undo_applied or cycle.returned_early_at is not None or cycle.recovered_at is not None:
+        return False
     command = None if cycle.undo is None else cycle.undo.command
-    return cycle.undo_applied or (command is not None and command.returned is not None and not command.problem)
+    if command is not None and command.returned is not None and not command.problem:
+        return False
+    return not (cycle.no_effect_reason and cycle.fault.kind.ends_process)
 
 
 def _impaired_node_text(injector: FaultInjector, cycle: FaultCycle) -> str:
