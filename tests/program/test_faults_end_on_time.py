@@ -10,7 +10,7 @@ import psutil
 import pytest
 
 from confman_tui.core.errors import EXIT_INTERRUPTED
-from tests.support.program import PROGRAM, StartedProgram, environment, signal_until_ended
+from tests.support.program import PROGRAM, StartedProgram, environment, full_pipe, signal_until_ended
 from tests.support.ready_cluster import ready_cluster
 from tests.support.waiting import DEADLINE_S, wait_for
 
@@ -57,12 +57,7 @@ def test_a_suspended_program_does_not_prolong_a_pause(cluster, tmp_path):
 
 
 def test_a_run_goes_on_and_gives_its_result_while_its_progress_is_not_read(cluster, tmp_path):
-    source, sink = os.pipe()
-    os.set_blocking(sink, False)
-    with contextlib.suppress(BlockingIOError):
-        while True:
-            os.write(sink, b"x" * 1024)
-    os.set_blocking(sink, True)
+    source, sink = full_pipe()
     arguments = [*RUN, *signal_commands(cluster, tmp_path), "--faults", "pause follower @1s for 1s", "--duration", "3"]
     result = tmp_path / "result.json"
     with result.open("w") as output:

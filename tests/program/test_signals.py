@@ -12,7 +12,7 @@ from confman_tui.core.signals import EXIT_SIGNALS
 from confman_tui.settings.worker_token import TOKEN_VARIABLE
 from tests.support.confman_server import Server
 from tests.support.odd_servers import free_port
-from tests.support.program import PROGRAM, StartedProgram, environment, signal_until_ended
+from tests.support.program import PROGRAM, StartedProgram, environment, full_pipe, signal_until_ended
 from tests.support.stalling_cluster import StallingCluster, all_but_health, everything
 from tests.support.terminal import TerminalProgram
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -107,12 +107,7 @@ def test_one_is_enough_where_no_node_answers_anything(cluster, tmp_path):
 def test_the_second_signal_ends_it_even_if_its_output_is_not_read(cluster, tmp_path):
     """Its standard error is a pipe that is full."""
     cluster.stall(everything)
-    source, sink = os.pipe()
-    os.set_blocking(sink, False)
-    with contextlib.suppress(BlockingIOError):
-        while True:
-            os.write(sink, b"x" * 1024)
-    os.set_blocking(sink, True)
+    source, sink = full_pipe()
     program = subprocess.Popen(
         [*PROGRAM, "--headless", "--nodes", cluster.nodes, "--wait", "1h"], stderr=sink, env=environment(tmp_path)
     )

@@ -94,6 +94,15 @@ async def test_a_restore_is_a_loss_and_both_causes_are_named(cluster, line):
     assert "somebody removed the run's keys" in said
 
 
+async def test_a_lost_claim_in_the_first_of_two_runs_fails_the_command(cluster):
+    async def disturb():
+        restore(cluster)
+
+    ended = await run_during(f"{WRITE} --verify off --repeat 2", cluster, disturb)
+    assert ended.exit_code == EXIT_DATA_LOSS
+    assert ended.stdout.startswith("failed (claim lost")
+
+
 @pytest.mark.parametrize("since", [LONG_AGO, None], ids=["older", "newer-but-dead"])
 async def test_a_claim_that_comes_back_with_a_restore_excuses_nothing(cluster, since):
     async def disturb():

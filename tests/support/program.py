@@ -82,6 +82,17 @@ RunHere = Callable[[Sequence[str]], subprocess.CompletedProcess[str]]
 """Runs the command line in the test's own process; a fixture (`tests/program/conftest.py`)."""
 
 
+def full_pipe() -> tuple[int, int]:
+    """Return the ends of a pipe to which the next write blocks."""
+    source, sink = os.pipe()
+    os.set_blocking(sink, False)
+    with contextlib.suppress(BlockingIOError):
+        while True:
+            os.write(sink, b"x" * 1024)
+    os.set_blocking(sink, True)
+    return source, sink
+
+
 def signal_until_ended(process: subprocess.Popen, number: int) -> int:
     """Repeat a signal until the process has ended, since those within a moment are one request. Return its code."""
 
