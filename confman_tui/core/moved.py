@@ -587,6 +587,8 @@ session.running.drill_rules: too_uncertain>is_downtime_too_uncertain limit_findi
   LEAST_UNCERTAIN_S>ALWAYS_ALLOWED_UNCERTAINTY_S
 session.running.fault_conductor > session.running.fault_scheduler: faults_conducted>running_fault_schedule
   EXPECTED_S>FAST_POLLING_LEAD_S FaultConductor>FaultScheduler
+  target_nodes_of_step>session.running.schedule.targets.target_nodes_of_step
+  peer_of_step>session.running.schedule.targets.peer_of_step
 session.running.fault_plan: schedule_words>schedule_text
 session.running.rate_search > session.running.capacity_search
 session.running.runs: Step>SeriesStep settings_here>effective_settings announce>announce_run under_way>as_current_run
@@ -630,7 +632,8 @@ settings.fault_means > settings.faults.injection: Target>CommandTarget COMMANDED
   FaultMeans>FaultInjectionMethods FLAGS>COMMAND_FLAGS node_command>parse_node_command fault_command>parse_fault_command
 settings.fault_schedule > settings.faults.schedule: written>format_schedule NODE>NODE_TARGET_PREFIX MOST_STEPS>MAX_STEPS
   random_schedule>settings.faults.random_schedule.random_schedule LONGEST_DELAY_S>MAX_DELAY_S EXAMPLE>EXAMPLE_SCHEDULE
-  from_setting>parse_faults_option draw>tui.charts.rendering.drawing.draw
+  check>settings.faults.schedule_check.check from_setting>parse_faults_option
+  draw>tui.charts.rendering.drawing.draw
 settings.help: BY_COMMAND>HELP_OVERRIDES
 settings.launch_file > settings.local_cluster.launch_file
 settings.launch_settings > settings.local_cluster.launch_settings

@@ -15,7 +15,8 @@ from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, UNDONE_BY, FaultKind, fault_kind_of_drill
-from confman_tui.settings.faults.schedule import ALL, FaultStep, Schedule
+from confman_tui.settings.faults.schedule import ALL, REVIVE, FaultStep, Schedule, waits_for_events
+from confman_tui.settings.faults.waits import STEP_PREFIX
 
 
 def restart_order(injector: FaultInjector) -> list[str]:
@@ -50,11 +51,19 @@ def schedule_commands(
     commands_of: Callable[[FaultStep, FaultKind], Sequence[str]],
 ) -> list[str]:
     """List a schedule's fault and undo commands by time; where ``commands_of`` returns none, show a template."""
+    if waits_for_events(schedule):  # the times are not known, so each undo follows its fault
+        return [
+            f"{line}  # {step if kind is step.kind else f'to undo step {number}'}"
+            for number, step in enumerate(schedule, 1)
+            if step.kind is not None
+            for kind in (step.kind, UNDONE_BY[step.kind])
+            for line in commands_of(step, kind) or [_command_template(fault_methods, kind)]
+        ]
     actions: list[tuple[float, bool, FaultStep, FaultKind]] = []
     for at, step in enumerate(schedule):
         if step.kind is not None:
-            targets = (ALL, step.target, step.peer)
-            revived = [one.at_s for one in schedule[at:] if one.kind is None and one.target in targets]
+            targets = (ALL, step.target, step.peer, f"{STEP_PREFIX}{at + 1}")
+            revived = [one.at_s for one in schedule[at:] if one.verb == REVIVE and one.target in targets]
             undone_s = min([inf if step.for_s is None else step.ends_s, *revived])
             actions += [
                 (step.at_s, True, step, step.kind),

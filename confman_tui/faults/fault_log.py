@@ -43,7 +43,7 @@ class FaultLog:
         """The life cycle of each injected fault, in order."""
         self.requests: list[Fault] = []
         """Every fault and undo that was requested."""
-        self._limits = limits or FaultTimeLimits()
+        self.limits = limits or FaultTimeLimits()
         self._links_in_process = link_faults_end_with_process
         self._tracked_cycles: list[FaultCycle] = []
         self._changes: deque[tuple[FaultCycle, FaultTransition]] = deque()
@@ -63,7 +63,7 @@ class FaultLog:
         if request.kind in UNDONE_BY:
             node = request.node
             votes = bool(self.view.membership.votes([node])) or any(one.was_voter for one in self.unrecovered(node))
-            self.cycles.append(FaultCycle(request, self._limits, self.view.presumed_leader == node, votes))
+            self.cycles.append(FaultCycle(request, self.limits, self.view.presumed_leader == node, votes))
             self._tracked_cycles = [
                 *(one for one in self._tracked_cycles if one.open or one.node != node),
                 self.cycles[-1],
@@ -80,6 +80,9 @@ class FaultLog:
         removed = {
             cycle.node for cycle in self.unrecovered() if cycle.ended_at is None and cycle.fault.kind.removes_node
         }
+        if self.limits.counts_from_last_fault and any(cycle.ended_at is None for cycle in self.unrecovered()):
+            for cycle in self._tracked_cycles:
+                cycle.restart_recovery_limit(view.at)
         for cycle in self._tracked_cycles:
             leaderless = bool(removed) and view.leader is None and cycle.node in view.responding
             cycle.recovery_blocked = cycle.ended_at is not None and (

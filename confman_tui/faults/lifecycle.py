@@ -55,6 +55,8 @@ class FaultTimeLimits:
     """The system's longest election timeout. A cut link becomes visible in polls only after this time."""
     election_wait_s: float = 0.0
     """A ``--wait`` that the user has set, which extends every wait for an election."""
+    counts_from_last_fault: bool = False
+    """Whether ``recovery_s`` begins only when no fault is left, as where any fault may remove the quorum."""
 
     @property
     def leaderless_s(self) -> float:
@@ -200,6 +202,9 @@ class FaultCycle:
 
     def extend_recovery_limit(self, seconds: float) -> None:
         self._recovery_wait_started_at += seconds
+
+    def restart_recovery_limit(self, at: float) -> None:
+        self._recovery_wait_started_at = max(self._recovery_wait_started_at, at)
 
     def record_crash(self) -> None:
         """Stop waiting for the recovery of a node whose process has ended by itself."""

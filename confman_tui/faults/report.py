@@ -86,16 +86,24 @@ def faults_finding(
     load_ended_at: float = inf,
     down_nodes: Sequence[str] = (),
     relapses: Sequence[Statement] = (),
+    *,
+    missed_events: Sequence[str] = (),
+    without_writes_s: float | None = None,
 ) -> Finding | None:
     """Check that every fault took effect and every node recovered; None without faults. ``skipped`` describes faults
     that were due but never requested, ``load_ended_at`` is the load's end time, and ``down_nodes`` lists the nodes that
-    are down without an injected fault. ``relapses`` are about the nodes that fell out again after their recovery."""
-    if not cycles and not skipped:
+    are down without an injected fault. ``relapses`` are about the nodes that fell out again after their recovery.
+    ``missed_events`` describes the waits that were given up, and ``without_writes_s`` is for how long one of them saw
+    no write although no fault was in effect."""
+    if not (cycles or skipped or missed_events):
         return None
     left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.effect_pending}.values()
     # Failures come first: they are usually why later faults were skipped.
     problems = [(FindingStatus.FAILED, *failure) for failure in _failures(cycles, left, down_nodes, advice_for)]
-    missed = _missed_faults(cycles, skipped, load_ended_at)
+    if without_writes_s is not None:
+        stuck = Statement.of(StatementKind.WRITES_DID_NOT_RESUME, seconds=without_writes_s, why=None)
+        problems.append((FindingStatus.FAILED, Reason.WRITES_DID_NOT_RESUME, stuck))
+    missed = _missed_faults(cycles, [*missed_events, *skipped], load_ended_at)
     problems += [(FindingStatus.INCONCLUSIVE, NOT_INJECTED_LABEL, statement) for statement in missed]
     problems += [(FindingStatus.WARNING, *warning) for warning in _warnings(cycles, elections, left, advice_for)]
     problems += [(FindingStatus.WARNING, Reason.NODE_OUT_OF_SERVICE, statement) for statement in relapses]

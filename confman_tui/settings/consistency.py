@@ -84,6 +84,7 @@ def make_consistent(draft: SettingsDraft) -> None:
         _check_bench_flags(draft)
     _check_flag_dependencies(draft)
     _check_fault_flags(draft)
+    _check_quorum_guard(draft)
     _resolve_format(draft)
 
 
@@ -427,6 +428,15 @@ def _check_fault_flags(draft: SettingsDraft) -> None:
         _refuse_flags(draft, ["rounds"], "{flag} does not apply to a rolling restart, which has one round per member")
     if not (values["allow_faults"] or (means.injects_by_command and not means.demo)):
         _refuse_flags(draft, ["restart-cmd"], "{flag} needs --allow-faults")
+
+
+def _check_quorum_guard(draft: SettingsDraft) -> None:
+    if not draft.values["no_quorum_guard"]:
+        return
+    if not draft.values["demo"]:
+        raise UsageError("--no-quorum-guard needs --demo or --launch: a cluster of your own always keeps its quorum")
+    if draft.values["faults"] is None:
+        raise UsageError("--no-quorum-guard is for a fault schedule: it needs --faults")
 
 
 def _refuse_flags(draft: SettingsDraft, names: Iterable[str], message: str) -> None:

@@ -10,7 +10,7 @@ from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.quorum import quorum_risk, why_never_safe
 from confman_tui.presentation.tables.health_tables import health_headline
-from confman_tui.session.running.fault_scheduler import target_nodes_of_step
+from confman_tui.session.running.schedule.targets import target_nodes_of_step
 from confman_tui.settings.faults.schedule import parse
 from confman_tui.storage.files.health_json import health_document
 from confman_tui.systems import SYSTEMS

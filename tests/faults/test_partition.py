@@ -7,11 +7,12 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
-from confman_tui.session.running.fault_scheduler import peer_of_step, target_nodes_of_step
+from confman_tui.session.running.schedule.targets import peer_of_step, target_nodes_of_step
 from confman_tui.settings import resolve
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.settings.faults.schedule import ScheduleError, check, parse
+from confman_tui.settings.faults.schedule import ScheduleError, parse
+from confman_tui.settings.faults.schedule_check import check
 from tests.support.recording_nodes import NODES, A, B, C, Nodes, view_of
 from tests.support.waiting import wait_for
 

@@ -230,7 +230,10 @@ class ClusterConnection:
         monitor, clock, demo = self.monitor, self._clock, self.demo
         means = FaultInjectionMethods.from_settings(vars(self._settings), demo=demo is not None)
         limits = FaultTimeLimits(
-            self._settings.wait_s, monitor.facts.longest_election_timeout_s, self._settings.election_wait_s
+            self._settings.wait_s,
+            monitor.facts.longest_election_timeout_s,
+            self._settings.election_wait_s,
+            counts_from_last_fault=not means.guards_quorum,
         )
         in_process = means.demo and not means.commands
         log = FaultLog(monitor.view, limits, link_faults_end_with_process=in_process, health=monitor.health.tracker)

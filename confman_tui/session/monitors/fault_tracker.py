@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from confman_tui.cluster.downtime.causes import why_no_leader_is_seen
+from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import DowntimeReason, Fault, FaultKind
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
@@ -47,6 +48,10 @@ class FaultTracker:
         self._leaderless_since: float | None = None
         external = injector.external_nodes
         self._deadlines = None if external is None else UndoDeadlines(injector, external)
+
+    @property
+    def writes(self) -> WriteStream:
+        return self._monitor.recorder.stream
 
     async def prepare(self, kind: FaultKind, target: str, nodes: Sequence[str], *, by: str) -> None:
         """Poll the cluster faster, and prepare a fault on ``nodes``. ``target`` names them, such as "the leader"."""

@@ -17,10 +17,11 @@ from confman_tui.settings.faults.schedule import (
     RandomFaults,
     Schedule,
     ScheduleError,
-    check,
+    ends_the_run,
     format_schedule,
     parse,
 )
+from confman_tui.settings.faults.schedule_check import check
 from confman_tui.settings.setting import DRILL
 from confman_tui.systems.members import MAX_MEMBERS
 
@@ -38,8 +39,9 @@ def check_faults(settings: Settings) -> None:
     lengths: list[float | None] = [None]
     if settings.headless:
         steps = bool(settings.user_steps or settings.rate_steps or settings.payload_steps)
-        own = settings.duration_s or (settings.step_s if steps else None)
-        lengths = [own or settings.scenario(name).duration_s for name in settings.scenario_names]
+        lengths = [planned_duration_s(settings, settings.scenario(name).duration_s) for name in settings.scenario_names]
+        if steps:
+            lengths = [settings.duration_s or settings.step_s]
     for length in lengths:
         ends_s = None if length is None else settings.warmup_s + length
         schedule = faults_of_run(settings, node_count=nodes, demo=settings.demo, ends_s=ends_s)
@@ -66,8 +68,15 @@ def _check_fault_commands(settings: Settings, fault_methods: FaultInjectionMetho
             raise UsageError(f"the command for {kind} would be the same for several nodes: {lines[-1]}")
 
 
+def planned_duration_s(settings: Settings, scenario_s: float) -> float | None:
+    """Return ``--duration`` or else the scenario's duration; None if only the schedule's step ``end`` ends the run."""
+    if settings.duration_s is None and settings.faults is not None and ends_the_run(parse(settings.faults)):
+        return None
+    return settings.duration_s or scenario_s
+
+
 def faults_of_run(settings: Settings, *, node_count: int, demo: bool, ends_s: float | None) -> Schedule:
-    """Return one run's ``--faults`` steps in order of time; raises UsageError for a wrong step. ``ends_s`` is the run's
+    """Return one run's ``--faults`` steps in their order; raises UsageError for a wrong step. ``ends_s`` is the run's
     end in seconds from its first request; None (unknown) leaves out random faults."""
     if settings.faults is None:
         return ()

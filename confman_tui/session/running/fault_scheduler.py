@@ -1,6 +1,6 @@
-"""Carries out a fault schedule (``--faults``) during a run, and undoes its faults at the end. A step starts at its
-offset from the run's first request, and its duration counts from its observed effect. A step that would remove the
-quorum by accident waits while a node is recovering; if that does not help, the schedule halts."""
+"""Carries out a fault schedule (``--faults``) during a run, and undoes its faults at the end. The steps run in turn,
+each at its offset from the run's first request or after its events. A fault's duration counts from its observed effect.
+The schedule halts if an event does not happen, or if a step would remove the quorum by accident."""
 
 from __future__ import annotations
 
@@ -8,59 +8,36 @@ import asyncio
 import contextlib
 from collections import deque
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
-from dataclasses import dataclass
-from itertools import product
 from math import inf
 
 from confman_tui.cluster.elections import FaultKind
-from confman_tui.cluster.states import ClusterView
 from confman_tui.core.clock import Clock
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import MAX_HOLD_UP_S, FaultCycle, FaultDuration
-from confman_tui.faults.quorum import unavailable_endpoints
 from confman_tui.results.formatting import name_list
 from confman_tui.session.events import Level, Phase
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
+from confman_tui.session.running.schedule.progress import ActiveFault, ScheduleProgress
+from confman_tui.session.running.schedule.quorum_guard import QuorumGuard
+from confman_tui.session.running.schedule.targets import target_not_up_text
+from confman_tui.session.running.schedule.waiting import MissedEvent, Waiting
 from confman_tui.session.saving.run_faults import BY_SCHEDULE, RunFaults
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.kinds import UNDONE_BY
-from confman_tui.settings.faults.schedule import ALL, FOLLOWER, LEADER, MAJORITY, FaultStep
+from confman_tui.settings.faults.schedule import ALL, END, REVIVE, FaultStep, ends_the_run, waits_for_events
+from confman_tui.settings.faults.waits import Waits
 
 FAST_POLLING_LEAD_S = 1.0
 """Fast polling starts this many seconds before a fault, so that the fault itself is not delayed."""
 _CHECK_EVERY_S = 0.02
-_MISSING_NODE_WAIT_S = 2.0
-"""How long a step waits for a node that is unresponsive without an injected fault: a poll may time out by chance."""
+_HALTED_FOR_QUORUM = "the schedule was halted to keep the quorum"
 _LOAD_ENDS_WITHIN_S = 5.0
 """How long after its duration and the timeout of its last requests a run has certainly reached its end."""
 
 
-@dataclass(slots=True)
-class _ActiveFault:
-    """A fault that the schedule has yet to undo. ``planned_end_s`` is an offset from the run's start."""
-
-    cycle: FaultCycle
-    step: FaultStep
-    planned_end_s: float
-    undo_immediately: bool = False
-    """Set by a ``revive`` step (which undoes faults) and at the end of the run."""
-    together_with: Sequence[FaultCycle] = ()
-    """The faults of the same power cut. No node comes back while another is still shutting down."""
-
-    @property
-    def undo_at(self) -> float:
-        """When to undo the fault; infinite while that is unknown."""
-        if not (self.cycle.can_undo and self.cycle.needs_undo):
-            return inf
-        if any(cycle.needs_undo and not cycle.can_undo for cycle in self.together_with):
-            return inf
-        return -inf if self.undo_immediately else (self.cycle.began_at or inf) + (self.step.for_s or inf)
-
-
 class FaultScheduler:
-    """Injects and undoes the faults of one run's schedule at their planned times."""
+    """Injects and undoes the faults of one run's schedule, at their planned times or events."""
 
     def __init__(
         self,
@@ -81,152 +58,181 @@ class FaultScheduler:
         self._now = clock
         self._sleep = sleep
         self._steps = deque(faults.schedule)
-        self._active: list[_ActiveFault] = []
+        self._progress = ScheduleProgress(self._log.view)
+        self._guard = QuorumGuard(tracker.injector, self._progress)
+        self._endings: dict[int, Waiting] = {}
+        """The waits of ``until``, by the number of their step."""
+        self._prepared_at = -inf
         self._wait_reason = ""
-        self._halted = False
+        self._halt_reason = ""
+
+    @property
+    def _number(self) -> int:
+        """The place of the present step in the schedule, from 1."""
+        return len(self._faults.schedule) - len(self._steps) + 1
+
+    @property
+    def _offset_s(self) -> float:
+        return self._now() - (self._faults.began or self._now())
 
     async def run_schedule(self, get_load_start: Callable[[], float | None]) -> None:
-        """Carry out each step on time. ``get_load_start`` returns when the first users started, or None until then."""
-        if self._steps and self._steps[0].at_s < FAST_POLLING_LEAD_S:
+        """Carry out each step when it is due, and return after the last undo or at ``end``. ``get_load_start`` returns
+        when the first users started, or None until then."""
+        if self._steps and not self._steps[0].after and self._steps[0].at_s < FAST_POLLING_LEAD_S:
             await self._prepare_fault_ahead_of_step(self._steps[0])
         while (origin := get_load_start()) is None:
             await self._sleep(_CHECK_EVERY_S)
         while self._steps:
             step = self._steps[0]
-            await self._wait_until(origin + step.at_s - FAST_POLLING_LEAD_S)
-            with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout(max(0.0, min(origin + step.at_s, self._next_undo_at()) - self._now())):
-                    await self._prepare_fault_ahead_of_step(step)
-            await self._wait_until(origin + step.at_s)
-            if step.kind is None:
-                self._run_revive_step(step)
+            if step.after:
+                await self._wait_for_events(step)
             else:
-                await self._inject(step, step.kind)
+                await self._wait_for_time(step, origin + step.at_s)
+            if step.verb == END:
+                self._faults.has_ended_the_run = True
+                self._progress.cycles_by_step[self._number] = ()
+                self._undo_expired_faults()
+                return
+            await self._carry_out(step, self._offset_s if step.after else step.at_s)
             self._steps.popleft()
-        while any(active.planned_end_s < inf for active in self._active):
+        while self._endings or any(active.planned_end_s < inf for active in self._progress.active):
             await self._wait_until(self._now() + FAST_POLLING_LEAD_S)
 
     async def finish(self, *, completed: bool) -> None:
         """Undo all faults, each once its command has taken effect; ``completed``: the run lasted as long as planned."""
         ended = self._faults.ended = self._now()
-        ended_s = ended - (self._faults.began or ended)
         for step in self._steps:
             if step.kind is not None and (completed or self._wait_reason):
                 self._report_missed_step(step.kind, "", step, step.at_s, self._wait_reason or "the run ended first")
             self._wait_reason = ""
         self._steps.clear()
-        for active in self._active:
-            active.undo_immediately, active.planned_end_s = True, min(active.planned_end_s, ended_s)
-        self._undo_expired_faults()
-        while any(active.cycle.needs_undo for active in self._active) and self._now() < ended + COMMAND_LIMIT_S:
+        for number, ending in self._endings.items() if completed else ():
+            self._report_missed_event(number, MissedEvent(f"the run ended while it waited for {ending.awaited_text}"))
+        self._end_all_faults()
+        while self._progress.in_effect and self._now() < ended + COMMAND_LIMIT_S:
             await self._wait_until(self._now() + _CHECK_EVERY_S)
 
+    # -- waiting
+
+    async def _wait_for_time(self, step: FaultStep, at: float) -> None:
+        await self._wait_until(at - FAST_POLLING_LEAD_S)
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(max(0.0, min(at, self._next_undo_at()) - self._now())):
+                await self._prepare_fault_ahead_of_step(step)
+        await self._wait_until(at)
+
+    async def _wait_for_events(self, step: FaultStep) -> None:
+        """Wait for the events of ``after``. If one does not happen, halt the schedule and undo its faults."""
+        self._undo_expired_faults()
+        if self._halt_reason:
+            return
+        waiting = self._waiting_for(step.after)
+        while not waiting.is_over(self._now()):
+            await self._wait_until(self._now() + _CHECK_EVERY_S)
+        if waiting.missed is not None:
+            self._halt_reason = waiting.missed.why
+            if step.kind is None or waiting.missed.without_writes_s is not None:
+                self._report_missed_event(self._number, waiting.missed)
+            self._end_all_faults()
+        elif self._now() - self._prepared_at > FAST_POLLING_LEAD_S:
+            await self._prepare_fault_ahead_of_step(step)
+
+    def _waiting_for(self, waits: Waits) -> Waiting:
+        return Waiting(waits, self._number, self._progress, self._log, self._tracker.writes, self._now())
+
     async def _prepare_fault_ahead_of_step(self, step: FaultStep) -> None:
-        if step.kind is not None and not self._halted:
-            await self._tracker.prepare(step.kind, step.target, target_nodes_of_step(self._log, step), by=BY_SCHEDULE)
+        if step.kind is not None and not self._halt_reason:
+            await self._tracker.prepare(step.kind, step.target, self._guard.nodes_of(step), by=BY_SCHEDULE)
+            self._prepared_at = self._now()
 
     async def _wait_until(self, at: float) -> None:
         """Sleep until the time ``at``, and meanwhile undo the faults that expire."""
         self._undo_expired_faults()
         while (now := self._now()) < at:
-            unknown = any(active.cycle.needs_undo and not active.cycle.can_undo for active in self._active)
-            await self._sleep(
-                min(at, self._next_undo_at(), now + (_CHECK_EVERY_S if unknown else FAST_POLLING_LEAD_S)) - now
-            )
+            is_unknown = self._endings or any(not active.cycle.can_undo for active in self._progress.in_effect)
+            look_again_at = now + (_CHECK_EVERY_S if is_unknown else FAST_POLLING_LEAD_S)
+            await self._sleep(min(at, self._next_undo_at(), look_again_at) - now)
             self._undo_expired_faults()
 
-    # -- injecting
-
-    async def _inject(self, step: FaultStep, kind: FaultKind) -> None:
-        self._halted = self._halted or any(cycle.leaderless_s is not None for cycle in self._faults.cycles)
-        if self._halted:
-            self._report_missed_step(kind, "", step, step.at_s, "the schedule was halted to keep the quorum")
-            return
+    async def _wait_until_possible(self, step: FaultStep, kind: FaultKind) -> None:
+        """Wait while the step's node, or the quorum for its fault, is missing but may come soon."""
         due = self._now()
-        while obstacle := self._reason_to_delay(step, kind, self._now() - max(due, self._last_recovery_at())):
-            if not self._wait_reason:
+        # Only a schedule with times is sure to be cut off by the run's end.
+        is_timed = self._run_ends_s < inf or not ends_the_run(self._faults.schedule)
+        give_up_at = inf if is_timed else due + 2 * self._log.limits.recovery_s
+        while self._now() < give_up_at:
+            obstacle = self._guard.reason_to_delay(step, self._number, kind, due, self._now())
+            if not obstacle:
+                break
+            if not (self._wait_reason or step.after):
                 self._warn(f"--faults: '{step}' is waiting: {obstacle}")
             self._wait_reason = obstacle
             await self._wait_until(self._now() + _CHECK_EVERY_S)
-        self._wait_reason, nodes = "", target_nodes_of_step(self._log, step)
+        self._wait_reason = ""
+
+    # -- injecting
+
+    async def _carry_out(self, step: FaultStep, planned_s: float) -> None:
+        cycles: Sequence[FaultCycle] = ()
+        if step.kind is None:
+            self._run_revive_step(step, planned_s)
+        else:
+            cycles = await self._inject(step, step.kind, planned_s)
+        self._progress.cycles_by_step[self._number] = cycles
+        if cycles and step.until:
+            self._endings[self._number] = self._waiting_for(step.until)
+
+    async def _inject(self, step: FaultStep, kind: FaultKind, planned_s: float) -> list[FaultCycle]:
+        if any(cycle.leaderless_s is not None for cycle in self._faults.cycles):
+            self._halt_reason = _HALTED_FOR_QUORUM
+        if self._halt_reason:
+            self._report_missed_step(kind, "", step, planned_s, self._halt_reason)
+            return []
+        await self._wait_until_possible(step, kind)
+        self._progress.view_at_latest_step = self._log.view
         if step.target == ALL:
-            self._cut_power(step, kind)
-            return
+            return self._cut_power(step, kind, planned_s)
+        nodes = self._guard.nodes_of(step)
         if not nodes:
-            self._report_missed_step(kind, "", step, step.at_s, _target_not_up_text(step, self._log.view))
+            self._report_missed_step(kind, "", step, planned_s, target_not_up_text(step, self._log.view))
+        cycles = []
         for node in nodes:
-            if risk := self._unintended_quorum_risk(step, kind, node):
-                self._halted = True
-                self._report_missed_step(kind, node, step, step.at_s, risk)
-            elif self._request_fault_or_undo(kind, node, step, step.at_s):
-                self._active.append(
-                    _ActiveFault(self._log.cycles[-1], step, inf if step.for_s is None else step.ends_s)
-                )
+            if risk := self._guard.unintended_risk(step, self._number, kind, node):
+                self._halt_reason = _HALTED_FOR_QUORUM
+                self._report_missed_step(kind, node, step, planned_s, risk)
+            elif self._request_fault(kind, node, step, planned_s):
+                cycles.append(self._log.cycles[-1])
+                self._add_active_fault(cycles[-1], step, planned_s)
+        return cycles
 
-    def _last_recovery_at(self) -> float:
-        """Return when a node last recovered. The evidence that it works, which a quorum needs, comes a moment later."""
-        return max((cycle.recovered_at or -inf for cycle in self._log.cycles), default=-inf)
-
-    def _cut_power(self, step: FaultStep, kind: FaultKind) -> None:
+    def _cut_power(self, step: FaultStep, kind: FaultKind, planned_s: float) -> list[FaultCycle]:
         try:
             cycles = self._tracker.cut_power(kind, BY_SCHEDULE, self._time_limit(step, ""))
         except FaultRefusedError as error:
-            self._report_missed_step(kind, "", step, step.at_s, str(error))
-            return
+            self._report_missed_step(kind, "", step, planned_s, str(error))
+            return []
         for cycle in cycles:
-            self._faults.record_scheduled_request(cycle.fault, step, step.at_s)
-            ends_s = inf if step.for_s is None else step.ends_s
-            self._active.append(_ActiveFault(cycle, step, ends_s, together_with=cycles))
+            self._faults.record_scheduled_request(cycle.fault, step, planned_s)
+            self._add_active_fault(cycle, step, planned_s, together_with=cycles)
+        return cycles
 
-    def _reason_to_delay(self, step: FaultStep, kind: FaultKind, waited_s: float) -> str:
-        """Return why the step is not possible now but may be soon; empty if waiting is pointless."""
-        view, nodes = self._log.view, target_nodes_of_step(self._log, step)
-        overrunning = [
-            active.cycle for active in self._active if active.cycle.needs_undo and active.planned_end_s <= step.at_s
-        ]
-        recovering = {
-            cycle.node for cycle in (*overrunning, *(one for one in self._log.unrecovered() if one.recovering))
-        }
-        if not nodes:
-            can_elect = view.membership.spare_votes(set(view.responding) - unavailable_endpoints(self._log).keys()) >= 0
-            return (
-                _target_not_up_text(step, self._log.view)
-                if recovering or (LEADER in (step.target, step.peer) and can_elect)
-                else ""
-            )
-        if step.target in (MAJORITY, ALL) and recovering:
-            return "a node is still recovering from an earlier fault"
-        if nodes[0] in recovering and (nodes[0] not in view.responding or self._log.awaiting_undo(nodes[0])):
-            return f"{nodes[0]} is still recovering from an earlier fault"
-        return (
-            self._unintended_quorum_risk(step, kind, nodes[0]) if recovering or waited_s < _MISSING_NODE_WAIT_S else ""
-        )
+    def _add_active_fault(
+        self, cycle: FaultCycle, step: FaultStep, planned_s: float, together_with: Sequence[FaultCycle] = ()
+    ) -> None:
+        planned_end_s = inf if step.for_s is None else planned_s + step.for_s
+        self._progress.active.append(ActiveFault(cycle, step, self._number, planned_end_s, together_with=together_with))
 
-    def _unintended_quorum_risk(self, step: FaultStep, kind: FaultKind, node: str) -> str:
-        """Return why the fault would cost the quorum although the schedule does not ask for that; else ""."""
-        intended = self._intends_quorum_loss(step, node)
-        return "" if intended else self._tracker.injector.quorum_risk(kind, node, peer_of_step(self._log, step))
-
-    def _intends_quorum_loss(self, step: FaultStep, node: str) -> bool:
-        membership = self._log.view.membership
-        overlapping = {
-            node if node in active.cycle.fault.nodes else active.cycle.node
-            for active in self._active
-            if active.cycle.needs_undo and active.planned_end_s > step.at_s
-            if active.cycle.fault.kind.removes_node or active.cycle.fault.kind is FaultKind.PARTITION
-        }
-        planned_left = len(membership.voters) - membership.votes({*overlapping, node})
-        return step.target in (MAJORITY, ALL) or (bool(overlapping) and planned_left < membership.quorum)
-
-    def _request_fault_or_undo(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float) -> bool:
-        """Request a fault, or its undoing, on ``node``. If that is refused, report a missed step and return False."""
-        amount = step.amount if kind is step.kind else None
-        peer = peer_of_step(self._log, step) if kind is step.kind else ""
-        keep_quorum = not self._intends_quorum_loss(step, node)
-        time_limit = self._time_limit(step, node) if kind is step.kind else None
+    def _request_fault(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float) -> bool:
+        """Request the step's fault on ``node``. If that is refused, report a missed step and return False."""
         try:
             request = self._tracker.inject(
-                kind, node, BY_SCHEDULE, amount, keep_quorum=keep_quorum, peer=peer, time_limit=time_limit
+                kind,
+                node,
+                BY_SCHEDULE,
+                step.amount,
+                keep_quorum=not self._guard.may_lose_quorum(step, self._number, node),
+                peer=self._guard.peer_of(step),
+                time_limit=self._time_limit(step, node),
             )
         except FaultRefusedError as error:
             self._report_missed_step(kind, node, step, planned_s, str(error))
@@ -236,15 +242,12 @@ class FaultScheduler:
 
     def _time_limit(self, step: FaultStep, node: str) -> FaultDuration:
         """Return how long the step's fault lasts at most: its ``for``, until a ``revive``, or to the run's end."""
-        revivals = [
-            later.at_s
-            for later in self._steps
-            if later.kind is None and later.target not in (LEADER, FOLLOWER, MAJORITY)
-            if node in target_nodes_of_step(self._log, later)
-        ]
-        now_s = self._now() - (self._faults.began or self._now())
-        left_s = max(0.0, min([self._run_ends_s, *revivals]) - now_s)
-        seconds = min(step.for_s or inf, left_s)
+        if waits_for_events(self._faults.schedule):
+            ends_s = inf
+        else:
+            revivals = (later for later in self._steps if later.verb == REVIVE and node in self._guard.nodes_of(later))
+            ends_s = min([self._run_ends_s, *(later.at_s for later in revivals)])
+        seconds = min(step.for_s or inf, max(0.0, ends_s - self._offset_s))
         if seconds == inf:
             return FaultDuration(MAX_HOLD_UP_S, is_renewed=True)
         return FaultDuration(seconds, step.for_s)
@@ -253,74 +256,62 @@ class FaultScheduler:
         self._faults.record_missed_step(self._now(), kind, node, step, planned_s, why)
         self._warn(f"--faults: '{step}' was {'skipped' if kind is step.kind else 'not undone'}: {why}")
 
+    def _report_missed_event(self, number: int, missed: MissedEvent) -> None:
+        text = f"'{self._faults.schedule[number - 1]}' gave up waiting: {missed.why}"
+        self._faults.record_missed_event(text, missed.without_writes_s)
+        self._warn(f"--faults: {text}")
+
     # -- undoing
 
-    def _run_revive_step(self, step: FaultStep) -> None:
-        nodes = set(target_nodes_of_step(self._log, step))
-        cycles = [one for one in self._log.awaiting_undo() if step.target == ALL or nodes.intersection(one.fault.nodes)]
-        self._active = [active for active in self._active if active.cycle not in cycles]
-        self._active += [_ActiveFault(cycle, step, step.at_s, undo_immediately=True) for cycle in cycles]
+    def _run_revive_step(self, step: FaultStep, planned_s: float) -> None:
+        nodes = set(self._guard.nodes_of(step))
+        cycles = [cycle for cycle in self._log.awaiting_undo() if step.target == ALL or nodes & {*cycle.fault.nodes}]
+        kept = [active for active in self._progress.active if active.cycle not in cycles]
+        revived = [ActiveFault(cycle, step, self._number, planned_s, undo_immediately=True) for cycle in cycles]
+        self._progress.active = kept + revived
+        self._undo_expired_faults()
+
+    def _end_all_faults(self) -> None:
+        self._endings.clear()
+        for active in self._progress.active:
+            active.end_at(self._offset_s)
         self._undo_expired_faults()
 
     def _next_undo_at(self) -> float:
-        return min((active.undo_at for active in self._active), default=inf)
+        return min((active.undo_at for active in self._progress.active), default=inf)
+
+    def _end_faults_at_their_events(self) -> None:
+        for number, ending in tuple(self._endings.items()):
+            faults = [active for active in self._progress.in_effect if active.number == number]
+            if faults and not ending.is_over(self._now()):
+                continue
+            del self._endings[number]
+            if ending.missed is not None:
+                self._report_missed_event(number, ending.missed)
+            for active in faults:
+                active.end_at(self._offset_s)
 
     def _undo_expired_faults(self) -> None:
         self._tracker.keep_deadlines()
-        for active in tuple(self._active):
-            if active.cycle.was_undone_by_guard and active.cycle.undo is not None and not active.cycle.needs_undo:
-                self._active.remove(active)
-                planned_s = min(active.planned_end_s, active.cycle.undo.at - (self._faults.began or 0.0))
-                self._faults.record_scheduled_request(active.cycle.undo, active.step, planned_s)
+        self._end_faults_at_their_events()
+        for active in tuple(self._progress.active):
+            cycle = active.cycle
+            if cycle.was_undone_by_guard and cycle.undo is not None and not cycle.needs_undo:
+                self._progress.active.remove(active)
+                planned_s = min(active.planned_end_s, cycle.undo.at - (self._faults.began or 0.0))
+                self._faults.record_scheduled_request(cycle.undo, active.step, planned_s)
             elif active.undo_at <= self._now():
-                self._active.remove(active)
-                self._request_fault_or_undo(
-                    UNDONE_BY[active.cycle.fault.kind], active.cycle.node, active.step, active.planned_end_s
-                )
+                self._progress.active.remove(active)
+                self._request_undo(active)
 
-
-def _target_not_up_text(step: FaultStep, view: ClusterView) -> str:
-    if view.unidentified_leader and FOLLOWER in (step.target, step.peer):
-        return "the leader matches no endpoint, so no node is known to be a follower"
-    return f"{step.target} and {step.peer} are not two nodes that are up" if step.peer else f"no {step.target} is up"
-
-
-def target_nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
-    """Return the nodes on which the step's fault would be injected now; for a partition, one end of the link."""
-    if step.peer:
-        return _partition_node_pair(log, step)[:1]
-    return _candidate_nodes_of_step(log, step)[: 1 if step.target == FOLLOWER else None]
-
-
-def peer_of_step(log: FaultLog, step: FaultStep) -> str:
-    """Return the node at the other end of the link that a partition step cuts; empty if there is none."""
-    return "".join(_partition_node_pair(log, step)[1:]) if step.peer else ""
-
-
-def _partition_node_pair(log: FaultLog, step: FaultStep) -> list[str]:
-    pairs = product(*(_candidate_nodes_of_step(log, end) for end in step.both_directions))
-    return next(([node, peer] for node, peer in pairs if node != peer), [])
-
-
-def _candidate_nodes_of_step(log: FaultLog, step: FaultStep) -> list[str]:
-    """Return the nodes that match the step's target, including every follower where only one is needed."""
-    view = log.view
-    if step.target == ALL:
-        return [node.node for node in view.nodes]
-    if step.node_number is not None:
-        return [node.node for node in view.nodes[step.node_number - 1 : step.node_number]]
-    away = {cycle.node for cycle in log.awaiting_undo() if cycle.fault.kind.removes_node}
-    leader = [view.leader] if view.leader is not None and view.leader not in away else []
-    if step.target == LEADER:
-        return leader
-    voters = [node for node in view.responding if node not in away and view.membership.votes([node])]
-    followers = [node for node in voters if node != view.leader]
-    if step.target == FOLLOWER:
-        return [] if view.unidentified_leader else followers
-    targets = followers if view.leader_has_no_endpoint else [*leader, *followers]
-    # The last node is spared if the quorum is lost without it: with one of two voters, for instance.
-    spare_last = step.removes_node and not view.membership.unlisted
-    return targets[: min(view.membership.quorum, len(targets) - spare_last)]
+    def _request_undo(self, active: ActiveFault) -> None:
+        kind, node = UNDONE_BY[active.cycle.fault.kind], active.cycle.node
+        try:
+            request = self._tracker.inject(kind, node, BY_SCHEDULE)
+        except FaultRefusedError as error:
+            self._report_missed_step(kind, node, active.step, active.planned_end_s, str(error))
+        else:
+            self._faults.record_scheduled_request(request, active.step, active.planned_end_s)
 
 
 @contextlib.asynccontextmanager
@@ -337,14 +328,20 @@ async def running_fault_schedule(session: Session, run: ScenarioRun) -> AsyncIte
     incidents = session.cluster.incidents
     plan = run.plan
     run_ends_s = plan.warmup_s + (plan.duration_s or inf) + plan.request_timeout_s + _LOAD_ENDS_WITHIN_S
-    conductor = FaultScheduler(
+    scheduler = FaultScheduler(
         incidents.fault_tracker,
         run.faults,
         lambda text: session.notice(text, Level.WARNING),
         session.clock,
         run_ends_s=run_ends_s,
     )
-    task = asyncio.create_task(conductor.run_schedule(began), name="fault schedule")
+
+    def end_run(task: asyncio.Task[None]) -> None:
+        if not task.cancelled() and ends_the_run(run.faults.schedule):  # after an error too, since nothing else would
+            session.engine.stop_run()
+
+    task = asyncio.create_task(scheduler.run_schedule(began), name="fault schedule")
+    task.add_done_callback(end_run)
     try:
         yield
     finally:
@@ -353,7 +350,8 @@ async def running_fault_schedule(session: Session, run: ScenarioRun) -> AsyncIte
             await asyncio.wait({task})
         finally:
             incidents.load_changed()
-            await conductor.finish(completed=run.outcome is not None and not run.outcome.stopped_early)
+            has_lasted = run.outcome is not None and not run.outcome.stopped_early
+            await scheduler.finish(completed=has_lasted or run.faults.has_ended_the_run)
         if not task.cancelled():
             task.result()  # raises the error that ended it, if any
 

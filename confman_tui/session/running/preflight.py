@@ -15,9 +15,9 @@ from confman_tui.load.run_model import RunPlan
 from confman_tui.session.cluster_access.token_expiry import expiry_warning
 from confman_tui.session.events import Level
 from confman_tui.session.monitors.streams import check_gateway_streams, planned_watchers_and_leases
-from confman_tui.session.running.fault_scheduler import peer_of_step, target_nodes_of_step
 from confman_tui.session.running.locustfiles import reject_unsupported_locustfile_options
 from confman_tui.session.running.runs import max_write_rate, planned_writes, schedule_of
+from confman_tui.session.running.schedule.targets import peer_of_step, target_nodes_of_step
 from confman_tui.session.session import Session
 from confman_tui.settings import volume
 from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
@@ -121,7 +121,7 @@ def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
             raise UsageError(f"--faults: '{step}': {error}") from None
     # Later steps may overlap with this one, and so ask for the loss of the quorum.
     first = next((step for step in schedule if step.removes_node), None)
-    if first is None or first.target in (MAJORITY, ALL):
+    if first is None or first.target in (MAJORITY, ALL) or not injector.fault_methods.guards_quorum:
         return
     hits_voter = first.node_number is None or membership.endpoints[first.node_number - 1] in voters
     if hits_voter and (why := why_never_safe(membership, "it")):

@@ -21,7 +21,7 @@ from confman_tui.results.tree import runs_in
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted
 from confman_tui.session.running.conclusion import verify_and_build_result
-from confman_tui.session.running.fault_plan import faults_of_run, schedule_text
+from confman_tui.session.running.fault_plan import faults_of_run, planned_duration_s, schedule_text
 from confman_tui.session.running.fault_scheduler import running_fault_schedule
 from confman_tui.session.running.locustfiles import (
     probe_interval_s,
@@ -119,7 +119,7 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
     parameters = settings.run_parameters()
     parameters |= {
         "users": (step.users if step is not None else settings.users) or own_users,
-        "duration_s": step.duration_s if step is not None else settings.duration_s or scenario.duration_s,
+        "duration_s": step.duration_s if step is not None else planned_duration_s(settings, scenario.duration_s),
         "payload_bytes": payload_bytes,
         "rate": rate,
         "warmup_s": (step.warmup_s if step is not None else None) or settings.warmup_s,
@@ -390,4 +390,4 @@ async def _finish_run(session: Session, run: ScenarioRun) -> ScenarioResult:
     cluster.incidents.load_changed()
     cluster.monitor.observer.scrape_all()
     await asyncio.sleep(WRITE_STREAM_WAIT_S)
-    return await verify_and_build_result(session, run)
+    return await verify_and_build_result(session, run, open_ended=run.faults.has_ended_the_run)

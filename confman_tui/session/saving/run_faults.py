@@ -32,6 +32,10 @@ class RunFaults:
         """When the run ended; infinite until then, and for a run without a fault schedule."""
         self.skipped: list[str] = []
         """A message for each scheduled fault that was not injected, with the reason."""
+        self.has_ended_the_run = False
+        """Whether the schedule has reached its step ``end``."""
+        self._missed_events: list[str] = []
+        self._without_writes_s: float | None = None
         self._injector = injector
         self._first_request_index, self._first_cycle_index = len(injector.log.requests), len(injector.log.cycles)
         self._inherited_cycles = injector.log.unrecovered()
@@ -86,6 +90,11 @@ class RunFaults:
         if kind is step.kind:
             self.skipped.append(f"'{step}' was skipped: {why}")
 
+    def record_missed_event(self, text: str, without_writes_s: float | None) -> None:
+        """Record that a step gave up waiting; ``without_writes_s`` if no write succeeded meanwhile without a fault."""
+        self._missed_events.append(text)
+        self._without_writes_s = self._without_writes_s or without_writes_s
+
     def finding(self, elections: Sequence[Election], relapses: Sequence[Statement] = ()) -> Finding | None:
         """Check that each fault took effect and each node recovered; None without faults. ``relapses`` are about the
         nodes that fell out again after their recovery."""
@@ -101,6 +110,8 @@ class RunFaults:
             self.ended,
             log.unexpectedly_down(),
             relapses,
+            missed_events=self._missed_events,
+            without_writes_s=self._without_writes_s,
         )
 
     def unexplained_down_nodes(self) -> dict[str, str]:

@@ -123,15 +123,19 @@ class FaultInjectionMethods:
     """Whether this program carries the demo cluster's Raft messages itself, and so can drop single ones."""
     has_relay: bool = True
     """False for launched nodes that connect to each other directly, so that a link fault needs a command."""
+    guards_quorum: bool = True
+    """False if a schedule may remove the quorum without asking for that, which only a local cluster allows."""
 
     @classmethod
     def from_settings(cls, values: Mapping[str, Any], *, demo: bool | None = None) -> FaultInjectionMethods:
         """Build from the settings' values by field name. ``demo``, if given, overrides that setting."""
         if values["demo"] if demo is None else demo:
+            guards_quorum = not values.get("no_quorum_guard")
             if values.get("launch_spec") is None:
-                return cls(demo=True, relays_messages=not can_relay(values))
+                return cls(demo=True, relays_messages=not can_relay(values), guards_quorum=guards_quorum)
             links = {kind: own for kind in LINK_COMMAND_KINDS if (own := values[f"{kind}_cmd"]) is not None}
-            return cls(True, commands=links, relays_messages=False, has_relay=can_relay(values) and not links)
+            has_relay = can_relay(values) and not links
+            return cls(True, commands=links, relays_messages=False, has_relay=has_relay, guards_quorum=guards_quorum)
         commands: dict[FaultKind, str] = {}
         if (common := values["fault_cmd"]) is not None:
             commands = dict.fromkeys(SIGNALS if "signal" in _PLACEHOLDER.findall(common) else FAULT_CMD_KINDS, common)

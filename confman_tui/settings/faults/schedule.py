@@ -1,8 +1,11 @@
-"""Parses and validates fault schedules (``--faults``): which faults happen to which nodes and when.
+"""Parses fault schedules (``--faults``): which faults happen to which nodes and when.
 
 Semicolons separate the steps. Each names a fault, a node, the time after the run's first request and a duration: ``kill
 leader @10s for 8s``, ``pause majority @40s for 3s``, ``slow follower by 200ms @5s for 10s``, ``lose 20% to node:2
 @5s``, ``partition leader from follower @5s``, ``kill all @45s for 2s``, ``revive all @55s``.
+
+A step may also begin or end at an event (see `waits`), hit the node of an earlier step, or end the run: ``isolate
+leader after 100 writes until election; kill step:1 after undo for 1s; end after recovery``.
 """
 
 from __future__ import annotations
@@ -11,18 +14,25 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from confman_tui.core.quorum import quorum_of
 from confman_tui.core.text.encoding import decode_text
-from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import (
     ALL_FAULTS,
     POWER_CUT,
-    POWER_CUT_IS_LOCAL_TEXT,
     FaultKind,
+)
+from confman_tui.settings.faults.waits import (
+    STEP_PREFIX,
+    TIME_PATTERN,
+    WaitKind,
+    Waits,
+    format_time,
+    format_waits,
+    parse_duration,
+    parse_waits,
 )
 from confman_tui.settings.values import parse_file_path, quote_input, seconds
 
-REVIVE = "revive"
+REVIVE, END = "revive", "end"
 LEADER, FOLLOWER, MAJORITY, ALL = "leader", "follower", "majority", "all"
 NODE_TARGET_PREFIX = "node:"
 EXAMPLE_SCHEDULE = "kill leader @10s for 8s"
@@ -31,42 +41,58 @@ MAX_DELAY_S = 10.0
 """The longest delay that a ``slow`` fault may add to a node's messages."""
 _MAX_FILE_BYTES = 256 * 1024
 _VERBS = (*(kind.value for kind in ALL_FAULTS), REVIVE)
-_TIME = r"[0-9.]+ ?(?:ms|s|m|h)?"
+_START_PATTERN = rf"(?: *@ ?(?P<at>{TIME_PATTERN})| +after +(?P<after>(?:(?! for | until ).)+))"
 _STEP_PATTERN = re.compile(
     rf"(?ai)(?P<verb>[a-z]+)(?: +(?P<share>[0-9.]+) ?% +to)? +(?P<target>[a-z]+(?::[0-9]+)?)"
     r"(?: +from +(?P<peer>[a-z]+(?::[0-9]+)?))?"
-    rf"(?: +by +(?P<delay>{_TIME}))? *@ ?(?P<at>{_TIME})(?: +for +(?P<length>{_TIME}))?"
+    rf"(?: +by +(?P<delay>{TIME_PATTERN}))?{_START_PATTERN}"
+    rf"(?: +for +(?P<length>{TIME_PATTERN})| +until +(?P<until>.+))?"
 )
+_END_PATTERN = re.compile(rf"(?ai){END}{_START_PATTERN}")
 _RANDOM_PATTERN = re.compile(r"(?ai)random: ?([0-9]{1,9})((?: ?\+ ?[a-z-]+)*)")
 _LINKS = "links"
 _parse_start_time = seconds(0.0, 86_400.0, "0 to 24 h", allow_zero=True)
-_parse_duration = seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
 _parse_delay = seconds(0.0, MAX_DELAY_S, f"more than 0 and at most {MAX_DELAY_S:g} s")
 
 
 @dataclass(frozen=True, slots=True)
 class FaultStep:
     verb: str
-    """What the step does: the name of a fault, such as ``kill``, or ``revive``, which undoes faults."""
+    """What the step does: the name of a fault, such as ``kill``; ``revive``, which undoes faults; or ``end``."""
     target: str
-    """`LEADER`, `FOLLOWER`, `MAJORITY`, ``node:2`` (from 1 on, in the order of the nodes), or `ALL`."""
+    """`LEADER`, `FOLLOWER`, `MAJORITY`, ``node:2`` (from 1 on, in the order of the nodes), ``step:1`` or `ALL`."""
     at_s: float
-    """Seconds from the run's first request."""
+    """Seconds from the run's first request; with ``after``, the earliest time that the steps before it allow."""
     for_s: float | None = None
-    """Seconds until the fault is undone; None: until another step undoes it, or to the run's end."""
+    """Seconds until the fault is undone; None: see ``until``, or else until a ``revive`` or the run's end."""
     amount: float | None = None
     """Seconds that messages are late (``slow``), or the share of them that is lost (``lose``)."""
     peer: str = ""
     """The other end of a partition, in the form of `target`."""
+    after: Waits = ()
+    """The events at which the step begins, awaited from the previous step on."""
+    until: Waits = ()
+    """The events at which the fault is undone, awaited from its injection on."""
 
     @property
     def kind(self) -> FaultKind | None:
-        """The kind of fault; None for a ``revive`` step."""
-        return None if self.verb == REVIVE else FaultKind(self.verb)
+        """The kind of fault; None for ``revive`` and ``end``."""
+        return None if self.verb in (REVIVE, END) else FaultKind(self.verb)
 
     @property
     def removes_node(self) -> bool:
         return self.kind is not None and self.kind.removes_node
+
+    @property
+    def has_end(self) -> bool:
+        """Whether the step says when its fault is undone."""
+        return self.for_s is not None or bool(self.until)
+
+    def certainly_lasts_until(self, later: FaultStep, number: int) -> bool:
+        """Return whether, as written, this step's fault overlaps that of the ``later`` step, which has this number."""
+        if self.until:
+            return any(wait.kind is WaitKind.STEP and wait.number >= number and not wait.or_s for wait in self.until)
+        return self.for_s is None or (not (self.after or later.after) and self.ends_s > later.at_s)
 
     @property
     def ends_s(self) -> float:
@@ -78,22 +104,34 @@ class FaultStep:
         return int(self.target.removeprefix(NODE_TARGET_PREFIX)) if self.target.startswith(NODE_TARGET_PREFIX) else None
 
     @property
+    def target_step(self) -> int | None:
+        """The number of the step whose node is the target."""
+        return int(self.target.removeprefix(STEP_PREFIX)) if self.target.startswith(STEP_PREFIX) else None
+
+    @property
+    def named_steps(self) -> set[int]:
+        """The numbers of the steps that this one names, as a target or an event."""
+        awaited = {wait.number for wait in (*self.after, *self.until) if wait.kind is WaitKind.STEP}
+        return awaited | {end.target_step for end in self.both_directions if end.target_step is not None}
+
+    @property
     def both_directions(self) -> tuple[FaultStep, ...]:
         """The step and, for a partition, the same step with its peer as the target."""
         return (self, replace(self, target=self.peer, peer=self.target)) if self.peer else (self,)
 
     def __str__(self) -> str:
-        what = f"{self.verb} {self.target}" + (f" from {self.peer}" if self.peer else "")
+        what = f"{self.verb} {self.target}".strip() + (f" from {self.peer}" if self.peer else "")
         if self.amount is not None:
             slow = self.verb == FaultKind.SLOW
             what = (
-                f"{what} by {_format_time(self.amount)}"
+                f"{what} by {format_time(self.amount)}"
                 if slow
                 else f"{self.verb} {_format_percent(self.amount)} to {self.target}"
             )
-        return f"{what} @{_format_time(self.at_s)}" + (
-            f" for {_format_time(self.for_s)}" if self.for_s is not None else ""
-        )
+        start = f"after {format_waits(self.after)}" if self.after else f"@{format_time(self.at_s)}"
+        if self.until:
+            return f"{what} {start} until {format_waits(self.until)}"
+        return f"{what} {start}" if self.for_s is None else f"{what} {start} for {format_time(self.for_s)}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,7 +155,7 @@ class ScheduleError(ValueError):
 
 
 def parse(text: str) -> Schedule | RandomFaults:
-    """Parse a schedule and sort its steps by time. Raises ScheduleError."""
+    """Parse a schedule. Its steps are sorted by time, unless one depends on their order. Raises ScheduleError."""
     if match := _RANDOM_PATTERN.fullmatch(text.strip()):
         if not 1 <= int(match[1]) <= MAX_STEPS:
             raise ScheduleError(f"{quote_input(text.strip())} must ask for 1 to {MAX_STEPS} faults")
@@ -132,7 +170,55 @@ def parse(text: str) -> Schedule | RandomFaults:
         raise ScheduleError(f"it has no steps; a step looks like {EXAMPLE_SCHEDULE}")
     if len(steps) > MAX_STEPS:
         raise ScheduleError(f"it has {len(steps)} steps, and {MAX_STEPS} is the limit")
-    return tuple(sorted(steps, key=lambda step: step.at_s))
+    if any(step.after or step.named_steps for step in steps):
+        steps = _with_earliest_times(steps)
+    else:
+        steps.sort(key=lambda step: step.at_s)
+    for number, step in enumerate(steps, 1):
+        if problem := _problem_of_place(step, number, steps):
+            raise ScheduleError(f"'{step}': {problem}")
+    return tuple(steps)
+
+
+def _with_earliest_times(steps: list[FaultStep]) -> list[FaultStep]:
+    placed: list[FaultStep] = []
+    for step in steps:
+        earliest_s = placed[-1].at_s if placed else 0.0
+        if not step.after and step.at_s < earliest_s:
+            raise ScheduleError(f"'{step}': with after or {STEP_PREFIX}N, steps must be written in their order")
+        placed.append(replace(step, at_s=earliest_s) if step.after else step)
+    return placed
+
+
+def _problem_of_place(step: FaultStep, number: int, steps: list[FaultStep]) -> str:
+    """Return why the step can't be the schedule's step of this number; empty if it can."""
+    if step.verb == END and number < len(steps):
+        return f"{END} must be the last step"
+    if number == 1 and any(wait.kind is WaitKind.EFFECT for wait in step.after):
+        return "the first step has no previous step whose effect it could wait for"
+    if missing := [named for named in step.named_steps if named > len(steps)]:
+        return f"there is no step {missing[0]}, the schedule has {len(steps)}"
+    if any(named >= number for named in replace(step, until=()).named_steps):
+        return f"only until can name this step or a later one as {STEP_PREFIX}N"
+    for end in step.both_directions:
+        named_step = None if end.target_step is None else steps[end.target_step - 1]
+        if named_step is not None and (named_step.kind is None or named_step.target in (MAJORITY, ALL)):
+            return f"{end.target} must be a fault on one node"
+    return ""
+
+
+def waits_for_events(schedule: Schedule) -> bool:
+    return any(step.after or step.until for step in schedule)
+
+
+def ends_the_run(faults: Schedule | RandomFaults) -> bool:
+    return not isinstance(faults, RandomFaults) and any(step.verb == END for step in faults)
+
+
+def revivals_of(schedule: Schedule, number: int) -> list[FaultStep]:
+    """Return the later ``revive`` steps that name the target of the step with this number (from 1)."""
+    targets = (ALL, schedule[number - 1].target, f"{STEP_PREFIX}{number}")
+    return [later for later in schedule[number:] if later.verb == REVIVE and later.target in targets]
 
 
 def has_link_faults(faults: Schedule | RandomFaults) -> bool:
@@ -184,8 +270,8 @@ def _check_targets(verb: str, target: str, peer: str) -> None:
     if verb != REVIVE and FaultKind(verb).traits.signal:
         targets += (ALL,)
     for end in (target, peer or target):
-        if end not in targets and not re.fullmatch(rf"(?a){NODE_TARGET_PREFIX}[1-9][0-9]{{0,2}}", end):
-            raise ValueError(f"{verb} takes {', '.join(targets)} or {NODE_TARGET_PREFIX}N, N from 1 on")
+        if end not in targets and not re.fullmatch(rf"(?a)({NODE_TARGET_PREFIX}|{STEP_PREFIX})[1-9][0-9]{{0,2}}", end):
+            raise ValueError(f"{verb} takes {', '.join(targets)} or {NODE_TARGET_PREFIX}N, N from 1 on, or step:N")
 
 
 def _parse_amount(verb: str, delay: str | None, share: str | None) -> float | None:
@@ -201,21 +287,33 @@ def _parse_amount(verb: str, delay: str | None, share: str | None) -> float | No
 
 
 def _parse_step(text: str) -> FaultStep:
-    match = _STEP_PATTERN.fullmatch(text)
+    end_match = _END_PATTERN.fullmatch(text)
+    match = end_match or _STEP_PATTERN.fullmatch(text)
     if match is None:
         raise ScheduleError(f"{quote_input(text)} is not a step; a step looks like {EXAMPLE_SCHEDULE}")
-    verb, target, peer = match["verb"].lower(), match["target"].lower(), (match["peer"] or "").lower()
     try:
-        if verb not in _VERBS:
-            raise ValueError(f"the faults are {', '.join(_VERBS)}")
-        _check_targets(verb, target, peer)
-        amount = _parse_amount(verb, match["delay"], match["share"])
-        if verb == REVIVE and match["length"]:
-            raise ValueError("revive takes no duration (for)")
-        length = round(_parse_duration(match["length"]), 9) if match["length"] else None
-        return FaultStep(verb, target, round(_parse_start_time(match["at"]), 9), length, amount, peer)
+        step = FaultStep(END, "", 0.0) if end_match else _parse_action(match)
+        if match["after"]:
+            return replace(step, after=parse_waits(match["after"]))
+        return replace(step, at_s=round(_parse_start_time(match["at"]), 9))
     except ValueError as error:
         raise ScheduleError(f"{quote_input(text)}: {error}") from None
+
+
+def _parse_action(match: re.Match[str]) -> FaultStep:
+    """Return the step without its start. Raises ValueError."""
+    verb = match["verb"].lower()
+    target = match["target"].lower()
+    peer = (match["peer"] or "").lower()
+    if verb not in _VERBS:
+        raise ValueError(f"the faults are {', '.join(_VERBS)}")
+    _check_targets(verb, target, peer)
+    amount = _parse_amount(verb, match["delay"], match["share"])
+    if verb == REVIVE and (match["length"] or match["until"]):
+        raise ValueError(f"revive takes no duration ({'for' if match['length'] else 'until'})")
+    for_s = round(parse_duration(match["length"]), 9) if match["length"] else None
+    until = parse_waits(match["until"]) if match["until"] else ()
+    return FaultStep(verb, target, 0.0, for_s, amount, peer, until=until)
 
 
 def _parse_share(text: str) -> float:
@@ -226,83 +324,5 @@ def _parse_share(text: str) -> float:
     return round(percent / 100, 5)
 
 
-def _format_time(secs: float) -> str:
-    ms = round(secs * 1000, 6)
-    return f"{ms:.6f}".rstrip("0").rstrip(".") + "ms" if 0 < secs < 1 else f"{secs:.9f}".rstrip("0").rstrip(".") + "s"
-
-
 def _format_percent(share: float) -> str:
     return f"{share * 100:.3f}".rstrip("0").rstrip(".") + "%"
-
-
-def check(schedule: Schedule, methods: FaultInjectionMethods, *, nodes: int, ends_s: float | None) -> None:
-    """Raise ScheduleError for the first impossible step. ``ends_s`` is the run's length with warm-up, if known."""
-    for step in schedule:
-        if step.kind is not None and (why := methods.why_unsupported(step.kind)):
-            raise ScheduleError(f"'{step}': {why}")
-        if (number := max(end.node_number or 0 for end in step.both_directions)) > nodes:
-            raise ScheduleError(f"'{step}': there is no node {number}, the cluster has {_format_node_count(nodes)}")
-        if step.peer and nodes < 3:
-            raise ScheduleError(f"'{step}' needs at least three nodes, and the cluster has {_format_node_count(nodes)}")
-        if step.removes_node and step.target == ALL and not methods.demo:
-            raise ScheduleError(f"'{step}': {POWER_CUT_IS_LOCAL_TEXT}")
-        if nodes == 1 and step.removes_node and step.target != ALL:
-            raise ScheduleError(f"'{step}' takes the cluster's only node, and a cluster without any can't be measured")
-        restarts = step.kind is not None and step.kind.ends_process and step.for_s is not None
-        if restarts and (why := methods.why_unsupported(FaultKind.RESTART)):
-            raise ScheduleError(f"'{step}': {why}, so leave for out")
-        if ends_s is not None and (step.at_s >= ends_s or step.ends_s > ends_s):
-            raise ScheduleError(f"'{step}' is after the end of the run, which lasts {_format_time(ends_s)} in all")
-    _check_quorum(schedule, nodes)
-    if not methods.demo:
-        _check_one_node_stays(schedule, nodes)
-
-
-def _check_one_node_stays(schedule: Schedule, nodes: int) -> None:
-    """Raise ScheduleError if overlapping steps are certain to take every node."""
-    active: list[FaultStep] = []
-    for step in schedule:
-        active = [one for one in active if one.for_s is None or one.ends_s > step.at_s]
-        if step.kind is None:
-            active = [one for one in active if step.target not in (ALL, one.target)]
-        elif step.removes_node and (step.node_number is None or _names_another_node(step, active)):
-            active.append(step)
-            if step.target != MAJORITY and sum(_node_count_of(one, nodes) for one in active) >= nodes:
-                raise ScheduleError(f"'{step}' would take the last live node, and {POWER_CUT_IS_LOCAL_TEXT}")
-
-
-def _names_another_node(step: FaultStep, earlier: list[FaultStep]) -> bool:
-    return all(one.node_number not in (None, step.node_number) for one in earlier)
-
-
-def _node_count_of(step: FaultStep, nodes: int) -> int:
-    return {ALL: nodes, MAJORITY: quorum_of(nodes)}.get(step.target, 1)
-
-
-def _format_node_count(count: int) -> str:
-    return f"{count} node{'s' if count > 1 else ''}"
-
-
-def _check_quorum(schedule: Schedule, nodes: int) -> None:
-    """Raise ScheduleError unless a majority survives the faults that are never undone. Each ``leader`` or ``follower``
-    target is assumed to hit a different node."""
-    lasting: list[FaultStep] = []
-    for number, step in enumerate(schedule):
-        if step.kind is None:
-            lasting = [one for one in lasting if step.target not in (ALL, one.target)]
-        elif step.removes_node and step.for_s is None and not _is_revived_later(schedule[number:], step):
-            if step.node_number is None or step.node_number not in [one.node_number for one in lasting]:
-                lasting.append(step)
-            taken = sum(_node_count_of(one, nodes) for one in lasting)
-            if nodes - taken < quorum_of(nodes):
-                others = " and ".join(f"'{one}'" for one in lasting[:-1])
-                together = f" together with {others}" if others else ""
-                raise ScheduleError(
-                    f"'{step}'{together} leaves no majority of {_format_node_count(nodes)} and is "
-                    "never undone: say for how "
-                    "long, or add revive all"
-                )
-
-
-def _is_revived_later(later_steps: Schedule, step: FaultStep) -> bool:
-    return any(one.kind is None and one.target in (ALL, step.target) for one in later_steps)

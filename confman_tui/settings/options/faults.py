@@ -67,11 +67,18 @@ class FaultOptions:
         BENCH_ONLY,
         "fault schedule for each run: 'kill leader @10s for 8s; pause follower @20s for 5s; revive all @30s', @FILE "
         "or random:N[+links][+power-cut]. Faults: kill, stop, pause, isolate, partition … from …, slow … by TIME and, "
-        "on Confman's demo cluster, mute, deafen, lose N% to …. Targets: leader, follower, majority, node:N, all",
+        "on Confman's demo cluster, mute, deafen, lose N% to …. Targets: leader, follower, majority, node:N, step:N, "
+        "all. Events instead of times: 'isolate leader after 100 writes until election; end after recovery'",
         schedule.parse_faults_option,
         flag_only=True,
     )
     """The schedule's normalised text; None: no faults."""
+    no_quorum_guard: bool = _option(
+        "--no-quorum-guard",
+        BENCH_ONLY,
+        "with --demo or --launch: inject each fault of --faults at once, even if that leaves no quorum",
+        flag_only=True,
+    )
     seed: int | None = _option(
         "--seed N",
         BENCH_ONLY,

@@ -7,7 +7,8 @@ from confman_tui.settings import resolve
 from confman_tui.settings.faults.injection import CommandTarget, FaultInjectionMethods
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.faults.random_schedule import random_schedule
-from confman_tui.settings.faults.schedule import ScheduleError, check, format_schedule, parse, parse_faults_option
+from confman_tui.settings.faults.schedule import ScheduleError, format_schedule, parse, parse_faults_option
+from confman_tui.settings.faults.schedule_check import check
 
 LAUNCHED = FaultInjectionMethods(demo=True, relays_messages=False)
 OWN = FaultInjectionMethods(signals=True)

@@ -18,11 +18,11 @@ from confman_tui.settings.faults.schedule import (
     FaultStep,
     RandomFaults,
     ScheduleError,
-    check,
     format_schedule,
     parse,
     parse_faults_option,
 )
+from confman_tui.settings.faults.schedule_check import check
 
 ms = st.integers(1, 600_000).map(lambda value: round(value / 1000, 9))
 targets = st.sampled_from(["leader", "follower", "majority"]) | st.integers(1, 9).map(lambda n: f"node:{n}")

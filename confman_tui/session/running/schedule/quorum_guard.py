@@ -1,0 +1,83 @@
+"""Keeps a schedule from removing the quorum unless it asks for that. No I/O."""
+
+from __future__ import annotations
+
+from math import inf
+
+from confman_tui.faults.injector import FaultInjector
+from confman_tui.faults.quorum import unavailable_endpoints
+from confman_tui.session.running.schedule.progress import ScheduleProgress
+from confman_tui.session.running.schedule.targets import peer_of_step, target_nodes_of_step, target_not_up_text
+from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.settings.faults.schedule import ALL, LEADER, MAJORITY, FaultStep
+
+_MISSING_NODE_WAIT_S = 2.0
+"""How long a step waits for a node that is unresponsive without an injected fault: a poll may time out by chance."""
+
+
+class QuorumGuard:
+    """Says which nodes a step would hit now, and whether that is safe. ``number`` is a step's place, from 1."""
+
+    def __init__(self, injector: FaultInjector, progress: ScheduleProgress) -> None:
+        self._injector = injector
+        self._log = injector.log
+        self._progress = progress
+
+    def nodes_of(self, step: FaultStep) -> list[str]:
+        return target_nodes_of_step(self._log, step, self._progress.node_by_step)
+
+    def peer_of(self, step: FaultStep) -> str:
+        return peer_of_step(self._log, step, self._progress.node_by_step)
+
+    def reason_to_delay(self, step: FaultStep, number: int, kind: FaultKind, due: float, now: float) -> str:
+        """Return why the step is not possible now but may be soon; empty if waiting is pointless."""
+        view = self._log.view
+        nodes = self.nodes_of(step)
+        recovering = self._nodes_on_their_way_back(step, number)
+        if not nodes:
+            may_come = recovering or (LEADER in (step.target, step.peer) and self._can_elect())
+            return target_not_up_text(step, view) if may_come else ""
+        if step.target in (MAJORITY, ALL) and recovering:
+            return "a node is still recovering from an earlier fault" if self._guards_quorum else ""
+        has_earlier_fault = self._guards_quorum and self._log.awaiting_undo(nodes[0])
+        if nodes[0] in recovering and (nodes[0] not in view.responding or has_earlier_fault):
+            return f"{nodes[0]} is still recovering from an earlier fault"
+        if recovering or now - max(due, self._last_recovery_at()) < _MISSING_NODE_WAIT_S:
+            return self.unintended_risk(step, number, kind, nodes[0])
+        return ""
+
+    def unintended_risk(self, step: FaultStep, number: int, kind: FaultKind, node: str) -> str:
+        """Return why the fault would cost the quorum although the schedule does not ask for that; else ""."""
+        if self.may_lose_quorum(step, number, node):
+            return ""
+        return self._injector.quorum_risk(kind, node, self.peer_of(step))
+
+    def may_lose_quorum(self, step: FaultStep, number: int, node: str) -> bool:
+        if step.target in (MAJORITY, ALL) or not self._guards_quorum:
+            return True
+        membership = self._log.view.membership
+        overlapping = {
+            node if node in active.cycle.fault.nodes else active.cycle.node
+            for active in self._progress.in_effect
+            if active.is_meant_to_overlap(step, number)
+            if active.cycle.fault.kind.removes_node or active.cycle.fault.kind is FaultKind.PARTITION
+        }
+        planned_left = len(membership.voters) - membership.votes({*overlapping, node})
+        return bool(overlapping) and planned_left < membership.quorum
+
+    @property
+    def _guards_quorum(self) -> bool:
+        return self._injector.fault_methods.guards_quorum
+
+    def _nodes_on_their_way_back(self, step: FaultStep, number: int) -> set[str]:
+        """Return the nodes that are recovering, and those whose fault was meant to have ended, or may end, by now."""
+        ending = [active.cycle for active in self._progress.in_effect if not active.is_meant_to_overlap(step, number)]
+        return {cycle.node for cycle in ending} | {cycle.node for cycle in self._log.unrecovered() if cycle.recovering}
+
+    def _can_elect(self) -> bool:
+        view = self._log.view
+        return view.membership.spare_votes(set(view.responding) - unavailable_endpoints(self._log).keys()) >= 0
+
+    def _last_recovery_at(self) -> float:
+        """Return when a node last recovered. The evidence that it works, which a quorum needs, comes a moment later."""
+        return max((cycle.recovered_at or -inf for cycle in self._log.cycles), default=-inf)
