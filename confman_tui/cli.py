@@ -108,6 +108,13 @@ def _parse_command_line(words: Sequence[str]) -> ParsedCommandLine:
 def make_demo(settings: Settings) -> DemoCluster | LaunchedCluster:
     """Create the demo cluster or the launched one, without starting it; raises UsageError. Their modules are imported
     only here."""
+    cluster = _new_local_cluster(settings)
+    if settings.lose_unsynced:
+        cluster.lose_unsynced_data_on_kill()
+    return cluster
+
+
+def _new_local_cluster(settings: Settings) -> DemoCluster | LaunchedCluster:
     ports: Sequence[int] | Literal["auto"] | None = "auto" if settings.demo_ports == () else settings.demo_ports
     common = (settings.demo_nodes, ports, settings.demo_election_timeout_ms, settings.demo_data)
     heartbeat_ms, rtt_ms, spec = settings.demo_heartbeat_ms, settings.demo_rtt_ms, settings.launch_spec
@@ -142,6 +149,11 @@ def check_settings(resolved: ResolvedSettings) -> None:
 
         TlsOptions.of(settings).check()
     _check_thresholds(resolved)
+    if settings.lose_unsynced:
+        from confman_tui.core.machine.unsynced import why_unsynced_data_is_unknown
+
+        if why := why_unsynced_data_is_unknown():
+            raise errors.UsageError(f"--lose-unsynced needs TMPDIR on a file system such as ext4: {why}")
     if settings.system != AUTO and settings.command in NEEDS_CLUSTER:
         SYSTEMS[reference(settings.system, dict(settings.system_options))]  # loads a plug-in
     if settings.faults is not None or (

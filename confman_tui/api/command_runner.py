@@ -146,7 +146,7 @@ def _run_experiment(request: CommandRequest) -> CommandReply:
 def _is_cluster_defining_flag(flag: str) -> bool:
     """Return whether the flag selects the cluster or its system, or configures the demo cluster."""
     name = _SETTING_BY_FLAG[flag].name if flag in _SETTING_BY_FLAG else ""
-    return name in _CLUSTER_SELECTION_FLAGS or name.startswith(("demo-", "system", "etcd", "launch"))
+    return name in _CLUSTER_SELECTION_FLAGS or name.startswith(("demo-", "system", "etcd", "launch", "lose-unsynced"))
 
 
 def _parse_flags(command: str, flags: FlagValues, variables: dict[str, str]) -> Flags:

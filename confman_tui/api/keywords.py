@@ -150,6 +150,7 @@ class ClusterKeywords(StatusKeywords, RunKeywords, DrillKeywords, CapacityKeywor
     demo_rtt: FlagValue
     demo_data: FlagValue
     demo_fsync: bool | None
+    lose_unsynced: bool | None
     context: FlagValue
 
 
@@ -203,6 +204,7 @@ class ExperimentKeywords(TypedDict, total=False):
     demo_heartbeat: FlagValue
     demo_rtt: FlagValue
     demo_fsync: bool | None
+    lose_unsynced: bool | None
     fault: FlagValue
     max_unavailable: FlagValue
     yes: bool | None

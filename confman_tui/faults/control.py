@@ -62,6 +62,19 @@ class EndedNode(NamedTuple):
     """The last error in the node's log, and its exit code or signal."""
 
 
+class UnsyncedLoss(NamedTuple):
+    """What a node, by base URL, lost when it was killed with ``--lose-unsynced``."""
+
+    node: str
+    at: float
+    lost_bytes: Mapping[str, int]
+    """The size of the lost data, by the file's path in the node's folder."""
+    has_written: bool
+    """Whether the node has changed any file in its folder since the cluster was first ready."""
+    errors: tuple[str, ...] = ()
+    """The files that could not be read or changed, each with the reason."""
+
+
 class DemoControl(NodeControl, Protocol):
     """The interface through which a session runs the demo cluster. All methods are thread-safe and may block."""
 
@@ -69,6 +82,8 @@ class DemoControl(NodeControl, Protocol):
     """Where the nodes' logs are kept after a failed start or a crash; None: nowhere."""
     crashes: list[EndedNode]
     """All that `take_ended` has returned."""
+    unsynced_losses: list[UnsyncedLoss]
+    """One for each kill of a node with ``--lose-unsynced``."""
     before_stop: Callable[[], None] | None
     """Called once by `stop`, while the nodes and their folders still exist."""
 

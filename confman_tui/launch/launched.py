@@ -72,6 +72,7 @@ class LaunchedCluster(RelayedCluster):
         self.spec = spec
         self.system = system or SYSTEMS[spec.system]
         self.marks = spec.marks
+        self.own_files = (*self.own_files, *spec.files)
         self._api_key = api_key
         self._secret = secrets.token_hex(16)
         self._rtt_ms = rtt_ms
@@ -138,11 +139,11 @@ class LaunchedCluster(RelayedCluster):
             placeholders = self._placeholders(self._find_node(node))
             return {name: placeholders.nodes[placeholders.index][name] for name in self.spec.fault_placeholders}
 
-    def wait_ready(self, deadline_s: float = 6.0) -> bool:
+    def _wait_until_ready(self, deadline_s: float) -> bool:
         """Also run the launch's ``setup`` and ``after_start``. Raises ClusterError if ``setup`` fails or the cluster
         was never ready within the launch's start timeout, and UsageError if ``rtt_ms`` has no traffic to delay."""
         end = time.monotonic() + deadline_s
-        while not (self._advance_hooks() and super().wait_ready(0.0)):
+        while not (self._advance_hooks() and super()._wait_until_ready(0.0)):
             if self._ready_by is not None and time.monotonic() > self._ready_by:
                 limit = f"{self.spec.start_timeout_s:g} s (start_timeout)"
                 raise self._start_error(f"The {self.title} was not ready within {limit}: {self._why_not_ready()}")
@@ -161,7 +162,7 @@ class LaunchedCluster(RelayedCluster):
         """Start the commands that are due, and return whether all have succeeded."""
         urls, hooks = self._surviving_urls(), self._hooks
         is_setup_due = hooks.awaits_setup and all(map(accepts_connections, urls))
-        is_setup_due = is_setup_due and (not self.spec.setup_needs_leader or super().wait_ready(0.0))
+        is_setup_due = is_setup_due and (not self.spec.setup_needs_leader or super()._wait_until_ready(0.0))
         with self._lock:
             if self._folder is None:
                 return False

@@ -23,14 +23,15 @@ from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.core.machine import disk
 from confman_tui.core.machine.disk import DamagedError
 from confman_tui.core.text.log_lines import LOG_FILE
-from confman_tui.faults.control import EndedNode, FaultRefusedError
+from confman_tui.faults.control import EndedNode, FaultRefusedError, UnsyncedLoss
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.launch import ports as ports_of
 from confman_tui.launch.data_folder import DataFolder, StorageUpgrade
 from confman_tui.launch.exit_codes import EXIT_DAMAGED, EXIT_PORT_TAKEN
 from confman_tui.launch.kept_logs import keep_logs
 from confman_tui.launch.node_exit import exit_reason, last_error, recovery_advice, short_exit_reason
-from confman_tui.launch.process_tree import is_alive
+from confman_tui.launch.power_loss import PowerLoss, drop_unsynced
+from confman_tui.launch.process_tree import is_alive, stop_completely
 from confman_tui.launch.readiness import readiness_of
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import System
@@ -80,6 +81,8 @@ class ProcessCluster:
     marks: tuple[str, ...] = ()
     results_folder: Path | None = None
     """Where the nodes' logs are kept after a failed start or a crash; None: nowhere."""
+    own_files: tuple[str, ...] = (LOG_FILE,)
+    """The files in a node's folder that this program writes. They may hold secrets."""
     issued_api_key = ""
     """The API key that the cluster's setup has created, if any."""
     _api_key = ""
@@ -109,6 +112,8 @@ class ProcessCluster:
         self._folder: DataFolder | None = None
         self._nodes: dict[str, NodeProcess] = {}
         self.crashes: list[EndedNode] = []
+        self.unsynced_losses: list[UnsyncedLoss] = []
+        self._power_loss: PowerLoss | None = None
         self.before_stop: Callable[[], None] | None = None
 
     def _launch(self, node: NodeProcess, folder: DataFolder, log_fd: int, *, first: bool) -> ChildProcess:
@@ -117,6 +122,12 @@ class ProcessCluster:
 
     def _before_first_start(self, folder: DataFolder) -> None:
         """Start what the nodes need. Raises UsageError."""
+
+    def lose_unsynced_data_on_kill(self) -> None:
+        """Turn on ``--lose-unsynced``, before the start. Raises UsageError for a folder of the user's."""
+        if self._data_dir is not None:
+            raise UsageError("--lose-unsynced destroys data, so it is only for a temporary folder.")
+        self._power_loss = PowerLoss(self.own_files)
 
     # -- lifecycle
 
@@ -186,6 +197,12 @@ class ProcessCluster:
         """Wait until there is a leader and all nodes are ready; return False on timeout. Nodes with damaged data are
         not waited for while a majority is left; `take_ended` reports them. Raises ClusterError if a node has exited,
         and UsageError if another program took a node's port."""
+        is_ready = self._wait_until_ready(deadline_s)
+        if is_ready and self._power_loss is not None:
+            self._power_loss.sync_once(self.node_folders.values())
+        return is_ready
+
+    def _wait_until_ready(self, deadline_s: float) -> bool:
         end = time.monotonic() + deadline_s
         while True:
             states = [readiness_of(url, self.system, self._api_key) for url in self._surviving_urls()]
@@ -311,18 +328,42 @@ class ProcessCluster:
             node.process.kill()
             node.process.end(0.0)
 
+    def _freeze(self, nodes: Sequence[NodeProcess]) -> bool:
+        """Pause all processes of the nodes, and wait until none can write any more; return False on timeout."""
+
+        def send_sigstop() -> list[int]:
+            others = [process.pid for tree in self._signal(nodes, signal.SIGSTOP) for process in tree]
+            return [*others, *filter(None, (node.pid for node in nodes))]
+
+        return stop_completely(send_sigstop)
+
+    def _kill(self, nodes: Sequence[NodeProcess]) -> None:
+        """Kill the nodes and, with ``--lose-unsynced``, drop their unsynced data. No file is looked at while a node
+        runs, since that could still sync and acknowledge the data."""
+        power_loss = self._power_loss
+        try:
+            unsynced = [power_loss.find(node.folder) for node in nodes] if power_loss and self._freeze(nodes) else []
+        finally:
+            self._signal(nodes, signal.SIGKILL)
+            for node in nodes:
+                self._end(node)
+        if power_loss is not None:
+            unsynced = unsynced or [power_loss.find(node.folder) for node in nodes]
+            self.unsynced_losses += map(drop_unsynced, (node.url for node in nodes), unsynced)
+
     # -- faults (NodeControl)
 
     def signal_together(self, nodes: Sequence[str], name: str) -> list[FaultCommand | None]:
         with self._lock:
             processes, found = list(map(self._running_process, nodes)), list(map(self._find_node, nodes))
             number = signal.Signals[f"SIG{name}"]
-            others = self._signal(found, number)
             for node in found:
                 node.killed = node.killed or number in (signal.SIGKILL, signal.SIGTERM)
                 node.paused = number == signal.SIGSTOP or (node.paused and number != signal.SIGCONT)
-                if number == signal.SIGKILL:
-                    self._end(node)
+            if number == signal.SIGKILL:
+                self._kill(found)
+                return [None] * len(nodes)
+            others = self._signal(found, number)
             if number == signal.SIGTERM:
                 return list(map(_track_shutdown, processes, others))
             return [None] * len(nodes)

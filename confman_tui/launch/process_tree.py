@@ -4,7 +4,8 @@ as daemons do; those are found by a variable that they inherit."""
 from __future__ import annotations
 
 import os
-from collections.abc import Collection, Mapping, Sequence
+import time
+from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -12,6 +13,9 @@ import psutil
 
 FOLDER_VARIABLE = "CONFMAN_TUI_NODE_DIR"
 """Holds the folder of the node that a process belongs to."""
+_STOP_TIMEOUT_S = 2.0
+_STOP_POLL_INTERVAL_S = 0.001
+_NOT_RUNNING = (psutil.STATUS_STOPPED, psutil.STATUS_TRACING_STOP, psutil.STATUS_ZOMBIE, psutil.STATUS_DEAD)
 
 
 def processes_of(folder: Path, group: int | None = None) -> list[psutil.Process]:
@@ -58,6 +62,33 @@ def signal_trees(trees: Sequence[tuple[Path, int | None]], number: int) -> list[
                 if os.getpgid(process.pid) != group:
                     process.send_signal(number)
     return found
+
+
+def stop_completely(send_sigstop: Callable[[], Collection[int]]) -> bool:
+    """Call ``send_sigstop``, which returns the pids that it has signalled, until every thread of these has stopped and
+    no new process has appeared. Return False on timeout: a thread stops only when its disk I/O has ended."""
+    deadline = time.monotonic() + _STOP_TIMEOUT_S
+    stopped: set[int] = set()
+    while not (pids := set(send_sigstop())) <= stopped:
+        while not all(map(_has_stopped, pids)):
+            if time.monotonic() > deadline:
+                return False
+            time.sleep(_STOP_POLL_INTERVAL_S)
+        stopped = pids
+    return True
+
+
+def _has_stopped(pid: int) -> bool:
+    try:
+        # only Linux has a status for each thread
+        threads = [thread.id for thread in psutil.Process(pid).threads()] if psutil.LINUX else [pid]
+    except psutil.Error:
+        return not psutil.pid_exists(pid)
+    for thread in threads:
+        with suppress(psutil.NoSuchProcess):
+            if psutil.Process(thread).status() not in _NOT_RUNNING:
+                return False
+    return True
 
 
 def program_with_hidden_sockets(folder: Path, group: int | None) -> str:

@@ -20,6 +20,7 @@ from confman_tui.settings.faults.kinds import ROLLING_RESTART, FaultKind, fault_
 from confman_tui.settings.faults.schedule import has_link_faults, parse
 from confman_tui.settings.local_cluster.demo_timing import resolve_demo_timing
 from confman_tui.settings.local_cluster.launch_settings import resolve_launch
+from confman_tui.settings.local_cluster.lose_unsynced import resolve_lose_unsynced
 from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS
 from confman_tui.settings.options.cluster import AUTO
@@ -67,6 +68,7 @@ def make_consistent(draft: SettingsDraft) -> None:
     _restrict_to_read_only_scenarios(draft)
     resolve_launch(draft)
     _resolve_cluster(draft)
+    resolve_lose_unsynced(draft)
     draft.values["host_given"] = draft.is_given("host")
     draft.values["wait_given"] = draft.is_given("wait")
     _add_url_schemes(draft)

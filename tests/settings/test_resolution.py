@@ -144,6 +144,7 @@ _TEXTS = {
     "demo-rtt": "50ms",
     "demo-data": "kept",
     "demo-fsync": "true",
+    "lose-unsynced": "true",
     "allow-faults": "true",
     "fault-cmd": "ssh {host} kill -s {signal} node",
     "kill-cmd": "kill {port}",
@@ -168,7 +169,7 @@ _TEXTS = {
 """A text for each setting that the environment and the file can hold."""
 
 _AS_THE_DEFAULT = {
-    *("launch", "launch_env", "launch_spec", "demo_relay"),
+    *("launch", "launch_env", "launch_spec", "demo_relay", "lose_unsynced"),
     "vary",
     "watch_s",
     "compare_data",

@@ -123,6 +123,11 @@ class DemoOptions:
         "fsync each node's log, term and vote before acknowledging (default: not fsynced, which survives process "
         "crashes but not power loss)",
     )
+    lose_unsynced: bool = _option(
+        "--lose-unsynced",
+        POLLING_COMMANDS,
+        "a killed demo or launched node loses the data that never reached the disk, which tests its fsync (Linux)",
+    )
 
     @property
     def launch_name(self) -> str:

@@ -13,7 +13,7 @@ from confman_tui.settings.setting import AB, setting
 DEFAULT_PAIRS = 8
 DEFAULT_SCENARIO = "write-stress-10u"
 """It has no think time, so its throughput can show a gain."""
-CLUSTER_FLAGS = ("demo-nodes", "demo-election-timeout", "demo-heartbeat", "demo-rtt", "demo-fsync")
+CLUSTER_FLAGS = ("demo-nodes", "demo-election-timeout", "demo-heartbeat", "demo-rtt", "demo-fsync", "lose-unsynced")
 _PARAMETER_FLAGS = tuple(item.metadata["name"] for item in fields(RunParameters))
 VARIABLE_FLAGS = (*_PARAMETER_FLAGS, "tier", "workers", "protocol", "consistency", "request-timeout", *CLUSTER_FLAGS)
 """The flags that ``--vary`` takes besides the names of variables."""

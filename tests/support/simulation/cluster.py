@@ -59,6 +59,7 @@ class SimulatedCluster(ClusterModel):
         """Set unless the node is paused."""
         self.node_folders = {}
         self.crashes = []
+        self.unsynced_losses = []
         self.unreported_crashes = ()
 
     async def __aenter__(self):
