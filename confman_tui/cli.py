@@ -31,6 +31,7 @@ from confman_tui.settings.setting import (
     DOCS,
     DRILL,
     EXPORT,
+    HUNT,
     LOAD_OR_WATCH,
     NEEDS_CLUSTER,
     REPLAY,
@@ -49,6 +50,7 @@ if TYPE_CHECKING:
     from confman_tui.demo.supervisor import DemoCluster
     from confman_tui.launch.launched import LaunchedCluster
     from confman_tui.session.experiment.plan import ExperimentPlan
+    from confman_tui.session.hunt.plan import HuntPlan
 
 _THREADS_PER_SESSION, _THREADS_PER_CHILD_PROCESS = 16, 3
 """Threads (a process counts as one) that a session needs, and that each worker or demo node adds."""
@@ -80,6 +82,8 @@ def main(argv: Sequence[str] | None = None) -> int:
             _check_thresholds(resolved)
             write_result(resolved.explain())
             return errors.EXIT_OK
+        if parsed.command == HUNT:
+            return _run_hunt(resolved)
         return _run_experiment(resolved, parsed.flags) if parsed.command == AB else _run(resolved, parsed.flags)
     except errors.ConfmanTuiError as error:
         print(f"confman-tui: {error}", file=sys.stderr)
@@ -209,7 +213,9 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
         return run_replay(resolved)
     from confman_tui.tui.interactive import run_interactive
 
-    return run_interactive(resolved, make_demo, partial(_plan_experiment_of_form, flags))
+    return run_interactive(
+        resolved, make_demo, partial(_plan_experiment_of_form, flags), partial(_plan_hunt_of_form, flags)
+    )
 
 
 def checked_experiment_plan(resolved: ResolvedSettings, flags: Flags, environ: Mapping[str, str]) -> ExperimentPlan:
@@ -240,6 +246,33 @@ def _run_experiment(resolved: ResolvedSettings, flags: Flags) -> int:
     from confman_tui.headless import run_experiment
 
     return run_experiment(plan, make_demo)
+
+
+def checked_hunt_plan(resolved: ResolvedSettings) -> HuntPlan:
+    """Plan ``confman-tui hunt`` before any cluster is started; raises UsageError."""
+    from confman_tui.session.hunt.plan import plan_hunt
+
+    plan = plan_hunt(resolved)
+    _check_threads_for(resolved.settings)
+    return plan
+
+
+def _plan_hunt_of_form(dashboard_flags: Flags, texts: Mapping[str, str]) -> HuntPlan:
+    from confman_tui.session.hunt.plan import flags_of_form
+
+    flags = flags_of_form(texts, dashboard_flags)
+    return checked_hunt_plan(resolve(HUNT, flags, os.environ, config_file(), themes.last_chosen_theme()))
+
+
+def _run_hunt(resolved: ResolvedSettings) -> int:
+    plan = checked_hunt_plan(resolved)
+    if _shows_live_view(resolved.settings):
+        from confman_tui.tui.hunt.app import run_live_hunt
+
+        return run_live_hunt(plan, make_demo)
+    from confman_tui.headless import run_hunt
+
+    return run_hunt(plan, make_demo)
 
 
 def _check_threads_for(settings: Settings) -> None:

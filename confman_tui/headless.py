@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import partial
-from typing import Any
+from typing import Any, TypeVar
 
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core import errors, event_loop, signals
@@ -20,10 +20,13 @@ from confman_tui.core.streams import progress_without_blocking, write_result
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
 from confman_tui.presentation.building.comparisons import experiment_page
+from confman_tui.presentation.building.hunt_page import hunt_page
+from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.printed_summary import CommandOutput
-from confman_tui.results.command import CommandResult
+from confman_tui.results.command import CommandResult, PartWithVerdict
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_text import sample_text
+from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.session.cleanup import leftover_data_text
 from confman_tui.session.cluster_access.connection import MakeDemo
@@ -38,8 +41,11 @@ from confman_tui.session.events import (
     Level,
     NoticeGiven,
 )
+from confman_tui.session.experiment.fresh_run import StoppableRunner
 from confman_tui.session.experiment.plan import ExperimentPlan, time_text
 from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
+from confman_tui.session.hunt.plan import HuntPlan
+from confman_tui.session.hunt.runner import HuntProgress, HuntRunner
 from confman_tui.session.progress_bar import ProgressBar
 from confman_tui.session.running import changes
 from confman_tui.session.running.capacity_search import run_capacity_search as search_capacity
@@ -54,10 +60,14 @@ from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
 from confman_tui.settings.setting import CAPACITY, CLEAN, DRILL, STATUS, SWEEP, WATCH
 from confman_tui.storage.files.drill_files import drill_document
+from confman_tui.storage.files.hunt_json import hunt_document
 from confman_tui.storage.files.series_files import series_document
 from confman_tui.storage.files.summary import json_document, with_verdict_of_command
 from confman_tui.storage.runs.command_findings import save_command_findings
+from confman_tui.wording.of_hunts import trial_line
 from confman_tui.workloads.data.removal import nothing_to_remove_text, tiers_in_use_lines
+
+_Result = TypeVar("_Result")
 
 
 def _measurement_printer(settings: Settings) -> Printer:
@@ -273,33 +283,72 @@ def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer |
             left = f"; {time_text(progress.left_s)} left" if progress.left_s and sample.finished else ""
             output.print_line(f"{progress.place}: {sample_text(progress.result.experiment, sample)}{left}")
 
+    output.print_line(plan.announcement)
+    runner = ExperimentRunner(plan, make_demo, print_progress)
+    return _run_until_signal(
+        runner, output, "the finished pairs", lambda result: finish_experiment(plan, result, output)
+    )
+
+
+def run_hunt(plan: HuntPlan, make_demo: MakeDemo, printer: Printer | None = None) -> int:
+    """Run ``confman-tui hunt``, with a line for each trial. Raises UsageError or ClusterError if none can be run."""
+    output, printed_trials = printer or Printer(sys.stderr), 0
+
+    def print_progress(progress: HuntProgress) -> None:
+        nonlocal printed_trials
+        for trial in progress.result.hunt.trials[printed_trials:]:
+            printed_trials += 1
+            output.print_line(trial_line(trial))
+
+    output.print_line(plan.announcement)
+    runner = HuntRunner(plan, make_demo, print_progress)
+    return _run_until_signal(runner, output, "the best so far", lambda result: finish_hunt(plan, result, output))
+
+
+def _run_until_signal(
+    runner: StoppableRunner[_Result], printer: Printer, what_is_kept: str, finish: Callable[[_Result], int]
+) -> int:
     def stop(name: str) -> None:
         runner.stop(interrupted=True)
         with contextlib.suppress(RuntimeError):  # it may have interrupted the writing of a line
-            output.print_line(f"{name}: stopping, and keeping the finished pairs (repeat to quit immediately)")
+            printer.print_line(f"{name}: stopping, and keeping {what_is_kept} (repeat to quit immediately)")
 
     def leave(name: str) -> None:
         runner.abandon()
         os._exit(errors.EXIT_INTERRUPTED)
 
-    runner = ExperimentRunner(plan, make_demo, print_progress)
-    output.print_line(plan.announcement)
     with signals.handle_exit_signals(stop, leave):
         with progress_without_blocking():
             result = event_loop.run(runner.run())
-        return finish_experiment(plan, result, output)
+        return finish(result)
 
 
 def finish_experiment(plan: ExperimentPlan, result: ExperimentResult, printer: Printer) -> int:
     """Print an experiment's result, write its reports, and return the exit code."""
+    return _finish(plan, result, result.document(), experiment_page(result), printer)
+
+
+def finish_hunt(plan: HuntPlan, result: HuntResult, printer: Printer) -> int:
+    """Print a hunt's result, write its reports, and return the exit code."""
+    return _finish(plan, result, hunt_document(result), hunt_page(result), printer)
+
+
+def _finish(
+    plan: ExperimentPlan | HuntPlan,
+    result: PartWithVerdict,
+    document: dict[str, Any],
+    page: ResultPage,
+    printer: Printer,
+) -> int:
     command = CommandResult((result,))
     lines: list[str] = []
-    if result.experiment.samples:
+    if result.run_id:
         command, lines = _save_and_report(plan.settings, plan.made_at, command)
-        lines.insert(0, f"saved as {result.experiment.run_id} in {plan.settings.output_dir}")
+        lines.insert(0, f"saved as {result.run_id} in {plan.settings.output_dir}")
     output = CommandOutput.of_pages(
-        lambda: with_verdict_of_command(result.document(), command),
-        lambda: led_by_verdict(command, [experiment_page(result)]),
+        lambda: with_verdict_of_command(document, command),
+        lambda: led_by_verdict(command, [page]),
+        verbose=plan.settings.verbose,
     )
     printer.print_result(output, as_json=plan.settings.json)
     for line in lines:

@@ -7,7 +7,7 @@ with api.demo() as cluster:
     assert result.passed, result.summary
 """
 
-from confman_tui.api.cluster import Cluster, ab, connect, demo, launch
+from confman_tui.api.cluster import Cluster, ab, connect, demo, hunt, launch
 from confman_tui.api.result import (
     CheckResult,
     LeaderChange,
@@ -34,5 +34,6 @@ __all__ = [
     "ab",
     "connect",
     "demo",
+    "hunt",
     "launch",
 ]

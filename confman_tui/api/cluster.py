@@ -19,6 +19,7 @@ from confman_tui.api.keywords import (
     ClusterKeywords,
     DrillKeywords,
     ExperimentKeywords,
+    HuntKeywords,
     RunKeywords,
     StatusKeywords,
 )
@@ -62,6 +63,14 @@ def ab(*specs: str | os.PathLike[str], **flags: Unpack[ExperimentKeywords]) -> R
     _hide_secrets(flags)
     with Cluster(WITHOUT_CLUSTER, {}) as commands:
         return commands._run("ab", flags, tuple(os.fspath(spec) for spec in specs))
+
+
+def hunt(spec: str | os.PathLike[str] | None = None, **flags: Unpack[HuntKeywords]) -> Result:
+    """Search for a violation, as ``confman-tui hunt`` does: ``hunt("mykv.toml")``, or ``hunt(demo=True)``. The result
+    passes if none was found; otherwise its ``reproduce`` repeats it. Raises UsageError or ClusterError."""
+    _hide_secrets(flags)
+    with Cluster(WITHOUT_CLUSTER, {}) as commands:
+        return commands._run("hunt", flags if spec is None else {**flags, "launch": spec})
 
 
 class Cluster:
@@ -192,7 +201,7 @@ def _build_request(command: str, flags: Mapping[str, object], words: tuple[str, 
     _hide_secrets(flags)
     values: FlagValues = {}
     for keyword, value in flags.items():
-        name = keyword.replace("_", "-")
+        name = keyword.removesuffix("_").replace("_", "-")
         if isinstance(value, bool):
             values[name] = value
         elif isinstance(value, Mapping):

@@ -25,7 +25,7 @@ from confman_tui.settings.command_line import parse
 from confman_tui.settings.faults.injection import can_relay
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.resolution import Flags
-from confman_tui.settings.setting import AB, BENCH, CAPACITY, DEMO, DRILL, STATUS
+from confman_tui.settings.setting import AB, BENCH, CAPACITY, DEMO, DRILL, HUNT, STATUS
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.wording.verdicts import reason_text
 
@@ -64,6 +64,8 @@ class HeadlessCommands:
             return CommandReply()
         if request.command == AB:
             return _run_experiment(request)
+        if request.command == HUNT:
+            return _run_hunt(request)
         if request.command in (CONNECT, DEMO):
             return self._open_cluster(request)
         if request.command in STEPS:
@@ -140,6 +142,13 @@ def _run_experiment(request: CommandRequest) -> CommandReply:
     plan = cli.checked_experiment_plan(resolve(AB, flags, variables, arguments=request.words), flags, variables)
     headless.run_experiment(plan, cli.make_demo, collector)
     # whatever ended the experiment, its finished pairs are a result
+    return structs.replace(collector.reply, error="")
+
+
+def _run_hunt(request: CommandRequest) -> CommandReply:
+    collector = _ReplyCollector()
+    plan = cli.checked_hunt_plan(resolve(HUNT, _parse_flags(HUNT, request.flags, {}), {}))
+    headless.run_hunt(plan, cli.make_demo, collector)
     return structs.replace(collector.reply, error="")
 
 

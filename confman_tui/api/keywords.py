@@ -210,3 +210,39 @@ class ExperimentKeywords(TypedDict, total=False):
     yes: bool | None
     config: FlagValue
     context: FlagValue
+
+
+class HuntKeywords(TypedDict, total=False):
+    """The keywords of `hunt`. ``for_`` is ``--for``."""
+
+    api_key: FlagValue
+    system: FlagValue
+    system_option: FlagValue
+    protocol: FlagValue
+    consistency: FlagValue
+    wait: FlagValue
+    request_timeout: FlagValue
+    poll_timeout: FlagValue
+    pattern: FlagValue
+    shrink_for: FlagValue
+    check_reads: FlagValue
+    output_dir: FlagValue
+    label: FlagValue
+    report: FlagValue
+    verbose: bool | None
+    json: bool | None
+    headless: bool | None
+    theme: FlagValue
+    demo: bool | None
+    launch: FlagValue
+    launch_env: FlagValue
+    etcd: FlagValue
+    demo_nodes: FlagValue
+    demo_election_timeout: FlagValue
+    demo_heartbeat: FlagValue
+    demo_rtt: FlagValue
+    demo_fsync: bool | None
+    lose_unsynced: bool | None
+    seed: FlagValue
+    for_: FlagValue
+    context: FlagValue

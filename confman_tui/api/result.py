@@ -179,6 +179,11 @@ class Result:
         return self.json["verdict"] if "planned_pairs" in self.json else None
 
     @property
+    def reproduce(self) -> list[str] | None:
+        """The arguments of the command that repeats a hunt's violation; None without one, and for other commands."""
+        return self.json["reproduce"] if "planned_patterns" in self.json else None
+
+    @property
     def elections(self) -> tuple[LeaderChange, ...]:
         """The elections of all runs, in order."""
         return tuple(election for run in self.runs for election in run.elections)

@@ -16,7 +16,8 @@ _MAX_CAUSES = 10
 
 def crashes_finding(crashes: Sequence[EndedNode], node_count: int, *, launched: bool) -> Finding | None:
     """Return the finding on these crashes, with each cause once; None without any. A launched build is what is being
-    tested, so its crash fails the run. On the demo cluster, where users kill nodes to see what happens, it warns."""
+    tested, so its crash fails the run, and so does any under ``--no-quorum-guard``. Otherwise it warns on the demo
+    cluster, where users kill nodes to see what happens."""
     if not crashes:
         return None
     by_cause: dict[str, list[EndedNode]] = {}

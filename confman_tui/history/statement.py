@@ -93,6 +93,8 @@ class StatementKind(StrEnum):
     ROUNDS_NOT_CHECKED = auto()
     HALTED = auto()
     SERIES_STOPPED_EARLY = auto()
+    NO_TRIAL_COUNTED = "no_trial_counted"
+    PATTERNS_NOT_TRIED = "patterns_not_tried"
     SEARCH_THROTTLED = auto()
 
 

@@ -15,7 +15,7 @@ from confman_tui.results.verdict import Verdict, verdict_of
 SCHEMA_VERSION = 6
 """Version of ``run.json``, to be raised by one with every addition."""
 
-RunKind = Literal["scenario", "step", "series", "drill", "sweep", "watch", "experiment"]
+RunKind = Literal["scenario", "step", "series", "drill", "sweep", "watch", "experiment", "hunt"]
 
 
 class MonitoringInfo(msgspec.Struct, frozen=True, kw_only=True):
@@ -167,9 +167,9 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """Commit of the folder in which the program was started; empty if that is not in a repository."""
     git_branch: str = ""
     parent: str = ""
-    """ID of the series, sweep or experiment that the run is part of."""
+    """ID of the series, sweep, experiment or hunt that the run is part of."""
     sample: str = ""
-    """In an experiment, the run's side and pair, such as ``B3``."""
+    """In an experiment, the run's side and pair, such as ``B3``; in a hunt, the trial's number and pattern."""
     repeat: int = 1
     """The run's number, from 1, out of the total of ``repeats`` (``--repeat``)."""
     repeats: int = 1

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable
+from typing import Final
 
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import SeriesKind
@@ -12,8 +13,9 @@ from confman_tui.settings.values import format_size
 
 SERIES_KINDS = ("series", "sweep")
 """The kinds of runs that have steps. A capacity search is a series."""
-EXPERIMENT = "experiment"
-PARENT_KINDS = (*SERIES_KINDS, EXPERIMENT)
+EXPERIMENT: Final = "experiment"
+HUNT: Final = "hunt"
+PARENT_KINDS = (*SERIES_KINDS, EXPERIMENT, HUNT)
 """The kinds of runs that consist of other runs."""
 
 
@@ -36,13 +38,15 @@ def step_count_text(series: Manifest, count: int) -> str:
 
 
 def step_noun(series: Manifest) -> str:
-    return "run" if series.kind == EXPERIMENT else "trial" if series.objective else "step"
+    return "run" if series.kind == EXPERIMENT else "trial" if series.objective or series.kind == HUNT else "step"
 
 
 def step_setting_text(step: Manifest, series: Manifest) -> str:
     """Return a step's key count, payload size, rate or sample as text; empty if only the number of users varies."""
     if series.kind == EXPERIMENT:
         return step.sample if series.of_scenario else f"{step.sample} {step.scenario}"
+    if series.kind == HUNT:
+        return step.sample
     if series.kind == "sweep":
         return f"{step.entries_before or 0:,} keys"
     if series.scenario == f"{series.of_scenario}-{SeriesKind.PAYLOAD}":

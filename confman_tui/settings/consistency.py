@@ -35,6 +35,7 @@ from confman_tui.settings.setting import (
     DEMO,
     DRILL,
     EXPORT,
+    HUNT,
     MONITORING_COMMANDS,
     REPORT,
     RUNS,
@@ -337,7 +338,7 @@ def _check_routing_conflicts(draft: SettingsDraft) -> None:
 
 def _resolve_seed_for_random_faults(draft: SettingsDraft) -> None:
     values = draft.values
-    if not (values["faults"] or "").startswith("random:"):
+    if draft.command != HUNT and not (values["faults"] or "").startswith("random:"):
         _refuse_flags(draft, ["seed"], "{flag} is for random faults: it needs --faults random:N")
     elif values["seed"] is None:
         values["seed"] = secrets.randbelow(1_000_000)

@@ -21,6 +21,7 @@ from confman_tui.settings.setting import (
     DOCS,
     DRILL,
     EXPORT,
+    HUNT,
     NEEDS_CLUSTER,
     PROGRAM,
     REPLAY,
@@ -44,6 +45,17 @@ HELP_OVERRIDES = {
         "fault": "make each sample one drill round: kill, pause …",
         "headless": "print progress as lines instead of the live view",
         "report": "write a report of the experiment (repeatable): html, markdown, junit or a FILE so named",
+    },
+    HUNT: {
+        "demo": "hunt on the demo cluster; --system etcd: real etcd",
+        "for": "begin no trial after this long (default: each named pattern, and random ones until 5m)",
+        "seed": "repeat the random patterns of an earlier hunt",
+        "lose-unsynced": "with =no: leave out the patterns that test fsync",
+        "check-reads": "strict: a stale read is a violation (default: if the system promises that there is none)",
+        "wait": "time for the cluster to start, to elect a leader and to recover, at least 60s (default: 60s)",
+        "request-timeout": "time after which a request fails (default: 15s)",
+        "headless": "print progress as lines instead of the live view",
+        "report": "write a report of the hunt (repeatable): html, markdown, junit or a FILE so named",
     },
     CLEAN: {
         "tier": "remove only this tier: small, large, xlarge or large-1mb (default: all)",
@@ -91,6 +103,7 @@ _COMMON_FLAGS = {
         *("vary", "pairs", "scenario", "workload", "locustfile", "duration", "warmup", "fault"),
         *("fail-on", "label", "json"),
     ),
+    HUNT: ("launch", "demo", "for", "seed", "pattern", "lose-unsynced", "shrink-for", "headless", "report", "json"),
     SWEEP: ("demo", "nodes", "api-key", "entries", "payload", "duration", "repeat", "label", "json"),
     STATUS: (*_CONNECTION_FLAGS, "discover", "compare-data", "json"),
     WATCH: (*_CONNECTION_FLAGS, "discover", "for", "threshold", "listen", "headless", "json"),
@@ -115,6 +128,7 @@ _SHORT_HELP = {
     "workload": "a TOML file, ycsb-a, ycsb-b or kubernetes",
     "locustfile": "your own locustfile as a scenario (repeatable)",
     "fault": "kill (default), pause, rolling-restart …",
+    "pattern": "try only this pattern (repeatable), such as power-cuts",
     "entries": "key counts, such as 100,1000,5000",
 }
 _MANUAL_TOPIC_BY_COMMAND = {
@@ -122,6 +136,7 @@ _MANUAL_TOPIC_BY_COMMAND = {
     **dict.fromkeys((STATUS, WATCH), "health"),
     **dict.fromkeys((CAPACITY, SWEEP, WORKER), "load"),
     AB: "ab",
+    HUNT: "hunt",
     DRILL: "faults",
     CHECK: "checks",
 }

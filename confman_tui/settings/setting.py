@@ -12,7 +12,7 @@ from confman_tui.settings import values
 BENCH, DEMO, CLEAN, DRILL, SWEEP, WORKER = "bench", "demo", "clean", "drill", "sweep", "worker"
 RUNS, COMPARE, REPORT, REPLAY, EXPORT = "runs", "compare", "report", "replay", "export"
 CHECK, DOCS, CAPACITY, STATUS, WATCH = "check", "docs", "capacity", "status", "watch"
-AB = "ab"
+AB, HUNT = "ab", "hunt"
 """The names of the commands. `BENCH` stands for the program without a subcommand."""
 SUBCOMMANDS = {
     DEMO: "run only the demo cluster, until ^C",
@@ -21,6 +21,7 @@ SUBCOMMANDS = {
     CAPACITY: "find the highest request rate that meets a latency threshold",
     SWEEP: "measure reads and writes at increasing key counts",
     AB: "find out whether a change helped: alternate two builds or settings",
+    HUNT: "find a Raft store's bugs with faults, and shrink them to a command",
     STATUS: "print a cluster's health and members once; read-only",
     WATCH: "monitor a cluster's health and elections (read-only)",
     WORKER: "generate load for a benchmark on another machine",
@@ -53,7 +54,7 @@ MONITORING_COMMANDS = frozenset({STATUS, WATCH})
 POLLING_COMMANDS = LOAD_COMMANDS | MONITORING_COMMANDS
 NEEDS_CLUSTER = POLLING_COMMANDS | {CLEAN}
 SAVED_RUN_COMMANDS = frozenset({RUNS, COMPARE, REPORT, REPLAY, EXPORT, CHECK})
-EVERY_COMMAND = NEEDS_CLUSTER | {AB, DEMO, WORKER} | SAVED_RUN_COMMANDS
+EVERY_COMMAND = NEEDS_CLUSTER | {AB, HUNT, DEMO, WORKER} | SAVED_RUN_COMMANDS
 """All commands but ``docs``, which reads no settings."""
 
 PROGRAM = "confman-tui"

@@ -21,7 +21,7 @@ from confman_tui.tui.terminal.restoring import terminal_restorer
 
 if TYPE_CHECKING:
     from confman_tui.tui.app import ConfmanApp
-    from confman_tui.tui.start_options import PlanExperiment
+    from confman_tui.tui.start_options import PlanExperiment, PlanHunt
 
 SESSION_JOIN_TIMEOUT_S = 8.0
 """Longest wait for the session's thread after the TUI has closed; more than the session's own shutdown timeouts."""
@@ -35,20 +35,36 @@ _UNFINISHED_CLEANUP = "quit before cleanup had finished"
 
 
 def run_interactive(
-    resolved: ResolvedSettings, make_demo: MakeDemo, plan_experiment: PlanExperiment | None = None
+    resolved: ResolvedSettings,
+    make_demo: MakeDemo,
+    plan_experiment: PlanExperiment | None = None,
+    plan_hunt: PlanHunt | None = None,
 ) -> int:
-    """Run the TUI until the user quits, a signal arrives or the terminal closes, and then the experiment that the user
-    has started, if any. Return the exit code."""
-    code, app = run_dashboard(resolved, SessionThread(resolved.settings, make_demo), plan_experiment)
-    if app.next_experiment is None or app.quit_without_waiting or code in (errors.EXIT_INTERRUPTED, errors.EXIT_CRASH):
+    """Run the TUI until the user quits, a signal arrives or the terminal closes, and then the experiment or hunt that
+    the user has started, if any. Return the exit code."""
+    code, app = run_dashboard(
+        resolved, SessionThread(resolved.settings, make_demo), plan_experiment, plan_hunt=plan_hunt
+    )
+    if app.quit_without_waiting or code in (errors.EXIT_INTERRUPTED, errors.EXIT_CRASH):
         return code
-    from confman_tui.tui.experiment.app import run_live_experiment
+    next_code = errors.EXIT_OK
+    if app.next_experiment is not None:
+        from confman_tui.tui.experiment.app import run_live_experiment
 
-    experiment_code = run_live_experiment(app.next_experiment, make_demo)
-    return code or experiment_code
+        next_code = run_live_experiment(app.next_experiment, make_demo)
+    elif app.next_hunt is not None:
+        from confman_tui.tui.hunt.app import run_live_hunt
+
+        next_code = run_live_hunt(app.next_hunt, make_demo)
+    return code or next_code
 
 
-def _make_app(resolved: ResolvedSettings, session: SessionThread, plan_experiment: PlanExperiment | None) -> ConfmanApp:
+def _make_app(
+    resolved: ResolvedSettings,
+    session: SessionThread,
+    plan_experiment: PlanExperiment | None,
+    plan_hunt: PlanHunt | None,
+) -> ConfmanApp:
     # Before the app, and on the main thread: importing Locust registers a signal handler.
     prepare_locust()
     from confman_tui.tui.app import ConfmanApp
@@ -74,6 +90,7 @@ def _make_app(resolved: ResolvedSettings, session: SessionThread, plan_experimen
             launches=settings.launch_spec is not None,
             launch=settings.launch or "",
             plan_experiment=plan_experiment,
+            plan_hunt=plan_hunt,
             trial_s=settings.step_s if resolved.origins["step"].rank else CAPACITY_TRIAL_S,
             sweep_sizes=settings.entries,
             checks_reads=settings.check_reads != "off" if settings.check_reads else settings.command == DRILL,
@@ -90,9 +107,10 @@ def run_dashboard(
     session: SessionThread,
     plan_experiment: PlanExperiment | None = None,
     print_result: Callable[[], None] = lambda: None,
+    plan_hunt: PlanHunt | None = None,
 ) -> tuple[int, ConfmanApp]:
     """Show the session until both have ended, and call ``print_result``. Return the exit code and the closed app."""
-    app = _make_app(resolved, session, plan_experiment)
+    app = _make_app(resolved, session, plan_experiment, plan_hunt)
     from confman_tui.tui.run_app import print_exit_reasons, print_summary, run_and_report
 
     restore, tui_closed = terminal_restorer(), False

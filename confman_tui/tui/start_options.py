@@ -10,12 +10,15 @@ from types import MappingProxyType
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import clock
 from confman_tui.session.experiment.plan import ExperimentPlan
+from confman_tui.session.hunt.plan import HuntPlan
 from confman_tui.settings.options.load import CAPACITY_TRIAL_S
 from confman_tui.settings.scenarios import Scenario
 
 QUIT_TIMEOUT_S = 5.0
 PlanExperiment = Callable[[Mapping[str, str]], ExperimentPlan]
 """Takes the experiment form's texts by field name. Raises UsageError."""
+PlanHunt = Callable[[Mapping[str, str]], HuntPlan]
+"""The same for the hunt's form."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,6 +51,7 @@ class UiOptions:
     launch: str = ""
     """The SPEC of ``--launch``, which the experiment form offers as side A."""
     plan_experiment: PlanExperiment | None = None
+    plan_hunt: PlanHunt | None = None
     ends_after_s: float | None = None
     """The TUI quits by itself after this many seconds; None for no limit."""
     command: str = ""

@@ -28,6 +28,11 @@ def _rounds_not_checked(statement: Statement, names: NodeNames) -> str:
     return "no round could be checked" if v.rounds == v.of else f"{v.rounds} of {v.of} rounds could not be checked"
 
 
+def _no_trial_counted(statement: Statement, names: NodeNames) -> str:
+    why = values_of(statement).why
+    return f"no trial counts; the last one does not, since {why}" if why else "no trial was run"
+
+
 WORDINGS: dict[str, Wording] = {
     StatementKind.THRESHOLD: _threshold,
     StatementKind.NO_SUCCESS: _no_success,
@@ -52,5 +57,7 @@ WORDINGS: dict[str, Wording] = {
     StatementKind.ROUNDS_NOT_CHECKED: _rounds_not_checked,
     StatementKind.HALTED: template("halted after {rounds} of {of} rounds"),
     StatementKind.SERIES_STOPPED_EARLY: template("stopped early, after {steps} of {of} steps"),
+    StatementKind.NO_TRIAL_COUNTED: _no_trial_counted,
+    StatementKind.PATTERNS_NOT_TRIED: template("not tried: {nodes}, since {why}"),
     StatementKind.SEARCH_THROTTLED: template("requests were throttled, so the search measured the rate limit"),
 }

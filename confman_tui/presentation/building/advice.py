@@ -78,6 +78,8 @@ _ADVICE = {
     "keys left behind": "check the credentials' right to delete, and run `confman-tui clean`",
     "late check cut short": "let the program end by itself, with every node up",
     "not comparable": "run both sides with the same settings",
+    "no trial counted": "see why with `confman-tui runs show`, and a trial's ID",
+    "patterns not tried": "remove the cause, or try them alone with --pattern",
     "verdict": _RUN_STATUS,
 }
 KINDS = tuple(_ADVICE)

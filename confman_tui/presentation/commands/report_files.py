@@ -12,6 +12,7 @@ from confman_tui.core.errors import ConfmanTuiError, UsageError
 from confman_tui.core.secret import hide_in_output
 from confman_tui.presentation.building.command_pages import led_by_verdict
 from confman_tui.presentation.building.comparisons import comparison_page, experiment_page
+from confman_tui.presentation.building.hunt_page import hunt_page
 from confman_tui.presentation.building.saved import command_of, saved_page
 from confman_tui.presentation.commands.compare import compare_all
 from confman_tui.presentation.page import ResultPage
@@ -21,6 +22,8 @@ from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.comparison.model import RunComparison, Side
 from confman_tui.results.formatting import one_line
+from confman_tui.results.hunt.model import Hunt
+from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.reasons.own_findings import unsaved_file_finding
 from confman_tui.settings.options.results import format_of_file
@@ -48,6 +51,8 @@ def _command_and_pages(store: RunStore, runs: Sequence[StoredRun]) -> tuple[Comm
         result = ExperimentResult(experiment)
         comparisons = [_with_histograms(one, runs[0].folder.parent) for one in result.comparisons]
         return CommandResult((result,), runs[0].command_findings), [experiment_page(result, comparisons)]
+    if (hunt := _only_hunt(runs)) is not None:
+        return CommandResult((HuntResult(hunt),), runs[0].command_findings), [hunt_page(HuntResult(hunt))]
     loaded = [load_with_earlier_repeats(run) for run in runs]
     return command_of(loaded), list(map(saved_page, loaded))
 
@@ -77,6 +82,16 @@ def _only_experiment(runs: Sequence[StoredRun]) -> Experiment | None:
             if len(runs) > 1:
                 raise UsageError(f"{run.id} is an experiment, which gets a report of its own: name it alone")
             return experiment
+    return None
+
+
+def _only_hunt(runs: Sequence[StoredRun]) -> Hunt | None:
+    """Return the hunt if that is what ``runs`` holds; raise UsageError if there are other runs beside one."""
+    for run in runs:
+        if (hunt := run.hunt()) is not None:
+            if len(runs) > 1:
+                raise UsageError(f"{run.id} is a hunt, which gets a report of its own: name it alone")
+            return hunt
     return None
 
 

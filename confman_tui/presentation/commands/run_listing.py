@@ -13,6 +13,7 @@ import msgspec
 from confman_tui.presentation.building.command_pages import led_by_verdict
 from confman_tui.presentation.building.comparisons import experiment_page
 from confman_tui.presentation.building.headline import TONE_BY_STATE
+from confman_tui.presentation.building.hunt_page import hunt_page
 from confman_tui.presentation.building.saved import command_of, saved_page
 from confman_tui.presentation.commands.run_table import RunCells, run_table_lines
 from confman_tui.presentation.renderers.plain_text import render_text
@@ -21,11 +22,13 @@ from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds
+from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.monitoring_text import polling_text
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.related_runs import (
     EXPERIMENT,
+    HUNT,
     collapsed_steps,
     step_count_text,
     step_noun,
@@ -124,7 +127,7 @@ def run_state_text(run: Manifest) -> str:
     metrics = run.listed_metrics
     if metrics.state == State.OVER_LIMIT:
         return metrics.state
-    if run.complete and run.kind == EXPERIMENT and metrics.state != State.FAILED:
+    if run.complete and run.kind in (EXPERIMENT, HUNT) and metrics.state != State.FAILED:
         return "; ".join(map(label_of, dict.fromkeys((metrics.verdict, *metrics.reasons))))
     if run.complete:
         return ": ".join(map(label_of, [metrics.state, *metrics.reasons[:1]])) or label_of(metrics.verdict) or "-"
@@ -135,6 +138,10 @@ def run_details_text(run: StoredRun) -> str:
     if (experiment := open_run(run).experiment if run.manifest.kind == EXPERIMENT else None) is not None:
         result = ExperimentResult(experiment)
         (page,) = led_by_verdict(CommandResult((result,), run.command_findings), [experiment_page(result).brief("")])
+    elif (hunt := open_run(run).hunt if run.manifest.kind == HUNT else None) is not None:
+        (page,) = led_by_verdict(
+            CommandResult((HuntResult(hunt),), run.command_findings), [hunt_page(HuntResult(hunt))]
+        )
     else:
         data = load_with_earlier_repeats(run)
         (page,) = led_by_verdict(command_of([data]), [saved_page(data)])
@@ -149,6 +156,7 @@ def run_details_json(run: StoredRun) -> str:
         document["series"] = None if series is None else series_document(series)
         document["drill"] = run.document("drill.json")
         document["experiment"] = run.document("experiment.json")
+        document["hunt"] = run.document("hunt.json")
     except ResultsError as error:
         document["problems"] = [str(error)]
     return json.dumps(document, indent=2)

@@ -35,7 +35,7 @@ from confman_tui.results.comparison.model import (
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
-from confman_tui.results.related_runs import EXPERIMENT, SERIES_KINDS
+from confman_tui.results.related_runs import EXPERIMENT, HUNT, SERIES_KINDS
 from confman_tui.results.statistics.joint_test import has_enough_runs
 from confman_tui.results.statistics.trend import not_steady_text
 from confman_tui.results.verdict import State, label_of
@@ -131,6 +131,8 @@ def _validate_sides(old: Sequence[SavedRun], new: Sequence[SavedRun]) -> None:
     for run in (*old, *new):
         if run.manifest.kind == EXPERIMENT:
             raise UsageError(f"{run.id} is an experiment, which compares its own sides: `{PROGRAM} runs show` shows it")
+        if run.manifest.kind == HUNT:
+            raise UsageError(f"{run.id} is a hunt, which measures no speed: `{PROGRAM} runs show` shows it")
         if run.manifest.kind in SERIES_KINDS and not run.manifest.objective:
             raise UsageError(f"{run.id} is a {run.manifest.kind}: its steps can be compared, each with another run")
     drills = [run for run in (*old, *new) if run.manifest.kind == "drill"]

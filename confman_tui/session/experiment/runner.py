@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Callable
 from dataclasses import dataclass
 from random import Random
@@ -15,7 +14,6 @@ from confman_tui.core.errors import (
     EXIT_INTERRUPTED,
     EXIT_OK,
     EXIT_SAVE_FAILED,
-    ConfmanTuiError,
     ExitReason,
     Reason,
 )
@@ -217,8 +215,7 @@ class ExperimentRunner:
         if self.result.experiment.samples:
             self._save(folder, ended=True)
         else:
-            with contextlib.suppress(ConfmanTuiError):
-                folder.discard()
+            folder.discard()
             self._change(run_id="")
 
     def _save(self, folder: ExperimentFolder, *, ended: bool) -> None:

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import contextlib
 from pathlib import Path
 
-from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.core import errors
-from confman_tui.core.errors import ConfmanTuiError, ExitReason, Reason
+from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.machine.file_systems import file_system_of
-from confman_tui.faults.control import DemoControl, EndedNode
+from confman_tui.faults.control import DemoControl
 from confman_tui.results.comparison.disturbances import had_unplanned_incident
 from confman_tui.results.comparison.experiment_model import Experiment, Measurement
 from confman_tui.results.comparison.metrics import MetricValues, latest_run_sample
@@ -19,14 +17,11 @@ from confman_tui.results.reasons.own_findings import troubles_of
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.tree import saved_id_of
 from confman_tui.session.cluster_access.connection import MakeDemo
-from confman_tui.session.events import Event, Sink
+from confman_tui.session.events import Sink
+from confman_tui.session.experiment.fresh_run import FreshRun
 from confman_tui.session.experiment.log_mentions import line_that_names
-from confman_tui.session.running.drill import run_drill
-from confman_tui.session.running.series import run_scenarios_in_turn
-from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import DRILL_NAME
-from confman_tui.settings.setting import DRILL
 from confman_tui.wording.verdicts import saved_reason_of
 
 _ALWAYS_VALID = (errors.EXIT_DATA_LOSS, errors.EXIT_NOT_LINEARIZABLE, errors.EXIT_SAVE_FAILED)
@@ -36,80 +31,23 @@ _UNPLANNED_INCIDENT = ExitReason(
 )
 
 
-class SampleTaker:
-    """Runs the scenarios in turn, or one drill round. What was measured stays after an error."""
-
+class SampleTaker(FreshRun):
     def __init__(
         self, experiment: Experiment, settings: Settings, emit: Sink, make_demo: MakeDemo, folder: Path
     ) -> None:
         """The nodes' logs go below ``folder`` if one of them crashes."""
-        self.session = Session(settings, self._on_event, self._make_watched_cluster)
-        self.session.is_sample = True
-        self.finished = False
-        """Whether the sample ran to its end, or to a crash."""
-        self.error: ConfmanTuiError | None = None
-        """What ended the sample, unless that was a stop or a crash."""
-        self.crashes: tuple[EndedNode, ...] = ()
+        super().__init__(settings, emit, make_demo, folder)
         self.log_mentions: dict[str, str] = {}
         """A line of the nodes' logs for each variable that differs between the sides and is named there."""
         self.file_system = ""
-        self._experiment, self._emit, self._make_demo, self._folder = experiment, emit, make_demo, folder
-        self._nodes: DemoControl | None = None
-
-    async def take(self) -> None:
-        """Start the cluster, measure, and stop it."""
-        session = self.session
-        try:
-            with contextlib.suppress(StoppedError):
-                await session.open()
-                await self._measure()
-                await session.check_late_writes()
-                self.finished = not session.stopping()
-        except ConfmanTuiError as error:
-            self.error = error
-        finally:
-            await session.close()
-        self.finished = self.finished or bool(self.crashes)
-        if self.crashes or session.user_quit.is_set():
-            self.error = None
-
-    async def _measure(self) -> None:
-        session, settings = self.session, self.session.settings
-        if session.stopping():
-            return
-        if settings.command == DRILL:
-            await run_drill(session, settings.warmup_s)
-        else:
-            await run_scenarios_in_turn(session, settings.scenario_names)
-
-    # -- the nodes
-
-    def _make_watched_cluster(self, settings: Settings) -> DemoControl:
-        nodes = self._nodes = self._make_demo(settings)
-        nodes.results_folder, nodes.before_stop = self._folder, lambda: self._inspect(nodes)
-        return nodes
-
-    def _on_event(self, event: Event) -> None:
-        self._note_crashes()
-        if self.crashes and self.session.run is None and not self.session.stopping():
-            self.session.stop()  # seeding would wait for the node
-        self._emit(event)
-
-    def _note_crashes(self) -> None:
-        # the signal that ends this program may reach its nodes too
-        if self._nodes is not None and not self.session.user_quit.is_set():
-            self.crashes = tuple(self._nodes.crashes)
+        self._experiment = experiment
 
     def _inspect(self, nodes: DemoControl) -> None:
-        """Look at the nodes for the last time, on the thread that is about to stop them and remove their folders."""
-        nodes.take_ended()
-        self._note_crashes()
+        super()._inspect(nodes)
         folders = list(nodes.node_folders.values())
         self.file_system = file_system_of(folders[0]).name if folders else ""
         lines = {name: line_that_names(name, folders) for name in self._experiment.varied_variables}
         self.log_mentions = {name: line for name, line in lines.items() if line}
-
-    # -- the results
 
     def _values_by_run(self) -> list[tuple[str, str, MetricValues]]:
         """Return (load, run's ID, metrics) for each load that ran."""

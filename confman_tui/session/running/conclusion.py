@@ -118,8 +118,8 @@ async def _conclude_local_nodes(session: Session, run: ScenarioRun, started: flo
     if run.folder is not None:
         with reporting_errors(run.report_write_error):
             await asyncio.to_thread(run.nodes.save_log, run.folder.path, started)
-    is_launched = session.settings.launch_spec is not None
-    crashes = crashes_finding(monitor.crashes_since(run.nodes.began), len(session.cluster.nodes), launched=is_launched)
+    is_tested = session.settings.launch_spec is not None or session.settings.no_quorum_guard
+    crashes = crashes_finding(monitor.crashes_since(run.nodes.began), len(session.cluster.nodes), launched=is_tested)
     return list(filter(None, [crashes, data_location_finding(session.cluster.file_system)]))
 
 

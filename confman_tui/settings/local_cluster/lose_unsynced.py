@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from confman_tui.core.errors import UsageError
-from confman_tui.settings.setting import AB, POLLING_COMMANDS
+from confman_tui.settings.setting import AB, HUNT, POLLING_COMMANDS
 from confman_tui.settings.sources.origins import Rank, SettingsDraft
 
 
 def resolve_lose_unsynced(draft: SettingsDraft) -> None:
     """Raises UsageError. A value from the environment or the settings file is ignored on the user's own cluster."""
     values = draft.values
-    if not values["lose_unsynced"] or draft.command == AB:  # an experiment checks each side's own settings
+    if not values["lose_unsynced"] or draft.command in (AB, HUNT):  # these check the settings of each run
         return
     if not (values["demo"] and draft.command in POLLING_COMMANDS):
         if draft.given_as_flag("lose-unsynced"):

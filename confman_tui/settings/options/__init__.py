@@ -15,9 +15,12 @@ from confman_tui.settings.options.checks import CheckOptions
 from confman_tui.settings.options.cluster import ClusterOptions
 from confman_tui.settings.options.data import DataOptions
 from confman_tui.settings.options.demo import DemoOptions
-from confman_tui.settings.options.experiment import BORROWED_FLAGS, ExperimentOptions
+from confman_tui.settings.options.experiment import BORROWED_FLAGS as FLAGS_OF_AB
+from confman_tui.settings.options.experiment import ExperimentOptions
 from confman_tui.settings.options.faults import FaultOptions
 from confman_tui.settings.options.general import GeneralOptions
+from confman_tui.settings.options.hunt import BORROWED_FLAGS as FLAGS_OF_HUNT
+from confman_tui.settings.options.hunt import HuntOptions
 from confman_tui.settings.options.load import RunOptions, SeriesOptions
 from confman_tui.settings.options.monitoring import WatchOptions
 from confman_tui.settings.options.results import EXPORT_FORMATS, REPORT_FORMATS, ResultOptions
@@ -25,7 +28,7 @@ from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.options.tui import TuiOptions
 from confman_tui.settings.options.workers import MAX_WORKERS, WorkerOptions
 from confman_tui.settings.scenarios import Scenario
-from confman_tui.settings.setting import AB, Setting
+from confman_tui.settings.setting import AB, HUNT, Setting
 from confman_tui.settings.setting_secrets import shown_setting
 from confman_tui.settings.values import VerifyMode
 
@@ -53,6 +56,7 @@ class Settings(
     NextRuns,
     SeriesOptions,
     ExperimentOptions,
+    HuntOptions,
     DataOptions,
     CheckOptions,
     WorkerOptions,
@@ -125,10 +129,16 @@ class Settings(
         return document
 
 
+def _with_borrowers(setting: Setting) -> Setting:
+    """Add the commands that take the setting for the runs that they start."""
+    borrowers = {command for command, names in ((AB, FLAGS_OF_AB), (HUNT, FLAGS_OF_HUNT)) if setting.name in names}
+    return replace(setting, commands=setting.commands | borrowers)
+
+
 _DECLARED = [
     Setting(item.name, **item.metadata) for topic in Settings.__bases__ for item in fields(topic) if item.metadata
 ]
-_DECLARED = [replace(one, commands=one.commands | {AB}) if one.name in BORROWED_FLAGS else one for one in _DECLARED]
+_DECLARED = list(map(_with_borrowers, _DECLARED))
 _GROUPS = [setting.group for setting in _DECLARED]
 SETTINGS: tuple[Setting, ...] = tuple(sorted(_DECLARED, key=lambda setting: _GROUPS.index(setting.group)))
 """All settings, in the order of ``--help``."""

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import TypeVar, get_args
 
 from confman_tui.results.comparison.experiment_model import Experiment
+from confman_tui.results.hunt.model import Hunt
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.timeline.cluster_events import ClusterEvent, SlicedSecond
 from confman_tui.results.timeline.run_timeline import RunTimeline
@@ -38,6 +39,7 @@ class OpenedRun:
     series: RunSeries | None = None
     problems: tuple[str, ...] = ()
     experiment: Experiment | None = None
+    hunt: Hunt | None = None
 
     def read_or_default(self, reader: Callable[[], _T], default: _T) -> _T:
         """Call ``reader``; on a ResultsError, add its message to `problems` and return ``default``."""
@@ -84,4 +86,5 @@ def open_run(stored: StoredRun) -> OpenedRun:
     run.result, run.drill = run.read_or_default(stored.result, None), run.read_or_default(stored.drill, None)
     run.series = run.read_or_default(stored.series, None)
     run.experiment = run.read_or_default(stored.experiment, None)
+    run.hunt = run.read_or_default(stored.hunt, None)
     return run

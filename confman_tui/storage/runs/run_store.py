@@ -19,14 +19,16 @@ from confman_tui.history.finding import Finding
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.formatting import one_line
+from confman_tui.results.hunt.model import Hunt
 from confman_tui.results.manifest import Manifest, with_verdict_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.reasons.excuses import OVERLOAD_CODES
-from confman_tui.results.related_runs import EXPERIMENT, PARENT_KINDS, SERIES_KINDS, RelatedRuns, without_copies
+from confman_tui.results.related_runs import EXPERIMENT, HUNT, PARENT_KINDS, SERIES_KINDS, RelatedRuns, without_copies
 from confman_tui.results.verdict import State
 from confman_tui.storage.files.drill_files import read_drill
 from confman_tui.storage.files.experiment_json import read_experiment
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, read_json
+from confman_tui.storage.files.hunt_json import read_hunt
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text
 from confman_tui.storage.files.series_files import SERIES_SUFFIXES, read_series
 from confman_tui.storage.files.summary import read_summary
@@ -96,6 +98,9 @@ class StoredRun:
 
     def experiment(self) -> Experiment | None:
         return read_experiment(self.folder) if self.manifest.kind == EXPERIMENT else None
+
+    def hunt(self) -> Hunt | None:
+        return read_hunt(self.folder) if self.manifest.kind == HUNT else None
 
     def document(self, suffix: str) -> Any:
         """Parse one of the run's JSON files; None if it is missing."""
@@ -225,7 +230,7 @@ class RunStore:
         return run.siblings(related_runs_in(run.folder.parent).repeats(run.manifest)) if run.manifest.group else (run,)
 
     def steps(self, run: StoredRun) -> tuple[StoredRun, ...]:
-        """Return the runs that are the parts of a series, sweep or experiment; empty for any other kind of run."""
+        """Return the runs that are the parts of a series, sweep, experiment or hunt; else none."""
         return (
             run.siblings(related_runs_in(run.folder.parent).steps(run.manifest))
             if run.manifest.kind in PARENT_KINDS

@@ -1,4 +1,4 @@
-"""Quitting: after a confirmation, for an experiment, on a signal, immediately, or when the session takes too long."""
+"""Quitting: after a confirmation, for an experiment or a hunt, on a signal, at once, or if the session is slow."""
 
 from __future__ import annotations
 
@@ -16,12 +16,13 @@ from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Phase, ProgressMade
 from confman_tui.session.experiment.plan import ExperimentPlan
+from confman_tui.session.hunt.plan import HuntPlan
 from confman_tui.settings.setting import RUNS
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.dialog import Dialog
-from confman_tui.tui.screens.forms import ExperimentForm
+from confman_tui.tui.screens.forms import ExperimentForm, HuntForm
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
 
@@ -35,6 +36,7 @@ class QuitActions(BaseApp):
     """Describes the cleanup that `quit_now` left undone; empty if there is none."""
     signal_exit_code: int | None = None
     next_experiment: ExperimentPlan | None = None
+    next_hunt: HuntPlan | None = None
     """What runs once the dashboard has closed."""
     _last_progress_event: ProgressMade | None = None
     _last_cleanup_progress_at = float("-inf")
@@ -95,6 +97,15 @@ class QuitActions(BaseApp):
         if self.options.plan_experiment is not None:
             self.push_screen(ExperimentForm(self.options.plan_experiment, self.options.launch), on_chosen)
 
+    def action_hunt(self) -> None:
+        def on_chosen(plan: HuntPlan | None) -> None:
+            if plan is not None:
+                self.next_hunt = plan
+                self.begin_quit()
+
+        if self.options.plan_hunt is not None:
+            self.push_screen(HuntForm(self.options.plan_hunt, self.options.launch), on_chosen)
+
     def begin_quit(self) -> None:
         """Ask the session to clean up and end, and return to the dashboard meanwhile."""
         if self.quit_started_at is not None:
@@ -134,6 +145,6 @@ class QuitActions(BaseApp):
             findings.append(Finding.of_reason(EXIT_CRASH, Reason.ABORTED, f"{type(self.crash).__name__}: {self.crash}"))
         if self.signal_exit_code is not None:
             findings.append(INTERRUPTION)
-        if self.state.misses_cluster and self.next_experiment is None:
+        if self.state.misses_cluster and self.next_experiment is None and self.next_hunt is None:
             findings.append(Finding.of_reason(EXIT_NO_CLUSTER, Reason.ABORTED, "no cluster was found"))
         return findings

@@ -54,7 +54,11 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
         return None if action == "quit" else f"Quitting; {shown_key('quit', state.keymap)} quits at once."
     if state.watch_summary is not None and action in LOAD_AND_FAULT_ACTIONS:
         return READ_ONLY_TEXT
-    if state.command and action != "stop" and action in (*LOAD_AND_FAULT_ACTIONS, "experiment", "demo", "retry"):
+    if (
+        state.command
+        and action != "stop"
+        and action in (*LOAD_AND_FAULT_ACTIONS, "experiment", "hunt", "demo", "retry")
+    ):
         return f"`confman-tui {state.command}` runs nothing else; start without `{state.command}` for that."
     if action in _TIME_ACTIONS and state.is_offline:
         return "No cluster is connected."
@@ -70,8 +74,9 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
             return "There is nothing to stop."
         case "stop" if state.phase is Phase.STOPPING:
             return "It is already stopping, and waits for requests in flight."
-        case "experiment" if state.running_scenario is not None:
-            return f"An experiment closes the dashboard; {shown_key('stop', state.keymap)} first stops the run."
+        case "experiment" | "hunt" if state.running_scenario is not None:
+            what = "A hunt" if action == "hunt" else "An experiment"
+            return f"{what} closes the dashboard; {shown_key('stop', state.keymap)} first stops the run."
         case "demo" if state.launches:
             return f"This is a launch of your own build; {shown_key('retry', state.keymap)} starts it again."
         case "demo" if state.phase is Phase.FINDING and _all_connections_refused(state):

@@ -6,7 +6,7 @@ import sys
 
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK, UsageError
-from confman_tui.results.related_runs import EXPERIMENT
+from confman_tui.results.related_runs import EXPERIMENT, HUNT
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, themes
@@ -32,6 +32,8 @@ def requested_run(settings: Settings) -> StoredRun:
 def recording_of(run: StoredRun) -> RecordedEvents:
     if run.manifest.kind == EXPERIMENT:
         raise UsageError(f"{run.id} is an experiment: name one of its runs, which `confman-tui runs show` lists")
+    if run.manifest.kind == HUNT:
+        raise UsageError(f"{run.id} is a hunt: name one of its trials, which `confman-tui runs show` lists")
     return RecordedEvents(run.path(EVENT_LOG_NAME))
 
 

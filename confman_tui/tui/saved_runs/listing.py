@@ -13,7 +13,7 @@ from rich.cells import cell_len
 from confman_tui.core.errors import Reason
 from confman_tui.presentation.commands.run_listing import METRIC_COLUMNS, metric_text
 from confman_tui.results.manifest import Manifest
-from confman_tui.results.related_runs import EXPERIMENT, collapsed_steps, step_count_text, step_setting_text
+from confman_tui.results.related_runs import EXPERIMENT, HUNT, collapsed_steps, step_count_text, step_setting_text
 from confman_tui.results.verdict import State, label_of
 from confman_tui.tui import numbers
 from confman_tui.tui.text import clean, fit
@@ -81,7 +81,7 @@ class RunRow:
         pieces = words.get(self.marker)
         if pieces is None and self.manifest is not None:
             # the glyph says the state where the reason needs the room
-            just_passed = self.marker is RunMarker.PASSED and self.manifest.kind != EXPERIMENT
+            just_passed = self.marker is RunMarker.PASSED and self.manifest.kind not in (EXPERIMENT, HUNT)
             pieces = "passed" if just_passed else clean(label_of(self.manifest.listed_metrics.verdict), 80)
         return pieces or ""
 

@@ -20,6 +20,8 @@ from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.commands import run_listing as listing
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import Experiment
+from confman_tui.results.hunt.model import Hunt
+from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.settings.scenarios import CATALOGUE
@@ -30,6 +32,7 @@ from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, stream_plots
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
+from confman_tui.tui.hunt.dialog import HuntDialog
 from confman_tui.tui.node_names import address_names, display_names
 from confman_tui.tui.saved_runs.reading import GraphData, load_graph_data
 from confman_tui.tui.screens.details import DetailsDialog
@@ -204,9 +207,22 @@ class SavedExperimentDialog(ExperimentDialog, SavedRunDialog):
         return "← → metric · o report · ↑ ↓ · c copy · esc close"
 
 
+class SavedHuntDialog(HuntDialog, SavedRunDialog):
+    def __init__(self, run: OpenedRun, hunt: Hunt, renderer: ChartRenderer, actions: SavedRunActions) -> None:
+        super().__init__(HuntResult(hunt), dialog_title(run.stored.manifest), renderer)
+        self.saved_run = run
+        self.run_actions = actions
+
+    @property
+    def border_keys(self) -> str:
+        return "o report · ↑ ↓ · c copy · esc close"
+
+
 def dialog_for(run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> SavedRunDialog:
     if run.experiment is not None:
         return SavedExperimentDialog(run, run.experiment, renderer, actions)
+    if run.hunt is not None:
+        return SavedHuntDialog(run, run.hunt, renderer, actions)
     if run.drill is not None:
         return SavedDrillDialog(run, renderer, actions)
     if run.series is not None:

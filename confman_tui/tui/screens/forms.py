@@ -1,4 +1,4 @@
-"""Dialogs with input fields: for a drill, a sweep, a capacity search, an experiment and the next runs' settings."""
+"""Dialogs with input fields: for a drill, sweep, capacity search, experiment, hunt and the next runs' settings."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.objective import DEFAULT_LATENCY_THRESHOLD, applies_to_trials
 from confman_tui.session.events import ConfigurationChanged
 from confman_tui.session.experiment.plan import ExperimentPlan
+from confman_tui.session.hunt.plan import HuntPlan
 from confman_tui.settings import Settings, from_fields
 from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART
 from confman_tui.settings.options.experiment import DEFAULT_PAIRS, DEFAULT_SCENARIO
@@ -24,7 +25,7 @@ from confman_tui.settings.scenarios import Scenario
 from confman_tui.tui.keys.table import describe_mix
 from confman_tui.tui.screens.dialog import Box, Dialog, Result
 from confman_tui.tui.screens.fault import FAULT_DESCRIPTIONS
-from confman_tui.tui.start_options import PlanExperiment
+from confman_tui.tui.start_options import PlanExperiment, PlanHunt
 
 _ELECTION_DRILL_DESCRIPTION = (
     "Each round injects this fault on the leader under write load, waits for a new leader and undoes it."
@@ -233,5 +234,32 @@ class ExperimentForm(FormDialog[ExperimentPlan]):
     def read_form(self) -> ExperimentPlan:
         try:
             return self._plan_experiment({str(field.id): field.value for field in self.query(Input)})
+        except UsageError as error:
+            raise ValueError(str(error)) from None
+
+
+class HuntForm(FormDialog[HuntPlan]):
+    """The form that starts what ``confman-tui hunt`` does. Each field accepts what its flag accepts."""
+
+    SUBMIT_LABEL = "start the hunt"
+
+    def __init__(self, plan_hunt: PlanHunt, launch: str) -> None:
+        super().__init__()
+        self._plan_hunt = plan_hunt
+        self._launch = launch
+
+    def compose(self) -> ComposeResult:
+        with Box("does it break a rule of Raft?", "tab · enter · esc"):
+            about = "Closes the dashboard, then tries faults on new local clusters."
+            yield Static(about, id="about", markup=False)
+            yield from self.compose_field("launch", self._launch, "a SPEC of --launch", "the demo cluster")
+            yield from self.compose_field("for", "", "limit of the search", "5m or more")
+            yield from self.compose_field("pattern", "", "such as power-cuts", "all")
+            yield from self.compose_field("seed", "", "of an earlier hunt", "random")
+            yield from self.compose_buttons()
+
+    def read_form(self) -> HuntPlan:
+        try:
+            return self._plan_hunt({str(field.id): field.value for field in self.query(Input)})
         except UsageError as error:
             raise ValueError(str(error)) from None

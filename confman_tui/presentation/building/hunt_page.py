@@ -1,0 +1,103 @@
+"""Builds the page of a hunt."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterator
+from dataclasses import replace
+
+from confman_tui.presentation.building.ci_cases import cases_of_failures, verdict_properties
+from confman_tui.presentation.building.headline import badge_of
+from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
+from confman_tui.presentation.page import NO_TABLE, Headline, Remark, ResultPage, Section, Table, TestCase, Tone
+from confman_tui.results.formatting import one_line
+from confman_tui.results.hunt.model import HuntTrial
+from confman_tui.results.hunt.result import HuntResult
+from confman_tui.wording import of_hunts as words
+
+_KIND = "hunt"
+_BRIEF_HAPPENINGS = 12
+
+
+def hunt_page(result: HuntResult) -> ResultPage:
+    verdict = result.verdict
+    badge = badge_of(verdict)
+    if not verdict.exit_code:
+        badge = replace(badge, state=words.NO_VIOLATION)
+    remarks = remarks_of(verdict.reasons, (), RemarkContext())
+    remarks += (Remark(_KIND, "note", text) for text in _notes(result))
+    is_found = result.violation is not None
+    return ResultPage(
+        one_line(f"Hunt: {result.hunt.cluster}", 200),
+        Headline(badge, words.extent_text(result)),
+        intro=(words.tried_text(result),) if result.counted_trials and not is_found else (),
+        **remark_fields(remarks),
+        events=_happenings_section(result.shown_trial),
+        sections=(Section(trials_table(result), NO_TABLE, "wide"),),
+        footer=(words.shrinking_text(result), shlex.join(result.reproduce)) if is_found else (),
+        id=one_line(result.run_id, 120),
+        test_cases=_test_cases(result),
+        properties=(*verdict_properties(verdict), ("answer", words.answer_text(result))),
+    )
+
+
+def _notes(result: HuntResult) -> Iterator[str]:
+    hunt = result.hunt
+    if result.violation is not None:
+        if hunt.smallest is not None and hunt.smallest.lose_unsynced:
+            if hunt.is_demo_without_fsync:
+                yield "the demo cluster does not fsync; it does with --demo-fsync"
+            else:
+                yield "if the store does not promise to fsync, --lose-unsynced=no leaves such patterns out"
+        return
+    if not result.counted_trials:
+        return
+    yield from (group.why for group in hunt.left_out if group.is_by_request)
+    if hunt.allowed_staleness:
+        yield f"stale reads are no violation: {hunt.allowed_staleness}"
+    yield from dict.fromkeys(text for trial in result.counted_trials for text in trial.blind_spots)
+
+
+def _happenings_section(trial: HuntTrial | None) -> Section:
+    if trial is None:
+        return Section(NO_TABLE)
+    rows = [(f"{happening.at_s:.2f} s", happening.text) for happening in trial.happenings]
+    table = Table.of_pairs(f"What happened in trial {trial.number}", *rows)
+    return Section(table, table.first(_BRIEF_HAPPENINGS))
+
+
+def trials_table(result: HuntResult, *, latest_first: bool = False) -> Table:
+    trials = result.hunt.trials[::-1] if latest_first else result.hunt.trials
+    rows = [
+        (
+            f"{trial.number:>2} {words.trial_title(trial)}",
+            words.outcome_text(trial),
+            trial.run_id,
+            f"{trial.acknowledged_writes:,}",
+            f"{trial.seconds:.0f} s",
+        )
+        for trial in trials
+    ]
+    tones: list[Tone] = [
+        "bad" if trial.violations else "warn" if trial.why_not_counted else "plain" for trial in trials
+    ]
+    notes = [f"{trial.number}: {trial.why_not_counted}" for trial in trials if trial.why_not_counted]
+    return Table(
+        "Trials", ("trial", "outcome", "run", "writes", "time"), rows, notes, 3, tones, ("run", "writes", "time")
+    )
+
+
+def _test_cases(result: HuntResult) -> tuple[TestCase, ...]:
+    """Return a case for the hunt, and one for each named pattern, which is skipped unless a trial of it counts."""
+    failures = cases_of_failures(_KIND, result.verdict.reasons)
+    if result.violation is not None:
+        details = (*failures[0].details, words.shrinking_text(result), shlex.join(result.reproduce))
+        failures[0] = replace(failures[0], name="no violation", details=details)
+    cases = failures or [TestCase(_KIND, "no violation", message=words.tried_text(result))]
+    found = result.hunt.finding_trial
+    for name in result.hunt.planned_patterns:
+        if name in result.patterns_without_trial:
+            cases.append(TestCase("patterns", name, "skipped", "no trial of it counts"))
+        elif found is None or found.pattern != name:
+            cases.append(TestCase("patterns", name))
+    return tuple(cases)

@@ -1,0 +1,129 @@
+"""A hunt of ``confman-tui hunt``: the trials from which everything else follows."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+
+import msgspec
+
+from confman_tui.core.errors import ExitReason
+from confman_tui.history.finding import Finding
+
+FORMAT_VERSION = 1
+"""To be raised when a field changes its meaning; added fields don't count."""
+
+
+class ViolationKind(StrEnum):
+    """What a store did wrong, the worst first."""
+
+    LOST = "lost data"
+    DIVERGED = "diverged data"
+    PHANTOM = "phantom data"
+    SWAPS = "swaps"
+    TWO_LEADERS = "two leaders"
+    READS = "reads"
+    CRASH = "crash"
+    NO_RECOVERY = "no recovery"
+
+
+class Violation(msgspec.Struct, frozen=True):
+    kind: ViolationKind
+    finding: Finding
+
+
+class TrialSetup(msgspec.Struct, frozen=True, kw_only=True):
+    """All in which the trials of a hunt differ."""
+
+    faults: str
+    """The value of ``--faults``."""
+    fault_count: int
+    operations: tuple[str, ...]
+    routing: str
+    lose_unsynced: bool = False
+
+
+class Happening(msgspec.Struct, frozen=True):
+    at_s: float
+    """Seconds from the trial's first request."""
+    text: str
+
+
+class HuntTrial(msgspec.Struct, frozen=True, kw_only=True):
+    """One run on a new cluster. ``started`` is in epoch seconds."""
+
+    number: int
+    pattern: str
+    """The name of the pattern, ``random``, or empty while a violation is shrunk."""
+    setup: TrialSetup
+    started: float = 0.0
+    seconds: float = 0.0
+    run_id: str = ""
+    command: tuple[str, ...] = ()
+    """The arguments of the ordinary run that it was, with the program's name."""
+    acknowledged_writes: int = 0
+    violations: tuple[Violation, ...] = ()
+    """The worst first."""
+    why_not_counted: str = ""
+    """Why the trial shows nothing; empty if it counts."""
+    blind_spots: tuple[str, ...] = ()
+    """What its checks could not look at."""
+    happenings: tuple[Happening, ...] = ()
+    """Only with a violation: its faults and elections, and the violation's time."""
+    kept_data: str = ""
+    """The folder that has its nodes' data, if that was kept."""
+
+    def violation_of(self, kind: ViolationKind) -> Violation | None:
+        return next((violation for violation in self.violations if violation.kind is kind), None)
+
+
+class LeftOut(msgspec.Struct, frozen=True):
+    """Named patterns that are not tried."""
+
+    patterns: tuple[str, ...]
+    why: str
+    is_by_request: bool = False
+
+
+class ShrinkingEnd(StrEnum):
+    NOT_BEGUN = ""
+    COMPLETE = "complete"
+    TIME_LIMIT = "time limit"
+    STOPPED = "stopped"
+
+
+class Hunt(msgspec.Struct, frozen=True, kw_only=True):
+    format_version: int = FORMAT_VERSION
+    run_id: str = ""
+    cluster: str
+    """What is tested, such as ``3 nodes of mykv.toml``."""
+    seed: int
+    started: float
+    planned_patterns: tuple[str, ...]
+    """The named patterns that are to be tried."""
+    left_out: tuple[LeftOut, ...] = ()
+    operations: tuple[str, ...] = ()
+    """The operations of the search's load."""
+    allowed_staleness: str = ""
+    """Why stale reads are no violation here; empty if they are one."""
+    is_demo_without_fsync: bool = False
+    trials: tuple[HuntTrial, ...] = ()
+    smallest: TrialSetup | None = None
+    """The smallest setup that has shown the violation so far; None without a violation."""
+    shrinking_end: ShrinkingEnd = ShrinkingEnd.NOT_BEGUN
+    was_stopped: bool = False
+    """Whether the user ended the hunt before its time."""
+    troubles: tuple[ExitReason, ...] = ()
+    """Why the hunt ended early or could not be saved."""
+
+    @property
+    def search_trials(self) -> list[HuntTrial]:
+        return [trial for trial in self.trials if trial.pattern]
+
+    @property
+    def finding_trial(self) -> HuntTrial | None:
+        """The trial in which the search found a violation."""
+        return next((trial for trial in self.search_trials if trial.violations), None)
+
+    def trials_with(self, setup: TrialSetup | None) -> list[HuntTrial]:
+        """Return the trials of this setup that count."""
+        return [trial for trial in self.trials if trial.setup == setup and not trial.why_not_counted]

@@ -1,0 +1,97 @@
+"""The result of a hunt: its violation, the command that repeats it, and its verdict."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cached_property
+
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_OK, Reason
+from confman_tui.history.finding import Finding
+from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.results.hunt.model import Hunt, HuntTrial, Violation, ViolationKind
+from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
+
+NO_TRIAL_COUNTED = Reason("no trial counted")
+PATTERNS_NOT_TRIED = Reason("patterns not tried")
+
+
+@dataclass(frozen=True)
+class HuntResult:
+    """A hunt with what follows from its trials. It depends on them alone, so a saved one reads the same."""
+
+    hunt: Hunt
+
+    @property
+    def run_id(self) -> str:
+        return self.hunt.run_id
+
+    @property
+    def kind(self) -> ViolationKind | None:
+        """The worst kind of violation in the trial that found one; this is what is shrunk."""
+        trial = self.hunt.finding_trial
+        return None if trial is None else trial.violations[0].kind
+
+    @cached_property
+    def final_trials(self) -> list[HuntTrial]:
+        """The runs of the command that repeats the violation."""
+        return self.hunt.trials_with(self.hunt.smallest)
+
+    @cached_property
+    def failed_final_trials(self) -> list[HuntTrial]:
+        return [trial for trial in self.final_trials if self.kind is not None and trial.violation_of(self.kind)]
+
+    @property
+    def shown_trial(self) -> HuntTrial | None:
+        """The run of the final command whose evidence is shown: one whose nodes' data was kept, if there is one."""
+        failed = self.failed_final_trials
+        return next((trial for trial in (*(trial for trial in failed if trial.kept_data), *failed)), None)
+
+    @property
+    def violation(self) -> Violation | None:
+        trial = self.shown_trial
+        return None if trial is None or self.kind is None else trial.violation_of(self.kind)
+
+    @property
+    def reproduce(self) -> tuple[str, ...]:
+        return () if self.shown_trial is None else self.shown_trial.command
+
+    @property
+    def counted_trials(self) -> list[HuntTrial]:
+        """The trials of the search that show something."""
+        return [trial for trial in self.hunt.search_trials if not trial.why_not_counted]
+
+    @property
+    def patterns_without_trial(self) -> list[str]:
+        """The planned patterns of which no trial counts."""
+        tried = {trial.pattern for trial in self.counted_trials}
+        return [name for name in self.hunt.planned_patterns if name not in tried]
+
+    @cached_property
+    def verdict(self) -> Verdict:
+        troubles = list(map(Finding.of_saved_reason, self.hunt.troubles))
+        if self.violation is None:
+            return verdict_of_reasons(reasons_of([*troubles, *self._findings_on_the_search()]))
+        # Whatever ends the shrinking, the violation was seen.
+        excused = (EXIT_INTERRUPTED, EXIT_INCONCLUSIVE)
+        troubles = [trouble.as_warning() if trouble.exit_code in excused else trouble for trouble in troubles]
+        return verdict_of_reasons(reasons_of([self.violation.finding, *troubles]))
+
+    def _findings_on_the_search(self) -> Iterator[Finding]:
+        hunt = self.hunt
+        if not self.counted_trials:
+            latest = hunt.trials[-1].why_not_counted if hunt.trials else None
+            statement = Statement.of(StatementKind.NO_TRIAL_COUNTED, trials=len(hunt.trials), why=latest)
+            yield Finding.of_reason(EXIT_INCONCLUSIVE, NO_TRIAL_COUNTED, statement)
+            return
+        names_by_reason: dict[str, list[str]] = {}
+        for name in self.patterns_without_trial:
+            reasons = [trial.why_not_counted for trial in hunt.trials if trial.pattern == name]
+            unbegun = "the hunt was stopped" if hunt.was_stopped else "the hunt ended first"
+            names_by_reason.setdefault(reasons[-1] if reasons else unbegun, []).append(name)
+        for left_out in hunt.left_out:
+            if not left_out.is_by_request:
+                names_by_reason.setdefault(left_out.why, []).extend(left_out.patterns)
+        for why, names in names_by_reason.items():
+            statement = Statement.of(StatementKind.PATTERNS_NOT_TRIED, subject=", ".join(names), why=why)
+            yield Finding.of_reason(EXIT_OK, PATTERNS_NOT_TRIED, statement)

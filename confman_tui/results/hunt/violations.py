@@ -1,0 +1,54 @@
+"""Decides what a trial of a hunt has shown: violations, nothing at all, or that the store has passed it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from confman_tui.checks.counters import CHECK as COUNTERS
+from confman_tui.checks.durability.finding import CHECK as DURABILITY
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE, EXIT_SAVE_FAILED
+from confman_tui.faults.report import FAULTS_CHECK_NAME, NOT_INJECTED_LABEL
+from confman_tui.history.finding import Finding
+from confman_tui.history.statement import StatementKind
+from confman_tui.results.hunt.model import ViolationKind
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.verdict import verdict_of
+
+MIN_ACKNOWLEDGED_WRITES = 50
+_OF_NO_RECOVERY = (StatementKind.NOT_RECOVERED, StatementKind.RECOVERED_TOO_LATE, StatementKind.WRITES_DID_NOT_RESUME)
+"""What the check of the faults says only after the whole time for a recovery."""
+_KIND_BY_METRIC = {"lost": ViolationKind.LOST, "diverged": ViolationKind.DIVERGED, "phantom": ViolationKind.PHANTOM}
+_KIND_BY_CHECK = {COUNTERS: ViolationKind.SWAPS}
+
+
+def violations_in(run: ScenarioResult) -> dict[ViolationKind, Finding]:
+    """Return the finding on each kind of violation in a run, apart from crashes."""
+    found: dict[ViolationKind, Finding] = {}
+    for reason in verdict_of(run).failures:
+        for kind in _kinds_of(reason.finding):
+            found.setdefault(kind, reason.finding)
+    return found
+
+
+def _kinds_of(finding: Finding) -> Iterator[ViolationKind]:
+    if finding.exit_code == EXIT_NOT_LINEARIZABLE:
+        yield ViolationKind.READS
+    elif finding.check == FAULTS_CHECK_NAME and finding.kind in _OF_NO_RECOVERY:
+        yield ViolationKind.NO_RECOVERY
+    elif finding.exit_code == EXIT_DATA_LOSS:
+        counted = [kind for name, kind in _KIND_BY_METRIC.items() if finding.metrics.get(name)]
+        if finding.check == DURABILITY and counted:
+            yield from counted
+        else:
+            yield _KIND_BY_CHECK.get(finding.check, ViolationKind.LOST)
+
+
+def obstacle_in(run: ScenarioResult, *, needs_every_fault: bool) -> Finding | None:
+    """Return the finding because of which a run without a violation proves nothing. Without ``needs_every_fault``, one
+    fault that took effect is enough."""
+    had_effect = any(fault.effect_s is not None for fault in run.faults)
+    for reason in verdict_of(run).failures:
+        is_excused = reason.word == NOT_INJECTED_LABEL and had_effect and not needs_every_fault
+        if not is_excused and reason.code != EXIT_SAVE_FAILED:
+            return reason.finding
+    return None

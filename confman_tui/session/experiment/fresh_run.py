@@ -1,0 +1,103 @@
+"""An ordinary headless run or drill, in a session with a new cluster: an experiment's sample, or a hunt's trial."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable
+from pathlib import Path
+from typing import Protocol, TypeVar
+
+from confman_tui.clients.leader_requests import StoppedError
+from confman_tui.core.errors import ConfmanTuiError
+from confman_tui.faults.control import DemoControl, EndedNode
+from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.events import Event, Sink
+from confman_tui.session.running.drill import run_drill
+from confman_tui.session.running.series import run_scenarios_in_turn
+from confman_tui.session.session import Session
+from confman_tui.settings import Settings
+from confman_tui.settings.setting import DRILL
+
+MakeSession = Callable[[Settings, Sink, MakeDemo], Session]
+_Result_co = TypeVar("_Result_co", covariant=True)
+
+
+class StoppableRunner(Protocol[_Result_co]):
+    """Runs one `FreshRun` after another on an event loop. `stop` and `abandon` may be called from any thread."""
+
+    async def run(self) -> _Result_co: ...
+
+    def stop(self, *, interrupted: bool = False) -> None: ...
+
+    def abandon(self) -> None: ...
+
+
+class FreshRun:
+    """Runs the scenarios in turn, or one drill round. What was measured stays after an error."""
+
+    def __init__(
+        self, settings: Settings, emit: Sink, make_demo: MakeDemo, folder: Path, make_session: MakeSession = Session
+    ) -> None:
+        """The nodes' logs go below ``folder`` if one of them crashes."""
+        self.session = make_session(settings, self._on_event, self._make_watched_cluster)
+        self.session.is_sample = True
+        self.finished = False
+        """Whether it ran to its end, or to a crash."""
+        self.error: ConfmanTuiError | None = None
+        """What ended it, unless that was a stop or a crash."""
+        self.start_error: ConfmanTuiError | None = None
+        """Why the cluster never became ready, even if that was a crash."""
+        self.crashes: tuple[EndedNode, ...] = ()
+        self._emit = emit
+        self._make_demo = make_demo
+        self._folder = folder
+        self._nodes: DemoControl | None = None
+
+    async def take(self) -> None:
+        """Start the cluster, measure, and stop it."""
+        session = self.session
+        try:
+            with contextlib.suppress(StoppedError):
+                await session.open()
+                await self._measure()
+                await session.check_late_writes()
+                self.finished = not session.stopping()
+        except ConfmanTuiError as error:
+            self.error = error
+            self.start_error = error if session.connection is None else None
+        finally:
+            await session.close()
+        self.finished = self.finished or bool(self.crashes)
+        if self.crashes or session.user_quit.is_set():
+            self.error = None
+
+    async def _measure(self) -> None:
+        session, settings = self.session, self.session.settings
+        if session.stopping():
+            return
+        if settings.command == DRILL:
+            await run_drill(session, settings.warmup_s)
+        else:
+            await run_scenarios_in_turn(session, settings.scenario_names)
+
+    def _make_watched_cluster(self, settings: Settings) -> DemoControl:
+        nodes = self._nodes = self._make_demo(settings)
+        nodes.results_folder = self._folder
+        nodes.before_stop = lambda: self._inspect(nodes)
+        return nodes
+
+    def _on_event(self, event: Event) -> None:
+        self._note_crashes()
+        if self.crashes and self.session.run is None and not self.session.stopping():
+            self.session.stop()  # seeding would wait for the node
+        self._emit(event)
+
+    def _note_crashes(self) -> None:
+        # the signal that ends this program may reach its nodes too
+        if self._nodes is not None and not self.session.user_quit.is_set():
+            self.crashes = tuple(self._nodes.crashes)
+
+    def _inspect(self, nodes: DemoControl) -> None:
+        """Look at the nodes for the last time, on the thread that is about to stop them and remove their folders."""
+        nodes.take_ended()
+        self._note_crashes()

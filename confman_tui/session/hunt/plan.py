@@ -1,0 +1,199 @@
+"""Turns the command line of ``confman-tui hunt``, or the dashboard's form, into its patterns and trials' settings."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from random import Random
+
+from confman_tui.checks.reads.finding import read_promise
+from confman_tui.core.clock import now
+from confman_tui.core.errors import UsageError
+from confman_tui.core.machine.unsynced import why_unsynced_data_is_unknown
+from confman_tui.core.secret import hide
+from confman_tui.results.hunt.model import Hunt, LeftOut, TrialSetup
+from confman_tui.session.hunt.setups import random_schedules, setup_of
+from confman_tui.settings import Rank, ResolvedSettings, Settings, resolve
+from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.settings.faults.patterns import PATTERNS, RANDOM, Pattern
+from confman_tui.settings.options import BY_NAME
+from confman_tui.settings.options.cluster import AUTO
+from confman_tui.settings.options.hunt import BORROWED_FLAGS, DEFAULT_SEARCH_S, MIN_RECOVERY_S, TRIAL_FLAGS
+from confman_tui.settings.resolution import Flags
+from confman_tui.settings.setting import BENCH, HUNT, PROGRAM
+from confman_tui.settings.workload import OperationKind
+from confman_tui.systems import CONFMAN, SYSTEMS, supports
+from confman_tui.systems.interface import System
+from confman_tui.systems.registry import reference
+from confman_tui.wording.of_hunts import announcement_text
+
+MIN_NODES = 3
+_WEIGHTS = {
+    OperationKind.GET: 4,
+    OperationKind.LIST: 1,
+    OperationKind.OVERWRITE: 2,
+    OperationKind.DELETE: 2,
+    OperationKind.CAS: 8,
+    OperationKind.PUT: 8,
+}
+"""In the order in which shrinking removes them."""
+_WORKLOAD_FIELDS = """\
+name = "trial"
+users = 24
+think_time = ["30ms", "80ms"]
+keys = 200
+distribution = "zipfian"
+value_size = "64B"
+list_size = 20
+"""
+"""Few keys get most requests and the others hardly any, so there are both conflicts and swaps that succeed."""
+_TRIAL_DEFAULTS: Flags = {"request-timeout": "15s"}
+"""A client must outwait an election to be told, wrongly, that its write to the old leader has succeeded."""
+_OF_EVERY_TRIAL: Flags = {"headless": True, "no-quorum-guard": True, "register-reads": "20", "register-writes": "5"}
+_SHARE_LOSING_UNSYNCED = 0.3
+_NO_RELAY = "they need a relay: use {relay:NAME} or {proxy} in the launch file"
+
+
+@dataclass(frozen=True, slots=True)
+class HuntPlan:
+    settings: Settings
+    """The settings of the hunt as a whole."""
+    hunt: Hunt
+    """The hunt without trials."""
+    patterns: tuple[Pattern, ...]
+    """The named patterns that are possible on the cluster, whether or not they were chosen."""
+    trial_flags: Flags
+    """The flags that all trials share."""
+    election_timeout_s: float
+    made_at: float = field(default_factory=now)
+
+    @property
+    def has_random_trials(self) -> bool:
+        return not self.settings.pattern_names or RANDOM in self.settings.pattern_names
+
+    @property
+    def announcement(self) -> str:
+        return announcement_text(self.hunt, self.settings.watch_s, DEFAULT_SEARCH_S if self.has_random_trials else None)
+
+    def named_setups(self) -> dict[str, TrialSetup]:
+        return {
+            pattern.name: setup_of(
+                pattern.faults(self.election_timeout_s), self.hunt.operations, lose_unsynced=pattern.lose_unsynced
+            )
+            for pattern in self.patterns
+            if pattern.name in self.hunt.planned_patterns
+        }
+
+    def random_setups(self) -> Iterator[TrialSetup]:
+        """Yield the same endless sequence for the same seed and cluster."""
+        examples = [step for pattern in self.patterns for step in pattern.faults(self.election_timeout_s)]
+        may_lose_unsynced = any(pattern.lose_unsynced for pattern in self.patterns)
+        random = Random(self.hunt.seed)
+        for faults in random_schedules(self.hunt.seed + 1, examples, self.election_timeout_s):
+            has_kill = any(step.verb == "kill" for step in faults)
+            loses = random.random() < _SHARE_LOSING_UNSYNCED and may_lose_unsynced and has_kill
+            yield setup_of(faults, self.hunt.operations, lose_unsynced=loses)
+
+    def settings_of_trial(self, setup: TrialSetup, workload_file: Path) -> Settings:
+        """Resolve a trial's flags. Neither variables nor the settings file add to them. Raises UsageError."""
+        own: Flags = {"workload": str(workload_file), "faults": setup.faults, "lose-unsynced": setup.lose_unsynced}
+        return resolve(BENCH, {**self.trial_flags, **own}, {}).settings
+
+
+def workload_text(setup: TrialSetup) -> str:
+    """Return the content of a trial's workload file."""
+    weights = "".join(f"{name} = {_WEIGHTS[OperationKind(name)]}\n" for name in setup.operations)
+    return f'{_WORKLOAD_FIELDS}routing = "{setup.routing}"\n\n[operations]\n{weights}'
+
+
+def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
+    """Raises UsageError."""
+    settings = resolved.settings
+    _refuse_unsuitable_settings(resolved)
+    system = CONFMAN if settings.system == AUTO else SYSTEMS[reference(settings.system, dict(settings.system_options))]
+    left_out = list(_left_out_patterns(resolved))
+    possible = tuple(pattern for pattern in PATTERNS if not any(pattern.name in group.patterns for group in left_out))
+    wanted = settings.pattern_names
+    for group in left_out:
+        if refused := [name for name in wanted if name in group.patterns]:
+            raise UsageError(f"--pattern {refused[0]} is one of those that are left out, since {group.why}")
+    check_reads, allowed_staleness = _read_check_of(settings, system)
+    hunt = Hunt(
+        cluster=hide(settings.local_cluster_text),
+        seed=settings.seed or 0,
+        started=now(),
+        planned_patterns=tuple(pattern.name for pattern in possible if not wanted or pattern.name in wanted),
+        left_out=tuple(left_out) if not wanted or RANDOM in wanted else (),
+        operations=tuple(kind.value for kind in _WEIGHTS if supports(system, kind)),
+        allowed_staleness=allowed_staleness,
+        is_demo_without_fsync=settings.launch_spec is None and not settings.demo_fsync,
+    )
+    flags = {**_TRIAL_DEFAULTS, **_given_trial_flags(resolved), **_OF_EVERY_TRIAL, "check-reads": check_reads}
+    flags |= {"wait": f"{max(settings.wait_s, MIN_RECOVERY_S):g}s", "demo-ports": "auto"}
+    own_timeout_s = settings.demo_election_timeout_ms[1] / 1000
+    timeout_s = own_timeout_s if settings.sets_raft_timing else system.facts.longest_election_timeout_s
+    return HuntPlan(settings, hunt, possible, flags, timeout_s)
+
+
+def flags_of_form(texts: Mapping[str, str], dashboard_flags: Flags) -> Flags:
+    """Return the flags of ``hunt`` for the form's fields, which are named as flags. An empty ``launch`` is the demo
+    cluster. The flags that describe the dashboard's own cluster carry over if that is the one."""
+    typed = {name: text.strip() for name, text in texts.items() if text.strip()}
+    launch = typed.get("launch", "")
+    is_own_cluster = launch == dashboard_flags.get("launch", "") and bool(launch or dashboard_flags.get("demo"))
+    kept = {"config", "output-dir", "label", "theme"}
+    if is_own_cluster:
+        kept |= BORROWED_FLAGS - {"wait", "seed", "for"}
+    flags = {name: value for name, value in dashboard_flags.items() if name in kept} | typed
+    return flags if launch else {**flags, "demo": True}
+
+
+def _refuse_unsuitable_settings(resolved: ResolvedSettings) -> None:
+    settings = resolved.settings
+    if not settings.demo:
+        raise UsageError(f"{PROGRAM} {HUNT} breaks the clusters that it tests, so it needs --launch SPEC or --demo")
+    if settings.demo_nodes < MIN_NODES:
+        raise UsageError(f"a hunt needs at least {MIN_NODES} nodes, so that one can fail; set --demo-nodes")
+    if resolved.origins["wait"].rank is Rank.FLAG and settings.wait_s < MIN_RECOVERY_S:
+        raise UsageError(f"--wait: a hunt gives a cluster at least {MIN_RECOVERY_S:g} s to recover")
+
+
+def _given_trial_flags(resolved: ResolvedSettings) -> Flags:
+    """Return the trials' settings that the user has given in any source, as flags."""
+    flags: dict[str, str | Sequence[str]] = {}
+    for name in sorted(TRIAL_FLAGS):
+        origin, setting = resolved.origins[name], BY_NAME[name]
+        follows_from_launch = name in ("demo", "system") and resolved.settings.launch_spec is not None
+        if origin.rank is not Rank.DEFAULT and origin.text is not None and not follows_from_launch:
+            flags[name] = setting.split_values(origin.text) if setting.many else origin.text
+    if resolved.settings.launch_spec is not None:
+        flags.pop("demo-fsync", None)
+    return flags
+
+
+def _read_check_of(settings: Settings, system: System) -> tuple[str, str]:
+    """Return the trials' ``--check-reads``, and why stale reads are no violation; empty if they are one."""
+    if settings.check_reads == "off":
+        return "off", "reads were not checked (--check-reads off)"
+    is_promised, promise = read_promise(system.facts, settings.consistency or "", demo=settings.launch_spec is None)
+    if is_promised or settings.check_reads == "strict":
+        return "strict", ""
+    return "on", promise
+
+
+def _left_out_patterns(resolved: ResolvedSettings) -> Iterator[LeftOut]:
+    settings = resolved.settings
+    methods = FaultInjectionMethods.from_settings(vars(settings))
+    needing_links = [
+        pattern.name
+        for pattern in PATTERNS
+        if any(step.kind is not None and step.kind.affects_links for step in pattern.faults(1.0))
+    ]
+    if not methods.has_relay:
+        yield LeftOut(tuple(needing_links), _NO_RELAY)
+    losing = tuple(pattern.name for pattern in PATTERNS if pattern.lose_unsynced)
+    if resolved.origins["lose-unsynced"].rank is not Rank.DEFAULT and not settings.lose_unsynced:
+        yield LeftOut(losing, "fsync is not tested with --lose-unsynced=no", is_by_request=True)
+    elif why := why_unsynced_data_is_unknown():
+        yield LeftOut(losing, f"fsync can't be tested: {why}")

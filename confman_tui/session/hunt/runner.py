@@ -1,0 +1,204 @@
+"""Runs a hunt's trials one after another: the search, and then the shrinking. It saves the hunt after each."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from statistics import median
+
+from msgspec.structs import replace
+
+from confman_tui.core.clock import Clock, now
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ExitReason, Reason
+from confman_tui.core.event_loop import threadsafe
+from confman_tui.presentation.graphs.of_trial import TrialLoad
+from confman_tui.results.hunt.model import Hunt, HuntTrial, ShrinkingEnd, TrialSetup
+from confman_tui.results.hunt.result import HuntResult
+from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.events import Event
+from confman_tui.session.experiment.fresh_run import FreshRun, MakeSession
+from confman_tui.session.experiment.pause_watch import PauseWatch
+from confman_tui.session.hunt.activity import TrialActivity
+from confman_tui.session.hunt.plan import HuntPlan
+from confman_tui.session.hunt.saving import HuntFolder
+from confman_tui.session.hunt.shrinking import Shrinker
+from confman_tui.session.hunt.trial import concluded_trial
+from confman_tui.session.session import Session
+from confman_tui.settings.faults.patterns import RANDOM
+from confman_tui.settings.options.hunt import DEFAULT_SEARCH_S
+from confman_tui.storage.files.output_folder import ResultsError, check_writable
+
+MAX_ERRORS_IN_A_ROW = 3
+
+
+@dataclass(frozen=True, slots=True)
+class HuntProgress:
+    """The state of a running hunt."""
+
+    result: HuntResult
+    """Of the trials so far. It stays the same object until the next trial has ended."""
+    trial: HuntTrial
+    """The present trial, without its outcome."""
+    activity: str
+    load: TrialLoad
+
+
+class HuntRunner:
+    """Runs the trials on one event loop. `stop` and `abandon` may be called from any thread."""
+
+    def __init__(
+        self,
+        plan: HuntPlan,
+        make_demo: MakeDemo,
+        report: Callable[[HuntProgress], None],
+        make_session: MakeSession = Session,
+        clock: Clock = now,
+    ) -> None:
+        self.result = HuntResult(plan.hunt)
+        self._plan = plan
+        self._make_demo = make_demo
+        self._report = report
+        self._make_session = make_session
+        self._clock = clock
+        self._session: Session | None = None
+        self._stop_on_loop: Callable[[], None] = lambda: None
+        self._is_over = False
+        self._was_stopped = False
+        self._was_interrupted = False
+        self._errors_in_a_row = 0
+
+    @property
+    def _hunt(self) -> Hunt:
+        return self.result.hunt
+
+    def stop(self, *, interrupted: bool = False) -> None:
+        """End the hunt with the best that it has so far; ``interrupted`` says that a signal did so."""
+        self._is_over = True
+        self._was_stopped = True
+        self._was_interrupted = self._was_interrupted or interrupted
+        self._stop_on_loop()
+
+    def abandon(self) -> None:
+        """End the present trial's cluster at once."""
+        if (session := self._session) is not None:
+            session.abandon()
+
+    async def run(self) -> HuntResult:
+        """Run the hunt. Raises UsageError or ClusterError if the first trial's cluster can't be used."""
+        self._stop_on_loop = threadsafe(self._interrupt_session)
+        check_writable(self._plan.settings.output_dir)
+        self._change(started=self._clock())
+        folder = HuntFolder(self._plan, self._hunt.started)
+        self._change(run_id=folder.id)
+        try:
+            for pattern, setup in self._search():
+                await self._run_trial(folder, pattern, setup)
+                if self._is_over or self._hunt.finding_trial is not None:
+                    break
+            if (found := self._hunt.finding_trial) is not None and self._plan.settings.shrink_s:
+                await self._shrink(folder, found)
+        finally:
+            self._end(folder)
+        return self.result
+
+    def _interrupt_session(self) -> None:
+        if self._session is not None:
+            self._session.interrupt()
+
+    def _search(self) -> Iterator[tuple[str, TrialSetup]]:
+        """Yield (pattern, setup): each named pattern, again those that did not count, and then random ones."""
+        limit_s = self._plan.settings.watch_s
+        named = self._plan.named_setups()
+        for _ in range(2):
+            for name in self.result.patterns_without_trial:
+                if limit_s is not None and self._has_searched_for(limit_s):
+                    return
+                yield name, named[name]
+        for setup in self._plan.random_setups() if self._plan.has_random_trials else ():
+            if self._has_searched_for(limit_s or DEFAULT_SEARCH_S):
+                return
+            yield RANDOM, setup
+
+    def _has_searched_for(self, seconds: float) -> bool:
+        return bool(self._hunt.trials) and self._clock() - self._hunt.started >= seconds
+
+    async def _shrink(self, folder: HuntFolder, found: HuntTrial) -> None:
+        ends_at = self._clock() + self._plan.settings.shrink_s
+
+        def has_time_for(trials: int) -> bool:
+            usual_s = median(trial.seconds for trial in self._hunt.trials[found.number - 1 :])
+            return self._clock() + trials * usual_s <= ends_at
+
+        shrinker = Shrinker(found, lambda: self._hunt, has_time_for)
+        for setup, is_final in shrinker.trials():
+            self._change(smallest=shrinker.smallest)
+            if self._is_over:
+                self._change(shrinking_end=ShrinkingEnd.STOPPED)
+                return
+            has_data = any(trial.kept_data for trial in self._hunt.trials_with(setup))
+            await self._run_trial(folder, "", setup, keeps_data=is_final and not has_data)
+        end = ShrinkingEnd.TIME_LIMIT if shrinker.was_cut_short else ShrinkingEnd.COMPLETE
+        self._change(smallest=shrinker.smallest, shrinking_end=end)
+
+    async def _run_trial(self, folder: HuntFolder, pattern: str, setup: TrialSetup, *, keeps_data: bool = True) -> None:
+        if self._is_over:
+            return
+        trial = HuntTrial(number=len(self._hunt.trials) + 1, pattern=pattern, setup=setup, started=self._clock())
+        settings = self._plan.settings_of_trial(setup, folder.workload_file(setup))
+        activity = TrialActivity()
+
+        def on_event(event: Event) -> None:
+            if activity.take(event):
+                self._report(HuntProgress(self.result, trial, activity.text, activity.load))
+
+        logs = folder.path / f"trial-{trial.number}"
+        fresh = FreshRun(settings, on_event, self._make_demo, logs, self._make_session)
+        fresh.session.saver.run_fields = {"parent": folder.id, "sample": f"{trial.number} {pattern or 'shrinking'}"}
+        self._session = fresh.session
+        self._report(HuntProgress(self.result, trial, activity.text, activity.load))
+        try:
+            with PauseWatch() as watch:
+                await fresh.take()
+        finally:
+            self._session = None
+        self._count_error(fresh)
+        ended = concluded_trial(trial, fresh, was_disturbed=watch.pause is not None)
+        ended = replace(ended, seconds=self._clock() - trial.started, command=("confman-tui", settings.faults or ""))
+        self._change(trials=(*self._hunt.trials, ended))
+        if ended.violations and self._hunt.smallest is None:
+            self._change(smallest=setup)
+        self._save(folder, has_ended=False)
+        self._report(HuntProgress(self.result, trial, activity.text, activity.load))
+
+    def _count_error(self, fresh: FreshRun) -> None:
+        """Raise the error of the first trial, and give up after several later ones in a row."""
+        error = None if self._was_stopped else fresh.start_error or fresh.error
+        self._errors_in_a_row = 0 if error is None else self._errors_in_a_row + 1
+        if error is not None and not self._hunt.trials and not fresh.session.result.parts:
+            raise error
+        if self._errors_in_a_row == MAX_ERRORS_IN_A_ROW:
+            self._is_over = True
+            text = f"{MAX_ERRORS_IN_A_ROW} trials in a row could not be run: {error}"
+            self._add_trouble(ExitReason(EXIT_INCONCLUSIVE, text, Reason.ABORTED))
+
+    def _end(self, folder: HuntFolder) -> None:
+        self._change(was_stopped=self._was_stopped)
+        if self._was_interrupted:
+            self._add_trouble(ExitReason(EXIT_INTERRUPTED, "interrupted", Reason.INTERRUPTED))
+        if self._hunt.trials:
+            self._save(folder, has_ended=True)
+        else:
+            folder.discard()
+            self._change(run_id="")
+
+    def _save(self, folder: HuntFolder, *, has_ended: bool) -> None:
+        try:
+            folder.save(self.result, ended=self._clock() if has_ended else None)
+        except ResultsError as error:
+            self._add_trouble(ExitReason(EXIT_SAVE_FAILED, str(error), Reason.FILES_NOT_WRITTEN))
+
+    def _add_trouble(self, reason: ExitReason) -> None:
+        self._change(troubles=tuple(dict.fromkeys((*self._hunt.troubles, reason))))
+
+    def _change(self, **fields: object) -> None:
+        self.result = HuntResult(replace(self._hunt, **fields))

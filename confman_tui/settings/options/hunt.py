@@ -1,0 +1,57 @@
+"""Settings of ``confman-tui hunt``."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import partial
+
+from confman_tui.settings import values
+from confman_tui.settings.faults.patterns import PATTERNS, RANDOM
+from confman_tui.settings.options.experiment import CLUSTER_FLAGS
+from confman_tui.settings.setting import HUNT, setting
+
+DEFAULT_SEARCH_S = 300.0
+MIN_RECOVERY_S = 60.0
+"""No cluster is said not to recover before this time."""
+TRIAL_FLAGS = frozenset(
+    (
+        *CLUSTER_FLAGS,
+        *("demo", "launch", "launch-env", "etcd", "system", "system-option", "api-key", "protocol", "consistency"),
+        *("wait", "request-timeout", "poll-timeout", "check-reads", "output-dir"),
+    )
+) - {"lose-unsynced"}
+"""The settings of a run that ``hunt`` takes too, and passes on to each trial. No other setting affects a trial."""
+BORROWED_FLAGS = TRIAL_FLAGS | {
+    "for",
+    "seed",
+    "lose-unsynced",
+    "label",
+    "report",
+    "json",
+    "verbose",
+    "headless",
+    "theme",
+}
+"""All flags of other commands that ``hunt`` takes."""
+
+_option = partial(setting, "hunts")
+
+
+@dataclass(frozen=True, kw_only=True)
+class HuntOptions:
+    pattern_names: tuple[str, ...] = _option(
+        "--pattern NAME",
+        frozenset({HUNT}),
+        f"try only this pattern (repeatable): {', '.join(pattern.name for pattern in PATTERNS)}, or {RANDOM}",
+        values.choice((*(pattern.name for pattern in PATTERNS), RANDOM)),
+        many=True,
+        listed=True,
+        flag_only=True,
+    )
+    shrink_s: float = _option(
+        "--shrink-for TIME",
+        frozenset({HUNT}),
+        "time for shrinking a violation and repeating it; 0: none",
+        values.seconds(0.0, 86_400.0, "0 to 24 h", allow_zero=True),
+        "5m",
+    )

@@ -1,0 +1,54 @@
+"""A hunt's ``hunt.json``, which is also what ``--json`` prints."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from confman_tui import __version__
+from confman_tui.results.formatting import to_json
+from confman_tui.results.hunt.model import FORMAT_VERSION, Hunt
+from confman_tui.results.hunt.result import HuntResult
+from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.wording.finding_text import finding_text
+from confman_tui.wording.of_hunts import answer_text
+
+FILE_NAME = "hunt.json"
+
+
+def hunt_document(result: HuntResult) -> dict[str, Any]:
+    verdict, found = result.verdict, result.hunt.finding_trial
+    return {
+        "version": __version__,
+        "answer": answer_text(result),
+        "violation": result.kind and result.kind.value,
+        "found_in_trial": found and found.number,
+        "reproduce": list(result.reproduce) or None,
+        "reproduce_runs": len(result.final_trials),
+        "reproduce_failures": len(result.failed_final_trials),
+        "state": str(verdict.state),
+        "exit_code": verdict.exit_code,
+        "reasons": [
+            {"exit_code": reason.code, "word": reason.word, "text": finding_text(reason.finding)}
+            for reason in verdict.reasons
+        ],
+        **to_json(result.hunt),
+    }
+
+
+def read_hunt(folder: Path) -> Hunt:
+    """Read the hunt in a run's folder. Raises ResultsError."""
+    path = folder / FILE_NAME
+    try:
+        document = read_json(path, "hunt")
+        if document["format_version"] > FORMAT_VERSION:
+            raise ResultsError(f"{path} is from a newer version of confman-tui; upgrade to open it")
+        hunt = from_json(document, Hunt)
+        if hunt.finding_trial is not None and HuntResult(hunt).violation is None:
+            raise ValueError("no trial of the smallest setup has the violation")
+    except INVALID_DOCUMENT_ERRORS as error:
+        raise ResultsError(f"{path} is broken") from error
+    return msgspec.structs.replace(hunt, run_id=folder.name)

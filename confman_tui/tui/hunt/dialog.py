@@ -1,0 +1,29 @@
+"""The dialog of a hunt that has ended."""
+
+from __future__ import annotations
+
+from textual.app import ComposeResult
+from textual.widgets import Static
+
+from confman_tui.presentation.building.hunt_page import hunt_page
+from confman_tui.results.hunt.result import HuntResult
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.result_dialog import ResultDialog, caveats_block, head_block
+
+
+class HuntDialog(ResultDialog):
+    def __init__(self, result: HuntResult, title: str, renderer: ChartRenderer) -> None:
+        super().__init__(renderer)
+        self._page = hunt_page(result)
+        self._title = title
+
+    def compose(self) -> ComposeResult:
+        with Box(self._title, self.border_keys, wide=True, id="hunt-text"):
+            yield Static(id="verdict", markup=False)
+            yield Static(id="rest", markup=False)
+
+    def update_content(self) -> None:
+        page = self._page
+        self.write("verdict", head_block(page))
+        self.write("rest", page.events, *page.sections, caveats_block(page))

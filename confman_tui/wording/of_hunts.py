@@ -1,0 +1,120 @@
+"""The sentences on a hunt and its trials."""
+
+from __future__ import annotations
+
+from confman_tui.results.formatting import counted, name_list
+from confman_tui.results.hunt.model import Hunt, HuntTrial, ShrinkingEnd, TrialSetup
+from confman_tui.results.hunt.result import HuntResult
+from confman_tui.results.verdict import label_of
+from confman_tui.settings.faults.patterns import ENDING, PATTERNS, RANDOM
+
+NO_VIOLATION = "no violation found"
+_SHRINKING_ENDS = {
+    ShrinkingEnd.TIME_LIMIT: " until --shrink-for ran out",
+    ShrinkingEnd.STOPPED: " until it was stopped",
+}
+
+
+def answer_text(result: HuntResult) -> str:
+    """Return the verdict with where the violation was found, or with how much was tried."""
+    state = str(result.verdict) if result.verdict.exit_code else NO_VIOLATION
+    return " · ".join(filter(None, (state, extent_text(result))))
+
+
+def extent_text(result: HuntResult) -> str:
+    hunt = result.hunt
+    if (found := hunt.finding_trial) is not None:
+        return f"found in trial {found.number}, after {_time_until_end_of(found, hunt)}"
+    if not result.counted_trials:
+        return ""
+    return f"{counted(len(result.counted_trials), 'trial')} in {_time_until_end_of(hunt.trials[-1], hunt)}"
+
+
+def _time_until_end_of(trial: HuntTrial, hunt: Hunt) -> str:
+    seconds = trial.started + trial.seconds - hunt.started
+    return f"{seconds:.0f} s" if seconds < 120 else f"{seconds / 60:.0f} min"
+
+
+def tried_text(result: HuntResult) -> str:
+    """Say what the search has tried in the trials that count."""
+    trials = result.counted_trials
+    random_count = sum(trial.pattern == RANDOM for trial in trials)
+    named_count = len({trial.pattern for trial in trials} - {RANDOM})
+    patterns = f"{counted(named_count, 'named pattern')} and {counted(random_count, 'random one')}"
+    faults = counted(sum(trial.setup.fault_count for trial in trials), "fault")
+    writes = counted(sum(trial.acknowledged_writes for trial in trials), "acknowledged write")
+    operations = name_list(sorted(result.hunt.operations))
+    return f"Tried {patterns} (--seed {result.hunt.seed}): {faults}, and {writes} among {operations}."
+
+
+def shrinking_text(result: HuntResult) -> str:
+    """Say what was removed, and how often the command that follows has failed."""
+    hunt = result.hunt
+    runs = f"This failed in {len(result.failed_final_trials)} of {counted(len(result.final_trials), 'run')}:"
+    if hunt.finding_trial is None or hunt.smallest is None or len(hunt.trials) == hunt.finding_trial.number:
+        return f"Not shrunk. {runs}"
+    end = _SHRINKING_ENDS.get(hunt.shrinking_end, "")
+    if removed := _removed_parts(hunt.finding_trial.setup, hunt.smallest):
+        return f"Shrunk {', and '.join(removed)}{end and f',{end}'}. {runs}"
+    return f"Nothing could be left out{end}. {runs}"
+
+
+def _removed_parts(first: TrialSetup, smallest: TrialSetup) -> list[str]:
+    parts = []
+    if smallest.fault_count < first.fault_count:
+        parts.append(f"from {counted(first.fault_count, 'fault')} to {smallest.fault_count or 'none'}")
+    if smallest.operations != first.operations:
+        parts.append(f"from {len(first.operations)} operations to {name_list(smallest.operations)}")
+    if first.lose_unsynced and not smallest.lose_unsynced:
+        parts.append("to a run without --lose-unsynced")
+    return parts
+
+
+def trial_title(trial: HuntTrial) -> str:
+    """Name a trial of the search by its pattern, and one of the shrinking by what is left."""
+    if trial.pattern:
+        return trial.pattern
+    operations = trial.setup.operations
+    load = "+".join(operations) if len(operations) <= 2 else f"{len(operations)} operations"
+    return f"{counted(trial.setup.fault_count, 'fault')}, {load}{', unsynced' if trial.setup.lose_unsynced else ''}"
+
+
+def _stage_and_title(trial: HuntTrial) -> str:
+    return trial.pattern or f"shrinking: {trial_title(trial)}"
+
+
+def outcome_text(trial: HuntTrial) -> str:
+    if trial.violations:
+        return ", ".join(dict.fromkeys(label_of(violation.finding.word) for violation in trial.violations))
+    return "does not count" if trial.why_not_counted else "no violation"
+
+
+def trial_line(trial: HuntTrial) -> str:
+    outcome = ": ".join(filter(None, (outcome_text(trial), trial.why_not_counted)))
+    return f"trial {trial.number} ({_stage_and_title(trial)}), {trial.seconds:.0f} s: {outcome}"
+
+
+def running_trial_text(trial: HuntTrial, activity: str) -> str:
+    return f"trial {trial.number} ({_stage_and_title(trial)}): {activity}"
+
+
+def aim_text(trial: HuntTrial) -> str:
+    """Return the rule that the trial's pattern is aimed at or, if it has no name, its faults."""
+    rules = (f"rule: {pattern.rule}" for pattern in PATTERNS if pattern.name == trial.pattern)
+    return next(rules, trial.setup.faults.removesuffix(f"; {ENDING}"))
+
+
+def so_far_text(result: HuntResult) -> str:
+    """Return the answer of a hunt that is still running."""
+    if result.violation is not None:
+        return f"✗ {answer_text(result)}"
+    return " · ".join(filter(None, ("… no violation so far", extent_text(result))))
+
+
+def announcement_text(hunt: Hunt, limit_s: float | None, random_until_s: float | None) -> str:
+    """Return the line that is shown first. Random patterns are tried until ``random_until_s``, if that is given."""
+    parts = [counted(len(hunt.planned_patterns), "named pattern")] if hunt.planned_patterns else []
+    if random_until_s is not None:
+        parts.append("random ones" if limit_s else f"random ones until {random_until_s / 60:g} min have passed")
+    limit = f", for {limit_s:g} s" if limit_s else ""
+    return f"hunting on {hunt.cluster}: {', then '.join(parts)}{limit} (--seed {hunt.seed})"
