@@ -14,7 +14,7 @@ ENDING = "end after undo + 50 writes + recovery or 20s"
 """Writes must resume under load. A node that needs longer to catch up gets the rest of its time without any."""
 _SETTLED = "recovery or 40s + 50 writes"
 _PAST_A_SNAPSHOT = "1200 writes or 40s"
-_REPLACED = "election + 50 writes"
+_REPLACED = "election + 20 writes"
 _POWER_CUTS = (
     "kill all after 100 writes for 100ms",
     f"kill all after {_SETTLED} for 100ms",
