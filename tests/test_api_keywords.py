@@ -31,6 +31,7 @@ def test_each_flag_is_a_keyword_of_the_calls_that_take_it():
     for command, kind in OWN.items():
         assert set(kind.__annotations__) == flags_of(command) - describing, command
     assert set(keywords.ExperimentKeywords.__annotations__) == flags_of("ab")
+    assert {name.removesuffix("_") for name in keywords.HuntKeywords.__annotations__} == flags_of("hunt")
 
 
 def test_a_secret_shows_in_no_repr_and_reaches_only_other_processes():

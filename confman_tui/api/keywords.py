@@ -119,6 +119,7 @@ class RunKeywords(_RunAndDrillKeywords, _RunAndCapacityKeywords, total=False):
     entries: FlagValue
     fresh: bool | None
     faults: FlagValue
+    no_quorum_guard: bool | None
     seed: FlagValue
 
 
@@ -245,4 +246,5 @@ class HuntKeywords(TypedDict, total=False):
     lose_unsynced: bool | None
     seed: FlagValue
     for_: FlagValue
+    config: FlagValue
     context: FlagValue

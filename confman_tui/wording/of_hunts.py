@@ -117,4 +117,4 @@ def announcement_text(hunt: Hunt, limit_s: float | None, random_until_s: float |
     if random_until_s is not None:
         parts.append("random ones" if limit_s else f"random ones until {random_until_s / 60:g} min have passed")
     limit = f", for {limit_s:g} s" if limit_s else ""
-    return f"hunting on {hunt.cluster}: {', then '.join(parts)}{limit} (--seed {hunt.seed})"
+    return f"hunting on {hunt.tested}: {', then '.join(parts)}{limit} (--seed {hunt.seed})"

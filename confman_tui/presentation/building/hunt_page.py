@@ -28,7 +28,7 @@ def hunt_page(result: HuntResult) -> ResultPage:
     remarks += (Remark(_KIND, "note", text) for text in _notes(result))
     is_found = result.violation is not None
     return ResultPage(
-        one_line(f"Hunt: {result.hunt.cluster}", 200),
+        one_line(f"Hunt: {result.hunt.tested}", 200),
         Headline(badge, words.extent_text(result)),
         intro=(words.tried_text(result),) if result.counted_trials and not is_found else (),
         **remark_fields(remarks),

@@ -94,8 +94,8 @@ class ShrinkingEnd(StrEnum):
 class Hunt(msgspec.Struct, frozen=True, kw_only=True):
     format_version: int = FORMAT_VERSION
     run_id: str = ""
-    cluster: str
-    """What is tested, such as ``3 nodes of mykv.toml``."""
+    tested: str
+    """The cluster, such as ``3 nodes of mykv.toml``."""
     seed: int
     started: float
     planned_patterns: tuple[str, ...]

@@ -120,7 +120,7 @@ def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
             raise UsageError(f"--pattern {refused[0]} is one of those that are left out, since {group.why}")
     check_reads, allowed_staleness = _read_check_of(settings, system)
     hunt = Hunt(
-        cluster=hide(settings.local_cluster_text),
+        tested=hide(settings.local_cluster_text),
         seed=settings.seed or 0,
         started=now(),
         planned_patterns=tuple(pattern.name for pattern in possible if not wanted or pattern.name in wanted),

@@ -81,7 +81,9 @@ ACTIONS: tuple[Action, ...] = (
     _changing("capacity", "z", "capacity", "Find the highest rate that meets a latency threshold", "Load", 7),
     _changing("sweep", "n", "key-count sweep", "Measure reads and writes at increasing key counts", "Load", 16),
     _changing("experiment", "X", "experiment", "Compare two builds or settings, on new local clusters", "Load", 99),
-    _changing("hunt", "H", "hunt", "Find a Raft store's bugs with faults, on new local clusters", "Load", 99),
+    _changing(
+        "hunt", "exclamation_mark", "hunt", "Find a Raft store's bugs with faults, on new local clusters", "Load", 99
+    ),
     _changing("put_back", "b", "reset data", "Remove what runs have written: only the seeded keys stay", "Load", 17),
     Action("series", "g", "series graph", "Graphs and table of the last series, sweep or capacity search", "Load", 10),
     _changing(
@@ -139,6 +141,7 @@ _KEY_SYMBOLS = {
     "right": "→",
     "colon": ":",
     "slash": "/",
+    "exclamation_mark": "!",
     "less_than_sign": "<",
     "greater_than_sign": ">",
 }

@@ -41,6 +41,8 @@ from confman_tui.results.client_findings import client_findings
 from confman_tui.results.comparison.experiment_model import Difference, LogMention, RetakenPair
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.findings import locustfile_finding
+from confman_tui.results.hunt.model import Hunt, HuntTrial
+from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillEnded, ScenarioResult, SeriesKind
 from confman_tui.results.verdict import verdict_from_reasons
@@ -48,9 +50,10 @@ from confman_tui.session import events
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.watch.watch_lines import json_lines_of, summary_json_line
 from confman_tui.storage.files.drill_files import save_drill
-from confman_tui.storage.files.formats import to_json
+from confman_tui.storage.files.formats import to_json, write_json
 from confman_tui.storage.files.health_json import health_document
 from confman_tui.storage.files.history_file import truncation_finding
+from confman_tui.storage.files.hunt_json import hunt_document
 from confman_tui.storage.files.series_files import save_series, series_document
 from confman_tui.storage.files.summary import json_document, save_result
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
@@ -167,6 +170,9 @@ def _saved_runs(folder: Path) -> Samples:
     )
     saved = StoredRun(full(Manifest, kind="experiment"), keep_experiment(folder / "ab", experiment))
     yield "runs show", json.loads(run_details_json(saved))
+    trial = full(HuntTrial, number=1, why_not_counted="")
+    write_json(folder / "ab" / "hunt.json", hunt_document(HuntResult(full(Hunt, format_version=1, trials=(trial,)))))
+    yield "runs show", json.loads(run_details_json(StoredRun(full(Manifest, kind="hunt"), folder / "ab")))
     damaged = folder / "runs" / "damaged"
     damaged.mkdir(parents=True)
     for name in ("run.json", "small-write-10u_summary.json"):

@@ -72,6 +72,16 @@ class SimulatedCluster(ClusterModel):
     async def __aexit__(self, *_):
         await self.servers.__aexit__()
 
+    def begin_anew(self, settings):
+        """Stand for a new cluster: without data, faults or crashes."""
+        for node in NODES:
+            self.answer_again(node)
+        for server in self.servers.nodes:
+            server.entries.clear()
+        self.servers.namespaces.clear()
+        self.crashes = []
+        self.unreported_crashes = ()
+
     def now(self):
         return simulated_now()
 

@@ -1,0 +1,147 @@
+"""Whole hunts on a simulated cluster with planted bugs."""
+
+from pathlib import Path
+
+import pytest
+
+from confman_tui.core.errors import ClusterError
+from confman_tui.results.hunt.model import ShrinkingEnd, ViolationKind
+from confman_tui.results.hunt.result import HuntResult
+from confman_tui.session.hunt import plan
+from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.storage.runs.run_store import RunStore
+from tests.support.hunts import simulated_runner
+from tests.support.simulation.cluster import SimulatedCluster
+
+pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
+SHORT = "--pattern isolated-leader --pattern leader-returns-last"
+
+
+@pytest.fixture(autouse=True)
+def light_load(monkeypatch):
+    """Fewer simulated requests take less real time."""
+    fields = 'name = "trial"\nusers = 3\nthink_time = "100ms"\nkeys = 10\nvalue_size = "64B"\nlist_size = 2\n'
+    rates = {"register-reads": "0.5", "register-writes": "0.5", "poll": "500ms", "poll-alert": "500ms"}
+    monkeypatch.setattr(plan, "_WORKLOAD_FIELDS", fields)
+    monkeypatch.setattr(plan, "_OF_EVERY_TRIAL", plan._OF_EVERY_TRIAL | rates)
+
+
+class Forgetful(SimulatedCluster):
+    """A power cut loses the latest of the users' puts."""
+
+    def signal_together(self, nodes, name):
+        puts = [place for place in self.servers.nodes[0].entries if place[0].startswith("bench-small-00")]
+        self.servers.lose(*puts[-1], 0, 1, 2)
+        return super().signal_together(nodes, name)
+
+
+async def test_a_correct_store_has_no_violation_and_its_trials_are_saved_as_parts():
+    async with SimulatedCluster() as cluster:
+        result = await simulated_runner(SHORT, cluster).run()
+    assert [(trial.pattern, trial.why_not_counted) for trial in result.hunt.trials] == [
+        ("isolated-leader", ""),
+        ("leader-returns-last", ""),
+    ]
+    assert (result.verdict.reasons, result.reproduce) == ((), ())
+    store = RunStore(Path("results"))
+    saved = store.find("latest")
+    assert [run.id for run in store.steps(saved)] == [trial.run_id for trial in result.hunt.trials]
+    assert HuntResult(saved.hunt()).verdict == result.verdict
+
+
+@pytest.mark.slow
+async def test_a_slow_store_passes_too():
+    async with SimulatedCluster(outage_s=11.0, return_s=35.0) as cluster:
+        result = await simulated_runner(f"{SHORT} --pattern graceful-stops", cluster).run()
+    assert (len(result.counted_trials), result.verdict.reasons) == (3, ())
+
+
+async def test_a_violation_ends_the_search_and_is_shrunk_to_its_cause():
+    async with Forgetful() as cluster:
+        result = await simulated_runner("", cluster).run()
+    hunt = result.hunt
+    assert [trial.pattern for trial in hunt.search_trials] == ["isolated-leader", "leader-returns-last"]
+    assert (result.kind, result.verdict.exit_code) == (ViolationKind.LOST, 5)
+    assert hunt.smallest.faults.startswith("kill all after 200 writes for 100ms; end")
+    assert (hunt.smallest.operations, hunt.shrinking_end) == (("put",), ShrinkingEnd.COMPLETE)
+    document = RunStore(Path("results")).find("latest").document("hunt.json")
+    assert (document["reproduce_failures"], document["reproduce_runs"]) == (3, 3)
+    assert hunt.smallest.faults in document["reproduce"]
+
+
+async def test_an_interruption_of_the_shrinking_gives_the_best_so_far_with_the_violations_exit_code():
+    def interrupt_second_trial(progress):
+        if progress.trial.number == 2 and progress.load.seconds and progress.activity == "running":
+            runner.stop(interrupted=True)
+
+    async with Forgetful() as cluster:
+        runner = simulated_runner("--pattern leader-returns-last", cluster, interrupt_second_trial)
+        result = await runner.run()
+    assert (result.verdict.exit_code, result.hunt.shrinking_end) == (5, ShrinkingEnd.STOPPED)
+    assert (result.hunt.smallest, len(result.final_trials)) == (result.hunt.trials[0].setup, 1)
+
+
+async def test_an_interruption_of_the_search_is_no_pass():
+    def interrupt_second_trial(progress):
+        if progress.trial.number == 2 and progress.activity == "starting":
+            runner.stop(interrupted=True)
+
+    async with SimulatedCluster() as cluster:
+        runner = simulated_runner(SHORT, cluster, interrupt_second_trial)
+        result = await runner.run()
+    assert (result.verdict.exit_code, result.patterns_without_trial) == (130, ["leader-returns-last"])
+
+
+async def test_a_node_that_does_not_come_back_is_a_violation_only_after_a_minute():
+    async with SimulatedCluster() as cluster:
+        cluster.comes_back = False
+        result = await simulated_runner("--pattern isolated-leader --shrink-for 0", cluster).run()
+    assert (result.kind, result.verdict.exit_code) == (ViolationKind.NO_RECOVERY, 4)
+    assert result.hunt.trials[0].seconds > 60
+
+
+async def test_a_crash_is_a_violation_on_the_demo_cluster():
+    class Crashing(SimulatedCluster):
+        def apply(self, kind, node):
+            super().apply(kind, node)
+            if kind is FaultKind.HEAL:
+                self.later(0.7, lambda: self.crash(node, "log entry out of range"))
+
+    async with Crashing() as cluster:
+        result = await simulated_runner("--pattern isolated-leader --shrink-for 0", cluster).run()
+    assert (result.kind, result.verdict.exit_code) == (ViolationKind.CRASH, 4)
+    assert "log entry out of range" in result.violation.finding.summary
+
+
+async def test_trials_whose_faults_are_refused_do_not_count_and_the_hunt_is_inconclusive():
+    async with SimulatedCluster() as cluster:
+        cluster.refuses = "the relay sees no traffic"
+        result = await simulated_runner("--pattern isolated-leader", cluster).run()
+    assert ["no traffic" in trial.why_not_counted for trial in result.hunt.trials] == [True, True]
+    assert (result.verdict.exit_code, result.verdict.main_reason) == (11, "no trial counted")
+
+
+async def test_a_time_limit_leaves_patterns_untried_with_a_warning():
+    async with SimulatedCluster() as cluster:
+        result = await simulated_runner("--for 1s", cluster).run()
+    assert (len(result.hunt.trials), result.verdict.exit_code) == (1, 0)
+    assert result.verdict.main_reason == "patterns not tried"
+
+
+async def test_random_patterns_go_on_until_the_limit_without_a_false_alarm():
+    async with SimulatedCluster(outage_s=0.3) as cluster:
+        result = await simulated_runner("--pattern random --for 40s --seed 3 --lose-unsynced=no", cluster).run()
+    last = result.hunt.trials[-1]
+    assert last.started < result.hunt.started + 40 <= last.started + last.seconds + 0.1
+    assert (len(result.counted_trials) > 1, result.verdict.reasons) == (True, ())
+
+
+async def test_a_cluster_that_does_not_start_is_an_error_and_leaves_no_run():
+    class Broken(SimulatedCluster):
+        def wait_ready(self, deadline_s):
+            raise ClusterError("node-1 has ended: no such file")
+
+    async with Broken() as cluster:
+        with pytest.raises(ClusterError, match="no such file"):
+            await simulated_runner("", cluster).run()
+    assert RunStore(Path("results")).runs() == ()
