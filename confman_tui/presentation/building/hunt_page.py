@@ -11,6 +11,7 @@ from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
 from confman_tui.presentation.page import NO_TABLE, Headline, Remark, ResultPage, Section, Table, TestCase, Tone
 from confman_tui.results.formatting import one_line
+from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.hunt.model import HuntTrial
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.wording import of_hunts as words
@@ -26,10 +27,11 @@ def hunt_page(result: HuntResult) -> ResultPage:
         badge = replace(badge, state=words.NO_VIOLATION)
     remarks = remarks_of(verdict.reasons, (), RemarkContext())
     remarks += (Remark(_KIND, "note", text) for text in _notes(result))
+    extent = words.extent_text(result)
     is_found = result.violation is not None
     return ResultPage(
         one_line(f"Hunt: {result.hunt.tested}", 200),
-        Headline(badge, words.extent_text(result)),
+        Headline(badge, extent, phrases=(HeadlineMetric(HeadlineTopic.OTHER, extent),) if extent else ()),
         intro=(words.tried_text(result),) if result.counted_trials and not is_found else (),
         **remark_fields(remarks),
         events=_happenings_section(result.shown_trial),

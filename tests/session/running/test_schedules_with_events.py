@@ -56,6 +56,7 @@ async def test_a_step_hits_the_node_of_an_earlier_one_and_a_fault_lasts_until_a_
     assert offsets(ended)[:3] == pytest.approx([1.0, 3.0, 3.0], abs=0.4)
 
 
+@pytest.mark.heavy
 async def test_an_event_that_does_not_happen_ends_the_fault_and_is_inconclusive():
     async with SimulatedCluster() as cluster:
         ended = await run_schedule(cluster, "pause follower @1s until election; end after recovery", "--wait 20")
@@ -64,6 +65,7 @@ async def test_an_event_that_does_not_happen_ends_the_fault_and_is_inconclusive(
     assert "no election was seen within 20 s" in ended.stderr
 
 
+@pytest.mark.heavy
 async def test_the_steps_after_an_event_that_does_not_happen_are_skipped_and_the_run_ends():
     async with SimulatedCluster() as cluster:
         ended = await run_schedule(cluster, "pause follower @1s; kill leader after election for 1s; end after 1h")
@@ -84,6 +86,7 @@ async def test_a_duration_that_cuts_a_wait_short_is_inconclusive():
     assert "the run ended while it waited for election" in ended.stderr
 
 
+@pytest.mark.heavy
 async def test_writes_that_never_resume_after_the_last_fault_fail_the_run():
     class Wedged(SimulatedCluster):
         def apply(self, kind, node):
@@ -91,7 +94,7 @@ async def test_writes_that_never_resume_after_the_last_fault_fail_the_run():
             self.writes_fail_until = float("inf")
 
     async with Wedged() as cluster:
-        ended = await run_schedule(cluster, "kill all after 10 writes for 1s; end after undo + 10 writes")
+        ended = await run_schedule(cluster, "kill all after 10 writes for 1s; end after undo + 10 writes", "--wait 15")
     verdict = ended.session.result.verdict
     assert (verdict.exit_code, verdict.main_reason) == (4, "writes did not resume")
 
@@ -117,6 +120,7 @@ async def test_the_guard_stays_on_a_cluster_of_the_user_even_on_loopback():
             await run_schedule(cluster, OVERLAP, "--no-quorum-guard --kill-cmd 'true {port}' --yes")
 
 
+@pytest.mark.heavy
 @pytest.mark.parametrize(("flags", "exit_code"), [("", 4), ("--no-quorum-guard", 0)])
 async def test_without_the_guard_the_time_to_recover_counts_from_the_last_fault(flags, exit_code):
     async with SimulatedCluster() as cluster:
