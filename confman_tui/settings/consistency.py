@@ -49,7 +49,7 @@ from confman_tui.systems import CONFMAN, ETCD
 
 _DEMO_FLAGS = ("etcd", *(name for name in BY_NAME if name.startswith("demo-")))
 _DRILL_FLAGS = ("rounds", "fault", "max-unavailable")
-_FLAGS_THAT_WRITE_DATA = (
+FLAGS_THAT_WRITE_DATA = (
     *("demo", "launch", "tier", "fresh", "workload", "locustfile", "payload", "payload-kind"),
     *("check-reads", "probe", "verify", "late", "entries"),
 )
@@ -111,7 +111,7 @@ def _restrict_to_read_only_scenarios(draft: SettingsDraft) -> None:
         return
     if not values["namespaces"]:
         raise UsageError("--read-only needs --namespace NAME, whose keys are read")
-    _refuse_flags(draft, _FLAGS_THAT_WRITE_DATA, "--read-only writes nothing, so leave {flag} out")
+    _refuse_flags(draft, FLAGS_THAT_WRITE_DATA, "--read-only writes nothing, so leave {flag} out")
     reading = tuple(name for name in scenarios.builtin_names() if scenarios.by_name(name).workload.read_only)
     writing = [name for name in values["scenario_names"] if name not in reading]
     if draft.given_as_flag("scenario") and writing:

@@ -11,7 +11,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.core.secret import remember
 from confman_tui.settings import values
 from confman_tui.settings.consistency import make_consistent
-from confman_tui.settings.options import SETTINGS, Settings
+from confman_tui.settings.options import BY_NAME, SETTINGS, Settings
 from confman_tui.settings.setting import BENCH, CLEAN, Setting
 from confman_tui.settings.setting_secrets import remember_secrets, shown_setting
 from confman_tui.settings.sources import settings_file
@@ -87,6 +87,9 @@ def resolve(
             raise UsageError(f"{draft.source_label(setting.name)}: {error}") from None
     make_consistent(draft)
     clean_tier = draft.values["tier"] if command == CLEAN and draft.given_as_flag("tier") else None
+    draft.values["overridden"] = frozenset(
+        name for name in flags if name in file.texts or environ.get(BY_NAME[name].env_variable or "")
+    )
     settings = Settings(command=command, words=arguments, keys=dict(file.keys), clean_tier=clean_tier, **draft.values)
     remember([settings.api_key, settings.password, settings.worker_token])
     return ResolvedSettings(settings, draft.origins, config_file)

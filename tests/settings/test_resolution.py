@@ -13,6 +13,7 @@ _SECRET = "s3cret-of-the-test"
 _DERIVED = {
     "demo_relay",
     "launch_spec",
+    "overridden",
     "command",
     "words",
     "keys",
@@ -200,6 +201,7 @@ _AS_THE_DEFAULT = {
     "config",
     "context",
     "from_env",
+    "overridden",
     "payload_steps",
 }
 """Fields of `Settings` that no text in `_TEXTS` changes."""

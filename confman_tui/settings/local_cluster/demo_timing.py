@@ -12,11 +12,15 @@ MIN_HEARTBEATS = 5
 """Minimum heartbeats per shortest election timeout; etcd refuses to start with fewer."""
 
 
+def default_heartbeat_ms(election_timeout_ms: int, *, on_etcd: bool) -> int:
+    return election_timeout_ms // 10 if on_etcd else min(100, election_timeout_ms // MIN_HEARTBEATS)
+
+
 def resolve_demo_timing(draft: SettingsDraft) -> None:
     """Replace the requested times by the effective ones. Raise UsageError if they allow no stable leader."""
     values, on_etcd = draft.values, draft.values["system"] == ETCD.facts.name
     low, high = values["demo_election_timeout_ms"]
-    heartbeat = values["demo_heartbeat_ms"] or (low // 10 if on_etcd else min(100, low // MIN_HEARTBEATS))
+    heartbeat = values["demo_heartbeat_ms"] or default_heartbeat_ms(low, on_etcd=on_etcd)
     if heartbeat * MIN_HEARTBEATS > low:
         raise UsageError(
             f"{draft.source_label('demo-heartbeat')}: {heartbeat} ms is too long for an election timeout of {low} ms; "

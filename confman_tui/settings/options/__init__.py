@@ -4,7 +4,7 @@ variables, file keys, ``--help`` and ``--print-config`` are all derived from the
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, fields, replace
+from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
 from typing import Any
 
@@ -44,6 +44,7 @@ _NOT_STORED = (
     "payload_given",
     "host_given",
     "wait_given",
+    "overridden",
     "launch_spec",
     "vary",
 )
@@ -77,6 +78,8 @@ class Settings(
     """Whether the user named ``--host``, even if with its default value."""
     wait_given: bool = False
     """Whether the user set ``--wait``, even if to its default value."""
+    overridden: frozenset[str] = field(default=frozenset(), compare=False)
+    """The names of the flags that replace a value from the environment or the settings file."""
 
     @property
     def election_wait_s(self) -> float:

@@ -1,0 +1,180 @@
+"""Turns settings back into a command line, wherever they came from. A new setting needs no change here."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import Any
+
+from confman_tui.core.secret import hide_in_output
+from confman_tui.core.text.secret_forms import shown_variable
+from confman_tui.settings import scenarios
+from confman_tui.settings.consistency import FLAGS_THAT_WRITE_DATA
+from confman_tui.settings.faults.injection import COMMAND_FLAGS, LINK_COMMAND_KINDS, FaultInjectionMethods
+from confman_tui.settings.faults.kinds import ROLLING_RESTART
+from confman_tui.settings.local_cluster.demo_timing import default_heartbeat_ms
+from confman_tui.settings.options import BY_NAME, SETTINGS, Settings
+from confman_tui.settings.scenarios import Scenario
+from confman_tui.settings.setting import BENCH, CAPACITY, DRILL, PROGRAM, SWEEP, Setting
+from confman_tui.settings.setting_secrets import shown_setting
+from confman_tui.systems import ETCD
+
+_OUTPUT_GROUPS = ("results", "dashboard")
+_LOCAL_CLUSTER_GROUP = BY_NAME["demo"].group
+_NEVER = ("scenario", "workload", "locustfile", "print-config", "demo-ports", "demo-data")
+"""The load is named separately. A repetition gets a new cluster, and leaves the user's ``--demo-data`` alone."""
+_OF_OWN_CLUSTERS = (
+    *("host", "nodes", "discover", "context", "config", "from-env", "allow-faults"),
+    *("user", "cert", "key", "ca-file", "tls-server-name", "insecure"),
+)
+
+
+def repeat_command(settings: Settings) -> tuple[str, ...]:
+    """Return the arguments of a headless command with these settings, from the program's name on. It has what differs
+    from the defaults, except for secrets and for how results are shown and saved."""
+    if settings.command in (DRILL, SWEEP):
+        settings = _without_series(settings)
+    words = [PROGRAM] if settings.command == BENCH else [PROGRAM, settings.command]
+    if settings.command in BY_NAME["headless"].commands:
+        words.append("--headless")
+    left_out = {*_NEVER, *_not_for_cluster(settings), *_not_for_load(settings)}
+    chosen = [setting for setting in SETTINGS if _may_matter(setting, settings) and setting.name not in left_out]
+    for setting in chosen:
+        words += _words_of(setting, settings) if setting.group == _LOCAL_CLUSTER_GROUP else ()
+    for scenario in _loads_of(settings):
+        words += _words_of_load(scenario, settings)
+    for setting in chosen:
+        words += _words_of(setting, settings) if setting.group != _LOCAL_CLUSTER_GROUP else ()
+    # a file's name may have bytes that JSON can't hold
+    return tuple(hide_in_output(os.fsencode(word).decode(errors="replace")) for word in words)
+
+
+def _may_matter(setting: Setting, settings: Settings) -> bool:
+    is_for_output = setting.group in _OUTPUT_GROUPS and setting.name != "full-history"
+    return settings.command in setting.commands and not (setting.secret or setting.env_only or is_for_output)
+
+
+def _without_series(settings: Settings) -> Settings:
+    """Drop a series that the dashboard's form has for its scenarios; a drill or sweep takes one value."""
+    return replace(settings, user_steps=(), rate_steps=(), payload_steps=())
+
+
+# -- settings that are without effect, and would be refused as flags
+
+
+def _not_for_cluster(settings: Settings) -> Iterator[str]:
+    if not settings.demo:
+        yield from (setting.name for setting in SETTINGS if setting.group == _LOCAL_CLUSTER_GROUP)
+        if not (settings.allow_faults or FaultInjectionMethods.from_settings(vars(settings)).injects_by_command):
+            yield "restart-cmd"
+        if not settings.cert_file:
+            yield "key"
+        return
+    yield from _OF_OWN_CLUSTERS
+    for_links = {f"{kind}-cmd" for kind in LINK_COMMAND_KINDS} if settings.launch_spec else set()
+    yield from {*COMMAND_FLAGS, "restart-cmd"} - for_links
+    if settings.launch_spec is not None:
+        yield from ("demo", "system", "etcd", "demo-fsync")
+    else:
+        yield "demo-fsync" if settings.system == ETCD.facts.name else "etcd"
+    if not settings.sets_raft_timing:
+        yield from ("demo-election-timeout", "demo-heartbeat")
+
+
+def _not_for_load(settings: Settings) -> Iterator[str]:
+    is_series = settings.user_steps or settings.rate_steps or settings.payload_steps
+    applies = {
+        ("rounds", "fault", "max-unavailable"): settings.command != BENCH,
+        ("max-rate", "entries"): settings.command != BENCH,
+        ("rounds",): settings.fault != ROLLING_RESTART,
+        ("step",): settings.command == CAPACITY or (is_series and settings.duration_s is None),
+        ("seed",): (settings.faults or "").startswith("random:"),
+        ("master-bind",): settings.workers or settings.expect_workers,
+        ("namespace",): settings.read_only,
+        FLAGS_THAT_WRITE_DATA: not settings.read_only,
+        ("rate", "expect-workers", "writes"): not any(load.workload.locustfile for load in _loads_of(settings)),
+    }
+    for names, is_applied in applies.items():
+        if not is_applied:
+            yield from names
+
+
+# -- the load
+
+
+def _loads_of(settings: Settings) -> tuple[Scenario, ...]:
+    if settings.command == DRILL:
+        return settings.custom_scenarios[:1]
+    if settings.command not in BY_NAME["scenario"].commands:
+        return ()
+    custom = {scenario.name: scenario for scenario in settings.custom_scenarios}
+    return tuple(custom.get(name) or scenarios.by_name(name) for name in settings.scenario_names)
+
+
+def _words_of_load(scenario: Scenario, settings: Settings) -> list[str]:
+    if scenario.workload.locustfile:
+        return _flag_and_value("--locustfile", scenario.workload.locustfile)
+    if settings.workload is None or scenario in (*scenarios.CATALOGUE, *scenarios.PRESETS):
+        return ["--scenario", scenario.name]
+    return _flag_and_value("--workload", settings.workload)
+
+
+# -- one setting
+
+
+def _words_of(setting: Setting, settings: Settings) -> list[str]:
+    """Return the flag with its value; nothing for a default, unless leaving that out would mean something else."""
+    value = getattr(settings, setting.field)
+    is_needed = setting.name in settings.overridden or getattr(settings, f"{setting.name}_given", False)
+    if setting.switch:
+        is_default = value == setting.parse(setting.default or "false")
+        return [] if is_default and not is_needed else [setting.flag if value else f"{setting.flag}=no"]
+    if setting.many:
+        return [word for item in value for word in _flag_and_value(setting.flag, _item_text(setting, item))]
+    text = settings.form_text(setting) if setting.editable else _text_of(setting, value)
+    if not text or (_is_default(setting, text, settings) and not is_needed):
+        return []
+    return _flag_and_value(setting.flag, shown_setting(setting.name, text))
+
+
+def _flag_and_value(flag: str, text: str) -> list[str]:
+    return [f"{flag}={text}"] if text.startswith("-") else [flag, text]
+
+
+def _item_text(setting: Setting, item: Any) -> str:
+    if isinstance(item, tuple):
+        name, value = item
+        return f"{name}={shown_variable(name, value)}"
+    return shown_setting(setting.name, _text_of(setting, item))
+
+
+def _text_of(setting: Setting, value: Any) -> str:
+    """Return the text that the setting's parser turns into this value; empty for None."""
+    if value is None:
+        return ""
+    if isinstance(value, float):
+        return f"{value:.9f}".rstrip("0").rstrip(".") + ("s" if setting.field.endswith("_s") else "")
+    if not isinstance(value, tuple):
+        return str(value)
+    if setting.metavar == "HOST:PORT":
+        host, port = value
+        return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+    return (", " if setting.listed else "-").join(_text_of(setting, item) for item in value)
+
+
+def _is_default(setting: Setting, text: str, settings: Settings) -> bool:
+    default = _default_of(setting, settings)
+    return default is not None and (text == default or setting.parse(text) == setting.parse(default))
+
+
+def _default_of(setting: Setting, settings: Settings) -> str | None:
+    """Return the default, which for the nodes that this program starts depends on their kind."""
+    is_etcd = settings.system == ETCD.facts.name
+    if setting.name == "demo-heartbeat":
+        return str(default_heartbeat_ms(settings.demo_election_timeout_ms[0], on_etcd=is_etcd))
+    if setting.name == "demo-election-timeout" and is_etcd and setting.default is not None:
+        return setting.default.partition("-")[0]
+    if setting.name == "demo-nodes" and settings.launch_spec is not None and settings.launch_spec.nodes:
+        return str(settings.launch_spec.nodes)
+    return setting.default
