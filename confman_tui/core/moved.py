@@ -209,7 +209,7 @@ demo.metrics > demo.raft.metrics: NodeMetrics>RaftMetrics
 demo.pending_writes > demo.raft.pending_writes: Done>CommitCallback
 demo.ports > launch.ports: choose>choose_ports taken>port_taken_error
 demo.prevote > demo.raft.prevote: ASK_AGAIN_S>RETRY_INTERVAL_S
-demo.processes > launch: Node>launch.node_processes.NodeProcess Processes>launch.node_processes.ProcessCluster
+demo.processes > launch: Node>launch.node_process.NodeProcess Processes>launch.node_processes.ProcessCluster
 demo.processes.etcd_links > launch.links.relayed_links: EtcdLinks>RelayedLinks Links>RelayedLinks
 demo.processes.etcd_node > launch.node_program
 demo.processes.supervisor > demo.supervisor

@@ -13,7 +13,9 @@ from confman_tui.demo.node_contract import Heal, Impair, Isolate, NodeCommand, N
 from confman_tui.demo.storage import upgrade
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.launch.data_folder import DataFolder
-from confman_tui.launch.node_processes import NodeProcess, ProcessCluster
+from confman_tui.launch.exit_codes import EXIT_DAMAGED
+from confman_tui.launch.node_process import NodeProcess
+from confman_tui.launch.node_processes import ProcessCluster
 
 COMPACT_AFTER = 10_000
 """The default number of log entries after which a node writes a snapshot and compacts its log."""
@@ -59,6 +61,12 @@ class DemoCluster(ProcessCluster):
         with contextlib.suppress(OSError):  # it has already ended, which `wait_ready` will notice
             process.send(options)
         return process
+
+    def _exit_reason(self, node: NodeProcess, code: int) -> str:
+        reason = super()._exit_reason(node, code)
+        if code == EXIT_DAMAGED and self.unsynced_losses and not self.fsync:
+            return f"{reason}; the demo cluster does not fsync without --demo-fsync"
+        return reason
 
     # -- faults of Raft links (NodeControl)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import NamedTuple, Protocol
 
@@ -99,6 +100,10 @@ class DemoControl(NodeControl, Protocol):
         """The folder of each node's data and log, by URL."""
 
     @property
+    def own_files(self) -> tuple[str, ...]:
+        """The files in a node's folder that this program writes. They may hold secrets."""
+
+    @property
     def marks(self) -> tuple[str, ...]:
         """Regular expressions for the log lines that are shown on a node's lane."""
 
@@ -118,6 +123,9 @@ class DemoControl(NodeControl, Protocol):
     def signal_together(self, nodes: Sequence[str], name: str) -> Sequence[FaultCommand | None]:
         """Send the signal ``name``, such as KILL, to all ``nodes`` before any is waited for. Return what `kill`,
         `terminate` or `pause` would for each."""
+
+    def paused_briefly(self, node: str, timeout_s: float) -> AbstractContextManager[bool]:
+        """Keep the node from writing, without a fault. Yield whether it has stopped within ``timeout_s``."""
 
     def start(self) -> None:
         """Start the nodes without waiting for them; raises UsageError if a port or the data folder is unusable."""

@@ -17,7 +17,7 @@ from confman_tui.core.child_process.start import KILL_TIMEOUT_S, ChildProcess, i
 from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.launch import process_tree
 from confman_tui.launch.data_folder import DataFolder
-from confman_tui.launch.node_processes import NodeProcess
+from confman_tui.launch.node_process import NodeProcess
 from confman_tui.launch.node_program import Program
 from confman_tui.launch.ports import HOST
 from confman_tui.launch.program_check import find_program

@@ -14,7 +14,7 @@ from typing import Literal
 from confman_tui.core.errors import UsageError
 from confman_tui.launch.launched import LaunchedCluster
 from confman_tui.launch.links.link_states import Entrance, RelayPlan
-from confman_tui.launch.node_processes import NodeProcess
+from confman_tui.launch.node_process import NodeProcess
 from confman_tui.systems.launch import LaunchSpec, etcd_launch
 from confman_tui.systems.placeholders import Command, Placeholders
 

@@ -11,7 +11,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.core.text.log_lines import LOG_FILE
 from confman_tui.launch.commands import CommandRunner
 from confman_tui.launch.node_exit import exit_reason, log_tail
-from confman_tui.launch.node_processes import NodeProcess
+from confman_tui.launch.node_process import NodeProcess
 from confman_tui.launch.readiness import accepts_connections
 from confman_tui.systems.launch import LaunchSpec
 from confman_tui.systems.placeholders import API_KEY_FILE, SETUP_FOLDER, Command, Placeholders

@@ -23,7 +23,7 @@ from confman_tui.launch.hooks import Hooks
 from confman_tui.launch.links.link_faults import RelayedCluster
 from confman_tui.launch.links.link_states import RelayPlan
 from confman_tui.launch.node_ports import NodePorts
-from confman_tui.launch.node_processes import NodeProcess
+from confman_tui.launch.node_process import NodeProcess
 from confman_tui.launch.program_check import likely_mistake
 from confman_tui.launch.readiness import accepts_connections, readiness_of
 from confman_tui.systems import SYSTEMS
@@ -75,6 +75,7 @@ class LaunchedCluster(RelayedCluster):
         self.own_files = (*self.own_files, *spec.files)
         self._api_key = api_key
         self._secret = secrets.token_hex(16)
+        self._strangers = process_tree.present_processes()
         self._rtt_ms = rtt_ms
         self._uses_relay = len(self._ports) > 1 and (relay or rtt_ms > 0) and supports_relay(spec)
         self._node_ports = NodePorts(spec, self._ports, relay=self._uses_relay)
@@ -204,7 +205,7 @@ class LaunchedCluster(RelayedCluster):
     # -- signals
 
     def _signal(self, nodes: Sequence[NodeProcess], number: int) -> list[list[psutil.Process]]:
-        return process_tree.signal_trees([(node.folder, node.group) for node in nodes], number)
+        return process_tree.signal_trees([(node.folder, node.group) for node in nodes], number, self._strangers)
 
     def _end(self, node: NodeProcess) -> None:
         self._hooks.on_end(node)

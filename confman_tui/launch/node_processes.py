@@ -9,8 +9,7 @@ import signal
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Literal, Self
 
@@ -30,43 +29,14 @@ from confman_tui.launch.data_folder import DataFolder, StorageUpgrade
 from confman_tui.launch.exit_codes import EXIT_DAMAGED, EXIT_PORT_TAKEN
 from confman_tui.launch.kept_logs import keep_logs
 from confman_tui.launch.node_exit import exit_reason, last_error, recovery_advice, short_exit_reason
+from confman_tui.launch.node_process import NodeProcess
 from confman_tui.launch.power_loss import PowerLoss, drop_unsynced
 from confman_tui.launch.process_tree import is_alive, stop_completely
 from confman_tui.launch.readiness import readiness_of
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import System
 
-
-@dataclass
-class NodeProcess:
-    """One node's process, and the faults injected into it."""
-
-    name: str
-    url: str
-    folder: Path
-    process: ChildProcess | None = None
-    paused: bool = False
-    isolated: bool = False
-    impaired: bool = False
-    """Whether the node's Raft links are delayed, lossy or partly cut."""
-    killed: bool = False
-    """Whether this program killed or stopped the process."""
-    exit_reported: bool = False
-    log_offset: int = 0
-    """The size of the log when the process was started."""
-    command_line: str = ""
-    """The launched program's command line, without secrets; empty for a demo node of Confman's kind."""
-    group: int | None = None
-    """The process group of a launched program, until all its processes are known to have ended."""
-
-    @property
-    def exit_code(self) -> int | None:
-        """None while the process runs, and before it is started."""
-        return self.process.poll() if self.process is not None else None
-
-    @property
-    def pid(self) -> int | None:
-        return self.process.pid if self.process is not None and self.process.poll() is None else None
+_FREEZE_TIMEOUT_S = 2.0
 
 
 class ProcessCluster:
@@ -82,7 +52,6 @@ class ProcessCluster:
     results_folder: Path | None = None
     """Where the nodes' logs are kept after a failed start or a crash; None: nowhere."""
     own_files: tuple[str, ...] = (LOG_FILE,)
-    """The files in a node's folder that this program writes. They may hold secrets."""
     issued_api_key = ""
     """The API key that the cluster's setup has created, if any."""
     _api_key = ""
@@ -328,14 +297,28 @@ class ProcessCluster:
             node.process.kill()
             node.process.end(0.0)
 
-    def _freeze(self, nodes: Sequence[NodeProcess]) -> bool:
+    def _freeze(self, nodes: Sequence[NodeProcess], timeout_s: float = _FREEZE_TIMEOUT_S) -> bool:
         """Pause all processes of the nodes, and wait until none can write any more; return False on timeout."""
 
         def send_sigstop() -> list[int]:
             others = [process.pid for tree in self._signal(nodes, signal.SIGSTOP) for process in tree]
             return [*others, *filter(None, (node.pid for node in nodes))]
 
-        return stop_completely(send_sigstop)
+        return stop_completely(send_sigstop, timeout_s)
+
+    @contextlib.contextmanager
+    def paused_briefly(self, node: str, timeout_s: float) -> Iterator[bool]:
+        with self._lock:
+            running = [found for found in self._nodes.values() if found.url == node and not found.paused]
+            began = time.monotonic()
+            self._signal(running, 0)
+            if time.monotonic() - began > timeout_s / 4:  # the search for its processes would prolong the pause
+                yield False
+                return
+            try:
+                yield self._freeze(running, timeout_s)
+            finally:
+                self._signal(running, signal.SIGCONT)
 
     def _kill(self, nodes: Sequence[NodeProcess]) -> None:
         """Kill the nodes and, with ``--lose-unsynced``, drop their unsynced data. No file is looked at while a node

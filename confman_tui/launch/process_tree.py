@@ -13,28 +13,49 @@ import psutil
 
 FOLDER_VARIABLE = "CONFMAN_TUI_NODE_DIR"
 """Holds the folder of the node that a process belongs to."""
-_STOP_TIMEOUT_S = 2.0
 _STOP_POLL_INTERVAL_S = 0.001
 _NOT_RUNNING = (psutil.STATUS_STOPPED, psutil.STATUS_TRACING_STOP, psutil.STATUS_ZOMBIE, psutil.STATUS_DEAD)
 
 
 def processes_of(folder: Path, group: int | None = None) -> list[psutil.Process]:
     """Return the live processes of the nodes in or below ``folder``, and those of the process ``group``."""
-    found = []
+    return _processes_of_trees([(folder, group)])[0]
+
+
+def present_processes() -> frozenset[tuple[int, int]]:
+    """Return (pid, process group) of all processes. None of them belongs to a node that starts later."""
+    found = set()
+    for pid in psutil.pids():
+        with suppress(OSError):
+            found.add((pid, os.getpgid(pid)))
+    return frozenset(found)
+
+
+def _processes_of_trees(
+    trees: Sequence[tuple[Path, int | None]], strangers: Collection[tuple[int, int]] = ()
+) -> list[list[psutil.Process]]:
+    """Look at each process of the machine once. Under load that is slow, as each system call gives up the GIL."""
+    found: list[list[psutil.Process]] = [[] for _ in trees]
     for pid in psutil.pids():
         with suppress(psutil.Error, OSError):
+            own_group = os.getpgid(pid)  # 0 for a thread of the kernel
+            is_in_a_group = any(own_group == group for _, group in trees)
+            if not is_in_a_group and (not own_group or (pid, own_group) in strangers):
+                continue
             process = psutil.Process(pid)
-            if (os.getpgid(pid) == group or _belongs_to(process, folder)) and is_alive(process):
-                found.append(process)
+            own_folder = None if is_in_a_group else _folder_of(process)
+            for processes, (folder, group) in zip(found, trees, strict=True):
+                if (own_group == group or (own_folder and own_folder.is_relative_to(folder))) and is_alive(process):
+                    processes.append(process)
     return found
 
 
-def _belongs_to(process: psutil.Process, folder: Path) -> bool:
+def _folder_of(process: psutil.Process) -> Path | None:
     try:
-        own = process.environ().get(FOLDER_VARIABLE)
+        folder = process.environ().get(FOLDER_VARIABLE)
     except SystemError:  # psutil on macOS, for a process that may not be read or is exiting
-        return False
-    return own is not None and Path(own).is_relative_to(folder)
+        return None
+    return None if folder is None else Path(folder)
 
 
 def is_alive(process: psutil.Process) -> bool:
@@ -49,13 +70,16 @@ def signal_all(folder: Path, group: int | None, number: int) -> list[psutil.Proc
     return signal_trees([(folder, group)], number)[0]
 
 
-def signal_trees(trees: Sequence[tuple[Path, int | None]], number: int) -> list[list[psutil.Process]]:
-    """Do `signal_all` for several folders and groups. All groups get the signal before the slow search for others."""
+def signal_trees(
+    trees: Sequence[tuple[Path, int | None]], number: int, strangers: Collection[tuple[int, int]] = ()
+) -> list[list[psutil.Process]]:
+    """Do `signal_all` for several folders and groups. All groups get the signal before the slow search for others,
+    which skips ``strangers``: the `present_processes` of before the nodes' start."""
     for _, group in trees:
         if group is not None:
             with suppress(OSError):
                 os.killpg(group, number)
-    found = [processes_of(folder, group) for folder, group in trees]
+    found = _processes_of_trees(trees, strangers)
     for processes, (_, group) in zip(found, trees, strict=True):
         for process in processes:
             with suppress(psutil.Error, OSError):
@@ -64,10 +88,10 @@ def signal_trees(trees: Sequence[tuple[Path, int | None]], number: int) -> list[
     return found
 
 
-def stop_completely(send_sigstop: Callable[[], Collection[int]]) -> bool:
+def stop_completely(send_sigstop: Callable[[], Collection[int]], timeout_s: float) -> bool:
     """Call ``send_sigstop``, which returns the pids that it has signalled, until every thread of these has stopped and
     no new process has appeared. Return False on timeout: a thread stops only when its disk I/O has ended."""
-    deadline = time.monotonic() + _STOP_TIMEOUT_S
+    deadline = time.monotonic() + timeout_s
     stopped: set[int] = set()
     while not (pids := set(send_sigstop())) <= stopped:
         while not all(map(_has_stopped, pids)):

@@ -6,8 +6,10 @@ and nothing outside the folder is read or written.
 
 from __future__ import annotations
 
+import errno
 import os
 import stat
+import sys
 from pathlib import Path
 
 _SAFE_OPEN_FLAGS = os.O_NOFOLLOW | os.O_CLOEXEC | os.O_NONBLOCK
@@ -43,6 +45,16 @@ def read_regular_file(path: Path, limit: int | None = None) -> bytes:
     """Return the file's content, at most ``limit`` bytes. Raises like `open_regular_file`."""
     with os.fdopen(open_regular_file(path, os.O_RDONLY), "rb") as file:
         return file.read() if limit is None else file.read(limit)
+
+
+def next_data(fd: int, offset: int) -> int:
+    """Skip holes and reserved space, of which etcd has 128 MB. Return an offset beyond any file if no data follows."""
+    try:
+        return os.lseek(fd, offset, os.SEEK_DATA)
+    except OSError as error:
+        if error.errno != errno.ENXIO:
+            raise
+        return sys.maxsize
 
 
 def create(path: Path, flags: int = 0) -> int:

@@ -6,7 +6,6 @@ written. An overwrite of a block that is on the disk does not show.
 
 from __future__ import annotations
 
-import errno
 import fcntl
 import os
 import struct
@@ -61,7 +60,7 @@ def zero_ranges(fd: int, ranges: Iterable[range]) -> int:
     lost_bytes = 0
     for unsynced in ranges:
         offset = unsynced.start
-        while (offset := _next_data(fd, offset)) < unsynced.stop:
+        while (offset := disk.next_data(fd, offset)) < unsynced.stop:
             chunk = os.pread(fd, min(_CHUNK_BYTES, unsynced.stop - offset), offset)
             if chunk != bytes(len(chunk)):
                 used = len(chunk.rstrip(b"\0"))
@@ -71,16 +70,6 @@ def zero_ranges(fd: int, ranges: Iterable[range]) -> int:
                 lost_bytes += used - unused
             offset += _CHUNK_BYTES
     return lost_bytes
-
-
-def _next_data(fd: int, offset: int) -> int:
-    """Skip reserved space, of which etcd has 128 MB. Return an offset beyond any file if no data follows."""
-    try:
-        return os.lseek(fd, offset, os.SEEK_DATA)
-    except OSError as error:
-        if error.errno != errno.ENXIO:
-            raise
-        return sys.maxsize
 
 
 def why_unsynced_data_is_unknown(folder: Path | None = None) -> str:

@@ -47,6 +47,7 @@ class SimulatedCluster(ClusterModel):
 
     urls = NODES
     marks = ()
+    own_files = ()
     issued_api_key = ""
     results_folder = None
     before_stop = None

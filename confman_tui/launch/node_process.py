@@ -1,0 +1,40 @@
+"""The state of one node of a demo or launched cluster."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+
+from confman_tui.core.child_process.start import ChildProcess
+
+
+@dataclass
+class NodeProcess:
+    """One node's process, and the faults injected into it."""
+
+    name: str
+    url: str
+    folder: Path
+    process: ChildProcess | None = None
+    paused: bool = False
+    isolated: bool = False
+    impaired: bool = False
+    """Whether the node's Raft links are delayed, lossy or partly cut."""
+    killed: bool = False
+    """Whether this program killed or stopped the process."""
+    exit_reported: bool = False
+    log_offset: int = 0
+    """The size of the log when the process was started."""
+    command_line: str = ""
+    """The launched program's command line, without secrets; empty for a demo node of Confman's kind."""
+    group: int | None = None
+    """The process group of a launched program, until all its processes are known to have ended."""
+
+    @property
+    def exit_code(self) -> int | None:
+        """None while the process runs, and before it is started."""
+        return self.process.poll() if self.process is not None else None
+
+    @property
+    def pid(self) -> int | None:
+        return self.process.pid if self.process is not None and self.process.poll() is None else None
