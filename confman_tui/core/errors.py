@@ -63,6 +63,8 @@ EXIT_ORDER = (
     *(EXIT_GENERATOR_BOUND, EXIT_NO_SUCCESS, EXIT_DATA_LEFT_BEHIND),
 )
 """If several exit codes apply, the first in this order is used."""
+FAILURES_OF_NODES = (EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE, EXIT_UNAVAILABLE)
+"""The exit codes for data that was lost or read wrongly, and for nodes that crashed or did not recover."""
 
 
 class Reason(StrEnum):
@@ -106,6 +108,7 @@ class Reason(StrEnum):
     LATE_CHECK_CUT_SHORT = "late check cut short"
     KEYS_LEFT_BEHIND = "keys left behind"
     FAULT_NOT_UNDONE = "fault not undone"
+    FSYNC_NOT_TESTED = "fsync not tested"
     UNHEALTHY = "unhealthy"
     ERROR = "error"
 

@@ -75,6 +75,20 @@ class StatementKind(StrEnum):
     RECOVERY = auto()
     MORE_INCIDENTS = auto()
 
+    # the files of demo and launched nodes
+    UNSYNCED_DATA_KEPT = auto()
+    UNSYNCED_DATA_LOST = auto()
+    UNSYNCED_DATA_NOT_DROPPED = auto()
+    NODE_LOST_DATA = auto()
+    FILE_LOST_DATA = auto()
+    MORE_FILES_LOST_DATA = auto()
+    NOTHING_WRITTEN = auto()
+    DEMO_WITHOUT_FSYNC = auto()
+    NODE_DATA_KEPT = auto()
+    NODE_DATA_CHANGING = auto()
+    NODE_DATA_TOO_LARGE = auto()
+    NODE_DATA_NOT_KEPT = auto()
+
     # a run, a drill, a series or the command
     THRESHOLD = auto()
     NO_SUCCESS = auto()

@@ -27,6 +27,7 @@ STATUS_MARKS: dict[Status, tuple[str, Tone]] = {
     "passed": ("✓", "good"),
 }
 """The glyph and tone of each status, from worst to best."""
+REPEAT_TITLE = "To repeat it"
 
 
 @dataclass(frozen=True, slots=True)
@@ -180,6 +181,8 @@ class ResultPage:
     notes: tuple[Remark, ...] = ()
     """What is worth knowing, but does not affect the verdict."""
     passed_checks: tuple[Remark, ...] = ()
+    repeat_commands: tuple[str, ...] = ()
+    """For each run that failed, the line for a shell that repeats it. It is never wrapped or cut."""
     events: Section = Section(NO_TABLE)
     sections: tuple[Section, ...] = ()
     graphs: tuple[Graph, ...] = ()

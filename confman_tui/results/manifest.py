@@ -54,6 +54,8 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
     """The simulated round-trip time between the demo cluster's nodes."""
     relay: bool = False
     """Whether the demo etcd cluster's Raft traffic went through the proxy that injects network faults."""
+    lose_unsynced: bool = False
+    """Whether killed nodes lost their unsynced data (``--lose-unsynced``)."""
     server_version: str = ""
     system: str = "Confman"
     consistency: str = ""

@@ -270,6 +270,10 @@ class ScenarioResult(UsedParameters):
     """The nodes that were out of service, over all repeats."""
     caveat: str = ""
     """The part of ``note`` that no finding has, such as that the run was stopped to spare the cluster's quota."""
+    reproduce: tuple[str, ...] = ()
+    """The arguments of the command that repeats the run; empty in early versions."""
+    node_data: str = ""
+    """The folder in which the nodes' data was kept after a failure; empty if it was not."""
     parts: tuple[ScenarioResult, ...] = ()
     """Each repeat's own result, from which the verdict follows; the other fields only give their totals. Empty for one
     run, and for the repeats that releases up to 0.6.0 saved."""

@@ -8,10 +8,15 @@ from dataclasses import replace
 from confman_tui.history.finding import Finding
 from confman_tui.history.statement import Statement
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
-from confman_tui.wording import of_checks, of_cluster, of_runs
+from confman_tui.wording import of_checks, of_cluster, of_node_data, of_runs
 from confman_tui.wording.base import Wording
 
-WORDINGS: dict[str, Wording] = {**of_checks.WORDINGS, **of_cluster.WORDINGS, **of_runs.WORDINGS}
+WORDINGS: dict[str, Wording] = {
+    **of_checks.WORDINGS,
+    **of_cluster.WORDINGS,
+    **of_node_data.WORDINGS,
+    **of_runs.WORDINGS,
+}
 _MALFORMED = (KeyError, IndexError, TypeError, ValueError, AttributeError)
 """What a saved statement raises that is damaged, or of a kind that only a later version knows."""
 

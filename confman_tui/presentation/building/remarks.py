@@ -10,7 +10,7 @@ from typing import Any
 from confman_tui.checks.client_stall import CHECK as STALL
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
-from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, Reason
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, FAILURES_OF_NODES, Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import StatementKind
 from confman_tui.presentation.building.advice import kind_and_advice, report_command
@@ -138,11 +138,19 @@ def _advice_for_run(reason: VerdictReason, run: ScenarioResult | None) -> str:
     finding = reason.finding
     if finding.kind == StatementKind.GENERATOR_BOUND and (remedy := finding.statements[0].values.get("advice")):
         return f"try {remedy}"
+    is_of_nodes = reason.code in FAILURES_OF_NODES or reason.word == Reason.NODE_CRASHED
+    if run is not None and is_of_nodes and _has_failed_without_fsync(run):
+        return "add --demo-fsync: without it, the demo cluster does not survive --lose-unsynced"
     if run is not None and reason.word == Reason.STOPPED_EARLY and run.caveat:
         return "remove the cause that the note names, or run for less time"
     if run is not None and reason.word == Reason.THRESHOLD_FAILED and run.run_id:
         return f"look at the graphs of `{report_command(run)}`"
     return ""
+
+
+def _has_failed_without_fsync(run: ScenarioResult) -> bool:
+    statements = (statement for finding in run.findings for statement in finding.statements)
+    return any(statement.kind == StatementKind.DEMO_WITHOUT_FSYNC for statement in statements)
 
 
 def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Remark]:

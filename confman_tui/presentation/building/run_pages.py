@@ -7,7 +7,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from confman_tui.core.errors import Reason
+from confman_tui.core.errors import EXIT_INTERRUPTED, Reason
+from confman_tui.core.text.shell_line import shell_line
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline, series_headline
 from confman_tui.presentation.building.remarks import RemarkContext, of_run, remark_fields, remarks_of, run_notes
 from confman_tui.presentation.building.tiles import split_acknowledged
@@ -67,6 +68,7 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
         ", ".join(labels),
         scenarios_headline(results, labels=labels),
         **_shared_fields(remarks, sections, results, measurement_notes(results, names)),
+        repeat_commands=_repeat_commands(results),
         events=events_section(events, names),
         graphs=() if several else latency_graphs(results[0].outcome),
     )
@@ -101,6 +103,7 @@ def drill_page(drill: DrillEnded) -> ResultPage:
         "rolling restart" if drill.is_rolling_restart else "election drill",
         headline_of(drill),
         **_shared_fields(remarks, sections, loads, [*unserved, *measurement_notes(loads, names)]),
+        repeat_commands=_repeat_commands([drill]),
         events=Section(events_section(events, names).table),
         graphs=latency_graphs(load.outcome) if load is not None else (),
     )
@@ -142,8 +145,19 @@ def series_page(series: RunSeries) -> ResultPage:
         one_line(series.title, 120),
         series_headline(series),
         **_shared_fields(remarks, sections, series.results, caveats),
+        repeat_commands=_repeat_commands(series.results),
         graphs=tuple(series_graphs(series)),
     )
+
+
+def _repeat_commands(results: Iterable[ScenarioResult | DrillEnded]) -> tuple[str, ...]:
+    """Return the command of each result that has failed by more than an interruption."""
+    failed: list[ScenarioResult] = []
+    for result in results:
+        for part in runs_in(result) if isinstance(result, ScenarioResult) else [result]:
+            if any(reason.code != EXIT_INTERRUPTED for reason in verdict_of(part).failures):
+                failed += runs_in(part)
+    return tuple(dict.fromkeys(shell_line(run.reproduce) for run in failed if run.reproduce))
 
 
 def _first_start(result: ScenarioResult) -> float:

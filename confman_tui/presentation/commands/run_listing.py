@@ -173,6 +173,7 @@ def run_details_table(run: StoredRun) -> Table:
         f"launched from {cluster.launch}" if cluster.launch else "demo cluster" if cluster.demo else cluster.context,
         *cluster.launch_env,
         fsync,
+        "kills lose unsynced data" if cluster.lose_unsynced else "",
         timing_text(cluster.election_timeout_ms, cluster.heartbeat_ms, cluster.rtt_ms),
         f"{cluster.system} {cluster.server_version}".strip(),
         *cluster.nodes,

@@ -68,6 +68,7 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
         "objective": lambda run: run.objective or "none",
         "--protocol": lambda run: run.protocol,
         "--faults": lambda run: run.faults or "none",
+        "--lose-unsynced": lambda run: _on_off_text(run.cluster.lose_unsynced),
         "watch": lambda run: polling_text(one.poll_s, one.alert_s, one.probe_s) if (one := run.watch) else None,
         "--consistency": lambda run: run.cluster.consistency if run.reads else None,
         "machine's cores": lambda run: None if run.machine.cores is None else f"{run.machine.cores}",

@@ -84,6 +84,7 @@ def repeated(parts: Sequence[ScenarioResult]) -> ScenarioResult:
         trend=next((part.trend for part in backwards if part.trend), None),
         note=last.note or next((part.note for part in backwards if part.trend), ""),
         outcome=replace(last.outcome, invalid=next(filter(None, (part.outcome.invalid for part in backwards)), "")),
+        node_data=next((part.node_data for part in backwards if part.node_data), ""),
         thresholds=reduce(merge_worst_results, (part.thresholds for part in parts)),
     )
 

@@ -14,8 +14,10 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
 from confman_tui.core.secret import known_secrets
 from confman_tui.faults.control import DemoControl, EndedNode
+from confman_tui.faults.unsynced_report import kill_statement, untested_statements
 from confman_tui.observer.node_reader import NodeReading, ReaderCommand, ReaderOptions
 from confman_tui.session.events import Level, NodesSampled, NoticeGiven, Sink
+from confman_tui.wording.finding_text import statement_text
 
 EXIT_POLL_INTERVAL_S = 0.2
 READING_TIMEOUT_S = 5.0
@@ -39,6 +41,7 @@ class NodeMonitor:
         self._reader: tuple[ChildProcess, MessagePipe] | None = None
         self._task: asyncio.Task[None] | None = None
         self._pids: dict[str, int] = {}
+        self._reported_losses = len(nodes.unsynced_losses)
         self._request = 0
         self._request_done = asyncio.Event()
 
@@ -83,6 +86,7 @@ class NodeMonitor:
     async def _watch_processes(self) -> None:
         while True:
             ended, pids = await asyncio.to_thread(lambda: (self._nodes.take_ended(), dict(self._nodes.pids)))
+            self._report_unsynced_losses()
             self._report(ended)
             if pids != self._pids:
                 self._pids = pids
@@ -96,6 +100,16 @@ class NodeMonitor:
             self.crashes.append((at, crash))
             self._emit(NoticeGiven(Level.ERROR, crash.explanation, at, node=crash.node, word=crash.short_reason))
             self._on_crash(crash)
+
+    def _report_unsynced_losses(self) -> None:
+        """Tell of each kill at once, since one from a key may belong to no run's result."""
+        losses = self._nodes.unsynced_losses[self._reported_losses :]
+        self._reported_losses += len(losses)
+        for loss in losses:
+            for statement in untested_statements([loss]):
+                self._emit(NoticeGiven(Level.WARNING, statement_text(statement), loss.at, statement=statement))
+            statement = kill_statement(loss)
+            self._emit(NoticeGiven(Level.INFO, statement_text(statement), loss.at, statement=statement))
 
     def _on_reading(self, reading: NodeReading) -> None:
         self._emit(NodesSampled(reading.at, reading.usage, reading.lines, reading.skipped_lines))

@@ -29,6 +29,7 @@ from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.events import CheckEnded, Phase
 from confman_tui.session.running.claim_check import check_claim
+from confman_tui.session.running.failure_details import with_failure_details
 from confman_tui.session.running.fault_scheduler import wait_for_recovery
 from confman_tui.session.running.locustfiles import finding_on_locustfile
 from confman_tui.session.running.write_check import verify_run
@@ -99,7 +100,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
     for finding in findings:
         session.emit(CheckEnded(run.name, finding))
     run.findings += findings
-    return run.build_result(
+    result = run.build_result(
         verification,
         cluster.dataset.registry_files,
         reads_verdict=reads,
@@ -107,6 +108,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
         # quitting the dashboard stops a run as its key does
         interrupted=session.interrupted and not session.interactive,
     )
+    return await with_failure_details(session, run, result)
 
 
 async def _conclude_local_nodes(session: Session, run: ScenarioRun, started: float) -> list[Finding]:

@@ -24,6 +24,7 @@ from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Event, LateWritesFound, Phase, PhaseChanged, RunAmended
 from confman_tui.session.result_tree import ResultTree
+from confman_tui.session.saving.node_data import with_note_on_late_failure
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.saving.run_saver import RunSaver
 from confman_tui.wording.verdicts import late_phantoms_text
@@ -118,6 +119,8 @@ class LateWriteCheck:
             text = late_phantoms_text(run.name, keys)
             session.tree.add_finding(Finding.of_reason(EXIT_DATA_LOSS, Reason.LATE_PHANTOMS, text))
             return
+        if self._cluster.demo is not None and session.saver.node_data.is_enabled:
+            result = with_note_on_late_failure(result)
         result = amended_by_late_writes(result, keys)
         run.writer.save_scenario(result)
         holder = session.tree.amend(result)

@@ -30,6 +30,7 @@ from confman_tui.results.verdict import Verdict
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.event_log.recording import Recording, StateEvents
 from confman_tui.session.events import Event, Level, Phase, PhaseChanged, ScenarioEnded
+from confman_tui.session.saving.node_data import NodeDataKeeper
 from confman_tui.session.saving.run_recorder import ScenarioRun, saved_parameters_of
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.schedule import format_schedule
@@ -64,6 +65,8 @@ class RunSaver:
     def __init__(self, session: SavingSession) -> None:
         self.run_fields: Mapping[str, Any] = {}
         """Manifest fields for every run of this session, such as the experiment that it is a sample of."""
+        self.node_data = NodeDataKeeper()
+        """Keeps the nodes' data after a failed run, unless its ``is_enabled`` is cleared."""
         self._session = session
         self._environment: RunEnvironment | None = None
         self._latest_state_events = StateEvents()
@@ -130,6 +133,10 @@ class RunSaver:
             self._update_manifest(recording.folder, ended=self._session.clock())
 
     # -- series
+
+    @property
+    def is_in_sweep(self) -> bool:
+        return self._series_recording is not None and self._series_recording.folder.manifest.kind == "sweep"
 
     def begin_series(self, series: RunSeries, settings: Settings, fields: Mapping[str, Any] | None = None) -> str:
         """Create a series' folder, adding ``fields`` to its manifest; return its ID, or "" on failure. Later runs are
@@ -270,6 +277,7 @@ def manifest_for(
             heartbeat_ms=settings.demo_heartbeat_ms if cluster.demo and settings.sets_raft_timing else None,
             rtt_ms=settings.demo_rtt_ms if cluster.demo is not None else 0,
             relay=cluster.demo is not None and settings.demo_relay,
+            lose_unsynced=cluster.demo is not None and settings.lose_unsynced,
             election_timeout_ms=settings.demo_election_timeout_ms
             if cluster.demo and settings.sets_raft_timing
             else None,

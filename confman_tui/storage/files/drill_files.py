@@ -80,6 +80,8 @@ def drill_document(
         **copied_fields(drill.load_totals, "requests", "failures", "client_stall_s", "stalled_users"),
         "verdict": drill_sentence(drill),
         "stopped": drill.stopped,
+        "reproduce": [] if drill.load is None else list(drill.load.reproduce),
+        "node_data": "" if drill.load is None else drill.load.node_data,
         "spread": distributions(drill.rounds),
         "verification": verification_document(
             verification if verification is not None and verification.asked else None

@@ -71,7 +71,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "reads_verdict": reads_document(result.reads_verdict),
         **copied_fields(result, "files", "tier", "workload", "protocol", "fsync", *USED_PARAMETERS),
         **copied_fields(result, "request_timeout_s", "fault_schedule", "note", "run_id", "written_bytes"),
-        **copied_fields(result, "strict", "strict_reads", "remarks", "node_names", "caveat"),
+        **copied_fields(result, "strict", "strict_reads", "remarks", "node_names", "caveat", "reproduce", "node_data"),
         "troubles": to_json([saved_reason_of(finding) for finding in troubles_of(result)]),
         "longest_failure_s": rounded(result.longest_failure_s, 3),
         **copied_fields(outcome, "reads_ok", "writes_ok", "per_node", "error_texts", "error_causes", "stopped_early"),

@@ -26,6 +26,7 @@ from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.errors import ExitReason
 from confman_tui.faults.report import faults_finding
+from confman_tui.faults.unsynced_report import unsynced_finding
 from confman_tui.history import jepsen
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
@@ -200,6 +201,7 @@ def _findings() -> Samples:
     assert len(found) == len(CHECKS), "a check has no operations in this history"
     others = (
         faults_finding([], ["skipped"], [], str),
+        unsynced_finding([]),
         stall_finding(ClientStall(1.0, 1)),
         truncation_finding(FindingStatus.WARNING),
         unobserved_finding([full(Unobserved, node="")], 1.0),
