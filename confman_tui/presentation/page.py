@@ -183,6 +183,7 @@ class ResultPage:
     passed_checks: tuple[Remark, ...] = ()
     repeat_commands: tuple[str, ...] = ()
     """For each run that failed, the line for a shell that repeats it. It is never wrapped or cut."""
+    repeat_title: str = REPEAT_TITLE
     events: Section = Section(NO_TABLE)
     sections: tuple[Section, ...] = ()
     graphs: tuple[Graph, ...] = ()

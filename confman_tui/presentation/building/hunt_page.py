@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator
 from dataclasses import replace
 
+from confman_tui.core.text.shell_line import shell_line
 from confman_tui.presentation.building.ci_cases import cases_of_failures, verdict_properties
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
@@ -36,7 +36,8 @@ def hunt_page(result: HuntResult) -> ResultPage:
         **remark_fields(remarks),
         events=_happenings_section(result.shown_trial),
         sections=(Section(trials_table(result), NO_TABLE, "wide"),),
-        footer=(words.shrinking_text(result), shlex.join(result.reproduce)) if is_found else (),
+        repeat_commands=(shell_line(result.reproduce),) if is_found else (),
+        repeat_title=words.shrinking_text(result),
         id=one_line(result.run_id, 120),
         test_cases=_test_cases(result),
         properties=(*verdict_properties(verdict), ("answer", words.answer_text(result))),
@@ -45,19 +46,20 @@ def hunt_page(result: HuntResult) -> ResultPage:
 
 def _notes(result: HuntResult) -> Iterator[str]:
     hunt = result.hunt
-    if result.violation is not None:
-        if hunt.smallest is not None and hunt.smallest.lose_unsynced:
-            if hunt.is_demo_without_fsync:
-                yield "the demo cluster does not fsync; it does with --demo-fsync"
-            else:
-                yield "if the store does not promise to fsync, --lose-unsynced=no leaves such patterns out"
+    if (shown := result.shown_trial) is not None:
+        yield from shown.notes
+        if shown.setup.lose_unsynced and not hunt.is_demo:
+            yield "if the store does not promise to fsync, --lose-unsynced=no leaves such patterns out"
+        found = hunt.finding_trial
+        if not shown.kept_data and found is not None and found.kept_data:
+            yield f"the nodes' data of trial {found.number} is in {found.kept_data}"
         return
     if not result.counted_trials:
         return
     yield from (group.why for group in hunt.left_out if group.is_by_request)
     if hunt.allowed_staleness:
         yield f"stale reads are no violation: {hunt.allowed_staleness}"
-    yield from dict.fromkeys(text for trial in result.counted_trials for text in trial.blind_spots)
+    yield from dict.fromkeys(text for trial in result.counted_trials for text in trial.notes)
 
 
 def _happenings_section(trial: HuntTrial | None) -> Section:
@@ -93,7 +95,7 @@ def _test_cases(result: HuntResult) -> tuple[TestCase, ...]:
     """Return a case for the hunt, and one for each named pattern, which is skipped unless a trial of it counts."""
     failures = cases_of_failures(_KIND, result.verdict.reasons)
     if result.violation is not None:
-        details = (*failures[0].details, words.shrinking_text(result), shlex.join(result.reproduce))
+        details = (*failures[0].details, words.shrinking_text(result), shell_line(result.reproduce))
         failures[0] = replace(failures[0], name="no violation", details=details)
     cases = failures or [TestCase(_KIND, "no violation", message=words.tried_text(result))]
     found = result.hunt.finding_trial

@@ -18,7 +18,7 @@ from markupsafe import Markup
 from confman_tui import __version__
 from confman_tui.presentation.html.drawing import LEFT, WIDTH, SvgChart, draw_graph, draw_swimlanes
 from confman_tui.presentation.html.evidence import evidence_chart
-from confman_tui.presentation.page import REPEAT_TITLE, ResultPage
+from confman_tui.presentation.page import ResultPage
 
 _ASSET_FOLDER = "page"
 
@@ -53,7 +53,6 @@ def render_html(pages: Sequence[ResultPage]) -> str:
             pages=[_drawn(page, f"run-{number}") for number, page in enumerate(pages, 1)],
             draw=lambda graph: draw_graph(graph, 230 if graph.y.log or graph.y.unit else 140),
             draw_evidence=evidence_chart,
-            repeat_title=REPEAT_TITLE,
             version=__version__,
             made=time.strftime("%Y-%m-%d %H:%M"),
         )

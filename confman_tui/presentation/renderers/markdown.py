@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from confman_tui import __version__
-from confman_tui.presentation.page import REPEAT_TITLE, Remark, ResultPage, Section, Table, Tile, Tone
+from confman_tui.presentation.page import Remark, ResultPage, Section, Table, Tile, Tone
 
 MAX_BYTES = 64 * 1024 - 512
 """The size at which the rendered report is cut off."""
@@ -52,17 +52,17 @@ def _page_blocks(page: ResultPage, max_rows: int) -> list[str]:
         *map(escape_markdown, page.intro),
         "\n".join(["| | | |", "|---|--:|---|", *tiles]) if tiles else "",
         "\n".join(_remark(one, max_rows) for one in page.remarks),
-        _repeat_block(page.repeat_commands),
+        _repeat_block(page.repeat_title, page.repeat_commands),
         *sections[False],
         "\n".join(["### Caveats\n", *_items(page.caveats, max_rows)]) if page.caveats else "",
         setup and f"<details><summary>How it was measured</summary>\n\n{setup}\n\n</details>",
     ]
 
 
-def _repeat_block(commands: Sequence[str]) -> str:
+def _repeat_block(title: str, commands: Sequence[str]) -> str:
     """Render the commands as an indented code block, which no text within a line can end."""
     lines = "\n".join(f"    {command}" for command in commands)
-    return f"### {REPEAT_TITLE}\n\n{lines}" if commands else ""
+    return f"### {title}\n\n{lines}" if commands else ""
 
 
 def _tile_row(tile: Tile) -> str:

@@ -8,7 +8,6 @@ from math import ceil
 from textwrap import wrap
 
 from confman_tui.presentation.page import (
-    REPEAT_TITLE,
     Evidence,
     Headline,
     Remark,
@@ -35,7 +34,7 @@ def render_text(pages: Iterable[ResultPage], terminal: Terminal | None = None) -
         problems = [line for text in page.file_problems for line in paragraph(text, width, "warn", "▲ ")]
         head = head_lines(page.head, width) if terminal else paragraph(page.head.sentence, width, hang="    ")
         head += [line for text in page.intro for line in paragraph(text, width, hang="    ")]
-        blocks += [problems, head, remark_lines(page.remarks, width), repeat_lines(page)]
+        blocks += [problems, head, remark_lines(page.remarks, width), repeat_lines(page, width)]
         blocks += [section_lines(one, width) for one in (*page.sections, page.events) if one.place != "setup"]
         # the footer is never wrapped, so that its path can be copied
         footer: list[StyledLine] = [[(" · ".join(page.footer), "dim")]] if page.footer else []
@@ -104,10 +103,10 @@ def remark_lines(remarks: Iterable[Remark], width: int) -> list[StyledLine]:
     return lines
 
 
-def repeat_lines(page: ResultPage) -> list[StyledLine]:
+def repeat_lines(page: ResultPage, width: int) -> list[StyledLine]:
     """Return the commands that repeat the failed runs, unwrapped, so that they can be copied."""
     commands: list[StyledLine] = [[(command, "plain")] for command in page.repeat_commands]
-    return [[(REPEAT_TITLE, "title")], *commands] if commands else []
+    return [*paragraph(page.repeat_title, width, "title"), *commands] if commands else []
 
 
 def evidence_chart_lines(evidence: Evidence, width: int) -> list[tuple[str, bool]]:

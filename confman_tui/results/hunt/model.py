@@ -65,8 +65,8 @@ class HuntTrial(msgspec.Struct, frozen=True, kw_only=True):
     """The worst first."""
     why_not_counted: str = ""
     """Why the trial shows nothing; empty if it counts."""
-    blind_spots: tuple[str, ...] = ()
-    """What its checks could not look at."""
+    notes: tuple[str, ...] = ()
+    """With a violation, what happened to the nodes' files; else what its checks could not look at."""
     happenings: tuple[Happening, ...] = ()
     """Only with a violation: its faults and elections, and the violation's time."""
     kept_data: str = ""
@@ -105,7 +105,7 @@ class Hunt(msgspec.Struct, frozen=True, kw_only=True):
     """The operations of the search's load."""
     allowed_staleness: str = ""
     """Why stale reads are no violation here; empty if they are one."""
-    is_demo_without_fsync: bool = False
+    is_demo: bool = False
     trials: tuple[HuntTrial, ...] = ()
     smallest: TrialSetup | None = None
     """The smallest setup that has shown the violation so far; None without a violation."""

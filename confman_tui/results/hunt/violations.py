@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from confman_tui.checks.counters import CHECK as COUNTERS
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
-from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE, EXIT_SAVE_FAILED
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE, EXIT_OK, EXIT_SAVE_FAILED, Reason
 from confman_tui.faults.report import FAULTS_CHECK_NAME, NOT_INJECTED_LABEL
 from confman_tui.history.finding import Finding
 from confman_tui.history.statement import StatementKind
@@ -47,8 +47,10 @@ def obstacle_in(run: ScenarioResult, *, needs_every_fault: bool) -> Finding | No
     """Return the finding because of which a run without a violation proves nothing. Without ``needs_every_fault``, one
     fault that took effect is enough."""
     had_effect = any(fault.effect_s is not None for fault in run.faults)
-    for reason in verdict_of(run).failures:
-        is_excused = reason.word == NOT_INJECTED_LABEL and had_effect and not needs_every_fault
-        if not is_excused and reason.code != EXIT_SAVE_FAILED:
+    for reason in verdict_of(run).reasons:
+        if reason.word in (NOT_INJECTED_LABEL, Reason.FSYNC_NOT_TESTED):
+            if needs_every_fault or not had_effect:
+                return reason.finding
+        elif reason.code not in (EXIT_OK, EXIT_SAVE_FAILED):
             return reason.finding
     return None

@@ -127,7 +127,7 @@ def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
         left_out=tuple(left_out) if not wanted or RANDOM in wanted else (),
         operations=tuple(kind.value for kind in _WEIGHTS if supports(system, kind)),
         allowed_staleness=allowed_staleness,
-        is_demo_without_fsync=settings.launch_spec is None and not settings.demo_fsync,
+        is_demo=settings.launch_spec is None,
     )
     flags = {**_TRIAL_DEFAULTS, **_given_trial_flags(resolved), **_OF_EVERY_TRIAL, "check-reads": check_reads}
     flags |= {"wait": f"{max(settings.wait_s, MIN_RECOVERY_S):g}s", "demo-ports": "auto"}

@@ -26,6 +26,7 @@ from confman_tui.session.hunt.trial import concluded_trial
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.patterns import RANDOM
 from confman_tui.settings.options.hunt import DEFAULT_SEARCH_S
+from confman_tui.settings.repeat_command import repeat_command
 from confman_tui.storage.files.output_folder import ResultsError, check_writable
 
 MAX_ERRORS_IN_A_ROW = 3
@@ -154,6 +155,7 @@ class HuntRunner:
         logs = folder.path / f"trial-{trial.number}"
         fresh = FreshRun(settings, on_event, self._make_demo, logs, self._make_session)
         fresh.session.saver.run_fields = {"parent": folder.id, "sample": f"{trial.number} {pattern or 'shrinking'}"}
+        fresh.session.saver.node_data.is_enabled = keeps_data
         self._session = fresh.session
         self._report(HuntProgress(self.result, trial, activity.text, activity.load))
         try:
@@ -163,7 +165,7 @@ class HuntRunner:
             self._session = None
         self._count_error(fresh)
         ended = concluded_trial(trial, fresh, was_disturbed=watch.pause is not None)
-        ended = replace(ended, seconds=self._clock() - trial.started, command=("confman-tui", settings.faults or ""))
+        ended = replace(ended, seconds=self._clock() - trial.started, command=repeat_command(settings))
         self._change(trials=(*self._hunt.trials, ended))
         if ended.violations and self._hunt.smallest is None:
             self._change(smallest=setup)

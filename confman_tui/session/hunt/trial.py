@@ -7,6 +7,8 @@ from dataclasses import replace
 from msgspec import structs
 
 from confman_tui.checks.crashes import crashes_finding
+from confman_tui.faults.unsynced_report import CHECK as UNSYNCED_DATA
+from confman_tui.faults.unsynced_report import POWER_CUT_KEPT_UNSYNCED
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.checks import shown_finding
 from confman_tui.results.hunt.model import Happening, HuntTrial, Violation, ViolationKind
@@ -15,6 +17,7 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.run_timeline import IncidentKind, incidents_of
 from confman_tui.session.experiment.fresh_run import FreshRun
+from confman_tui.session.saving.node_data import CHECK as NODE_DATA
 from confman_tui.settings.faults.patterns import RANDOM
 from confman_tui.wording.finding_text import finding_text
 
@@ -40,8 +43,12 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -
         trial = structs.replace(trial, why_not_counted=why)
     if run is None:
         return trial
-    happenings = _happenings(run, violations[0].finding, names) if violations else ()
-    return structs.replace(trial, run_id=run.run_id, acknowledged_writes=run.outcome.writes_ok, happenings=happenings)
+    trial = structs.replace(trial, run_id=run.run_id, acknowledged_writes=run.outcome.writes_ok)
+    if not violations:
+        coverage = "" if run.verification is None else names.resolve(run.verification.note)
+        return structs.replace(trial, notes=(coverage,) if coverage else ())
+    happenings = _happenings(run, violations[0].finding, names)
+    return structs.replace(trial, happenings=happenings, notes=_notes_on_files(run, names), kept_data=run.node_data)
 
 
 def _as_shown(finding: Finding, run: ScenarioResult | None, names: NodeNames) -> Finding:
@@ -60,6 +67,13 @@ def _why_not_counted(trial: HuntTrial, fresh: FreshRun, run: ScenarioResult | No
     if run.outcome.writes_ok < MIN_ACKNOWLEDGED_WRITES:
         return f"only {run.outcome.writes_ok} of the load's writes were acknowledged"
     return ""
+
+
+def _notes_on_files(run: ScenarioResult, names: NodeNames) -> tuple[str, ...]:
+    findings = [found for found in run.findings if found.check in (UNSYNCED_DATA, NODE_DATA)]
+    return tuple(
+        f"{found.check}: {finding_text(found, names)}" for found in findings if found != POWER_CUT_KEPT_UNSYNCED
+    )
 
 
 def _happenings(run: ScenarioResult, violation: Finding, names: NodeNames) -> tuple[Happening, ...]:

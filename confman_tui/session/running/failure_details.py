@@ -19,7 +19,7 @@ from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.settings.faults.schedule import ALL, FOLLOWER, LEADER, FaultStep, format_schedule
+from confman_tui.settings.faults.schedule import ALL, FOLLOWER, LEADER, FaultStep, format_schedule, waits_for_events
 from confman_tui.settings.repeat_command import repeat_command
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.settings.setting import BENCH, DRILL, SWEEP
@@ -95,7 +95,8 @@ def _settings_that_repeat(session: Session, run: ScenarioRun) -> Settings:
 
 def _faults_of(run: ScenarioRun) -> str | None:
     """Return the run's ``--faults``, with the faults that the dashboard's keys have caused during its load."""
-    if typed := tuple(dict.fromkeys(_steps_from_keys(run))):
+    typed = tuple(dict.fromkeys(_steps_from_keys(run)))
+    if typed and not waits_for_events(run.faults.schedule):  # times can't be placed among events
         return format_schedule((*run.faults.schedule, *typed))
     return run.settings.faults if run.faults.schedule else None
 

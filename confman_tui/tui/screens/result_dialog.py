@@ -90,7 +90,7 @@ def head_block(page: ResultPage) -> Block:
         return [
             *_contents([*problems, *text.head_lines(page.head, width), *intro], look),
             *([Content(), *remarks] if remarks else ()),
-            *([Content(), *_contents(text.repeat_lines(page), look)] if page.repeat_commands else ()),
+            *([Content(), *_contents(text.repeat_lines(page, width), look)] if page.repeat_commands else ()),
         ]
 
     return lines
