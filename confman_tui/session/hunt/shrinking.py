@@ -15,6 +15,7 @@ ATTEMPTS = 2
 """How often a smaller setup may miss the violation before it is given up: some bugs show only by chance."""
 FINAL_RUNS, FINAL_RUNS_IF_UNSTEADY = 3, 5
 """How often the final command is run in all: if it always fails, and if not."""
+_MIN_WRITES_WITHOUT_FAULT = 1000
 
 
 class NextTrial(NamedTuple):
@@ -61,7 +62,9 @@ class Shrinker:
     def _without_fault(self, number: int) -> TrialSetup:
         setup = self.smallest
         if setup.fault_count == 1:
-            return replace(setup, faults=f"end after {max(self._writes, 100)} writes", fault_count=0)
+            return replace(
+                setup, faults=f"end after {max(self._writes, _MIN_WRITES_WITHOUT_FAULT)} writes", fault_count=0
+            )
         smaller = setup_of(without_fault(faults_of(setup), number), setup.operations)
         return replace(setup, faults=smaller.faults, fault_count=smaller.fault_count)
 

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
+from itertools import groupby
 
 from msgspec import structs
 
@@ -11,18 +13,19 @@ from confman_tui.faults.unsynced_report import CHECK as UNSYNCED_DATA
 from confman_tui.faults.unsynced_report import POWER_CUT_KEPT_UNSYNCED
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.checks import shown_finding
+from confman_tui.results.formatting import name_list
 from confman_tui.results.hunt.model import Happening, HuntTrial, Violation, ViolationKind
 from confman_tui.results.hunt.violations import MIN_ACKNOWLEDGED_WRITES, obstacle_in, violations_in
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.timeline.run_timeline import IncidentKind, incidents_of
+from confman_tui.results.timeline.run_timeline import elected_at
 from confman_tui.session.experiment.fresh_run import FreshRun
 from confman_tui.session.saving.node_data import CHECK as NODE_DATA
+from confman_tui.settings.faults.kinds import format_fault
 from confman_tui.settings.faults.patterns import RANDOM
 from confman_tui.wording.finding_text import finding_text
 
 _MAX_VIOLATION_TIMES = 2
-_SHOWN_INCIDENTS = (IncidentKind.FAULT, IncidentKind.ELECTION)
 
 
 def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -> HuntTrial:
@@ -77,8 +80,25 @@ def _notes_on_files(run: ScenarioResult, names: NodeNames) -> tuple[str, ...]:
 
 
 def _happenings(run: ScenarioResult, violation: Finding, names: NodeNames) -> tuple[Happening, ...]:
-    timed = [(event.at, event.text) for event in incidents_of(run, names) if event.kind in _SHOWN_INCIDENTS]
-    bars = [bar for bar in violation.evidence.bars if bar.violation][:_MAX_VIOLATION_TIMES]
-    timed += [(bar.start, f"✗ {bar.lane}: {bar.label}") for bar in bars]
-    timed.sort(key=lambda pair: pair[0])
-    return tuple(Happening(at - run.outcome.started, names.resolve(text)) for at, text in timed)
+    started = run.outcome.started
+    first_leader = run.elections[0].old_leader if run.elections else None
+    happenings = [Happening(0.0, f"{names(first_leader)} leads")] if first_leader else []
+    happenings += _faults_of(run, names)
+    for election in run.elections:
+        if election.new_leader is not None and not election.stalled:
+            term = "" if election.term_after is None else f" in term {election.term_after}"
+            happenings.append(
+                Happening(elected_at(election) - started, f"{names(election.new_leader)} is elected{term}")
+            )
+    bars = [bar for bar in violation.evidence.bars if bar.violation]
+    happenings += (Happening(bar.start - started, f"✗ {bar.lane}: {bar.label}") for bar in bars[:_MAX_VIOLATION_TIMES])
+    return tuple(sorted(happenings, key=lambda happening: happening.at_s))
+
+
+def _faults_of(run: ScenarioResult, names: NodeNames) -> Iterator[Happening]:
+    """Yield the faults and undos that took place, with one line for all the nodes of a step."""
+    done = (fault for fault in run.faults if not fault.not_done)
+    for (kind, _), group in groupby(done, lambda fault: (fault.kind, fault.step)):
+        first, *others = group
+        nodes = name_list(names(fault.node) for fault in (first, *others))
+        yield Happening(first.offset_s, format_fault(kind, nodes, first.amount, first.peer and names(first.peer)))

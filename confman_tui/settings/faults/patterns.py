@@ -20,7 +20,11 @@ _POWER_CUTS = (
     f"kill all after {_SETTLED} for 100ms",
     f"kill all after {_SETTLED} for 100ms",
 )
-_LEADER_RETURNS_LAST = (f"kill leader after 200 writes until {_REPLACED}", "kill all after effect for 100ms")
+_LEADER_RETURNS_LAST = (
+    "kill follower after 200 writes until step:3",
+    "kill follower after 20 writes until step:3",
+    f"kill leader after effect until {_REPLACED}",
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +48,7 @@ PATTERNS = (
     Pattern(
         "isolated-leader",
         "a deposed leader acknowledges nothing, and drops what it has not committed",
-        (f"isolate leader after 100 writes until {_REPLACED} + 2s",),
+        (f"isolate leader after 400 writes or 5s until {_REPLACED} + 2s",),
     ),
     Pattern("leader-returns-last", "what was acknowledged is on the disks of a majority", _LEADER_RETURNS_LAST),
     Pattern(

@@ -14,7 +14,7 @@ from tests.support.hunts import simulated_runner
 from tests.support.simulation.cluster import SimulatedCluster
 
 pytestmark = [pytest.mark.usefixtures("simulation"), pytest.mark.heavy]
-SHORT = "--pattern isolated-leader --pattern leader-returns-last"
+SHORT = "--pattern isolated-leader --pattern power-cuts"
 
 
 @pytest.fixture(autouse=True)
@@ -40,7 +40,7 @@ async def test_a_correct_store_has_no_violation_and_its_trials_are_saved_as_part
         result = await simulated_runner(SHORT, cluster).run()
     assert [(trial.pattern, trial.why_not_counted) for trial in result.hunt.trials] == [
         ("isolated-leader", ""),
-        ("leader-returns-last", ""),
+        ("power-cuts", ""),
     ]
     assert (result.verdict.reasons, result.reproduce) == ((), ())
     store = RunStore(Path("results"))
@@ -58,11 +58,11 @@ async def test_a_slow_store_passes_too():
 
 async def test_a_violation_ends_the_search_and_is_shrunk_to_its_cause():
     async with Forgetful() as cluster:
-        result = await simulated_runner("", cluster).run()
+        result = await simulated_runner(f"{SHORT} --pattern graceful-stops", cluster).run()
     hunt = result.hunt
-    assert [trial.pattern for trial in hunt.search_trials] == ["isolated-leader", "leader-returns-last"]
+    assert [trial.pattern for trial in hunt.search_trials] == ["isolated-leader", "power-cuts"]
     assert (result.kind, result.verdict.exit_code) == (ViolationKind.LOST, 5)
-    assert hunt.smallest.faults.startswith("kill all after 200 writes for 100ms; end")
+    assert hunt.smallest.faults.startswith("kill all after 100 writes for 100ms; end")
     assert (hunt.smallest.operations, hunt.shrinking_end) == (("put",), ShrinkingEnd.COMPLETE)
     document = RunStore(Path("results")).find("latest").document("hunt.json")
     assert (document["reproduce_failures"], document["reproduce_runs"]) == (3, 3)
@@ -75,7 +75,7 @@ async def test_an_interruption_of_the_shrinking_gives_the_best_so_far_with_the_v
             runner.stop(interrupted=True)
 
     async with Forgetful() as cluster:
-        runner = simulated_runner("--pattern leader-returns-last", cluster, interrupt_second_trial)
+        runner = simulated_runner("--pattern power-cuts", cluster, interrupt_second_trial)
         result = await runner.run()
     assert (result.verdict.exit_code, result.hunt.shrinking_end) == (5, ShrinkingEnd.STOPPED)
     assert (result.hunt.smallest, len(result.final_trials)) == (result.hunt.trials[0].setup, 1)
@@ -89,7 +89,7 @@ async def test_an_interruption_of_the_search_is_no_pass():
     async with SimulatedCluster() as cluster:
         runner = simulated_runner(SHORT, cluster, interrupt_second_trial)
         result = await runner.run()
-    assert (result.verdict.exit_code, result.patterns_without_trial) == (130, ["leader-returns-last"])
+    assert (result.verdict.exit_code, result.patterns_without_trial) == (130, ["power-cuts"])
 
 
 async def test_a_node_that_does_not_come_back_is_a_violation_only_after_a_minute():

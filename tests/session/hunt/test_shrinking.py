@@ -20,7 +20,7 @@ def shrunk(pattern, outcome, max_trials=1000):
     """The hunt after the shrinking; ``outcome`` gives a setup's violation, if any."""
     plan = plan_of("--demo --lose-unsynced=no")
     setup = replace(plan.named_setups()[pattern], lose_unsynced=True)
-    found = HuntTrial(number=1, pattern=pattern, setup=setup, violations=(LOST,), acknowledged_writes=250)
+    found = HuntTrial(number=1, pattern=pattern, setup=setup, violations=(LOST,), acknowledged_writes=2500)
     hunt = replace(plan.hunt, trials=(found,))
     shrinker = Shrinker(found, lambda: hunt, lambda more: len(hunt.trials) + more <= max_trials)
     for setup, _ in shrinker.trials():
@@ -45,7 +45,7 @@ def test_only_what_the_bug_needs_is_left():
 
 def test_a_bug_that_needs_no_fault_keeps_a_run_of_the_same_size():
     result, _ = shrunk("power-cuts", lambda setup: LOST)
-    assert (result.hunt.smallest.faults, result.hunt.smallest.fault_count) == ("end after 250 writes", 0)
+    assert (result.hunt.smallest.faults, result.hunt.smallest.fault_count) == ("end after 2500 writes", 0)
 
 
 def test_another_kind_of_violation_is_not_followed():
