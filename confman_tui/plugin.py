@@ -159,6 +159,8 @@ class Plugin(ABC):
     """Whether `get` fails on a node that has no working leader, so that a served `get` proves that the node works."""
     linearizable_reads = False
     """Whether the store promises that `get` never returns an outdated value. A stale read then fails the run."""
+    get_reads_own_copy = False
+    """Whether each node serves `get` from its own data, and never forwards or redirects it. See also `get_own_copy`."""
     advice: Mapping[str, str] = {}
     """What the user can do about an error, by a text within the first 100 characters of the response's body, or
     within `NodeStatus.not_ready`."""
@@ -205,6 +207,10 @@ class Plugin(ABC):
 
     def keys(self, prefix: str) -> Steps[Sequence[str]]:
         """List all keys that begin with a prefix such as ``bench-small-000/``."""
+        raise NotImplementedError
+
+    def get_own_copy(self, key: str) -> Steps[str | None]:
+        """Read a key like `get`, but from the node's own data, however stale. Writes are then read back with this."""
         raise NotImplementedError
 
     def members(self) -> Steps[Sequence[Member]]:

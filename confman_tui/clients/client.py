@@ -166,7 +166,7 @@ class ClusterClient(BaseClient):
         """Read a key, or return None if it is missing. ``value_bytes`` is the largest expected value size. With
         ``local``, a follower must serve its own data, however stale."""
         read = self.system.read(namespace, key, consistency=self._consistency)
-        if local and isinstance(self.system, ForwardsReads):
+        if local and isinstance(self.system, ForwardsReads | PluginSystem):
             read = self.system.local_read(namespace, key)
         response = await self._request(
             node, read.request, missing_ok=True, limit=bounds.value_response_limit(value_bytes)

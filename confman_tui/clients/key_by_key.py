@@ -94,7 +94,7 @@ class KeyByKeyClient(ClusterClient):
     async def get_entry(
         self, node: str, namespace: str, key: str, value_bytes: int = MAX_PAYLOAD, *, local: bool = False
     ) -> Entry | None:
-        return await super().get_entry(node, namespace, key, 2 * value_bytes)  # room for base64 or hex
+        return await super().get_entry(node, namespace, key, 2 * value_bytes, local=local)  # room for base64 or hex
 
     async def has_expired(self, node: str, namespace: str, key: str) -> bool:
         if not self.system.guard.supports("has_expired"):

@@ -39,6 +39,8 @@ def test_the_manuals_example_is_short_and_loads(tmp_path):
             "line 2., in put: TypeError: expected a Request",
         ),
         (MINIMAL + "    def __init__(self): raise PluginError('no table')", "py: no table$"),
+        (MINIMAL + "    def get_own_copy(self, key): return Request('GET', key)", "get_own_copy must get its"),
+        (MINIMAL + "    leader_only = get_reads_own_copy = True", "contradict each other"),
         (MINIMAL + "    metrics = {'speed': 'x'}", "metrics has speed"),
         (MINIMAL + "    def swap(self, key, revision, value): ...", "swap needs revision"),
     ],

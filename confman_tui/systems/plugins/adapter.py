@@ -65,6 +65,7 @@ def _validate_plugin(plugin: public.Plugin, guard: PluginGuard) -> None:
     for method in (
         "status",
         "get",
+        "get_own_copy",
         "keys",
         "members",
         "follower_contacts",
@@ -78,12 +79,16 @@ def _validate_plugin(plugin: public.Plugin, guard: PluginGuard) -> None:
     guard.request("put", key, "x")
     guard.request("delete", key)
     guard.first_request("get", key)
+    if guard.supports("get_own_copy"):
+        guard.first_request("get_own_copy", key)
     if unknown := plugin.metrics.keys() - _METRIC_NAMES:
         raise public.PluginError(f"metrics has {min(unknown)}; choose from {', '.join(_METRIC_NAMES)}")
     if guard.supports("swap") and not guard.supports("revision"):
         raise public.PluginError("swap needs revision")
     if plugin.leader_only and plugin.forwards_requests:
         raise public.PluginError("leader_only and forwards_requests contradict each other")
+    if plugin.leader_only and plugin.get_reads_own_copy:
+        raise public.PluginError("leader_only and get_reads_own_copy contradict each other")
 
 
 def _known_outcome(outcome: object) -> ResponseOutcome:
@@ -137,6 +142,9 @@ class PluginSystem:
         self.metrics = Metrics(plugin.metrics_path, series)
         _validate_plugin(plugin, guard)
         self.status_request = guard.first_request("status")
+        self.has_own_copy_read = guard.supports("get_own_copy")
+        self.reads_own_copies = self.has_own_copy_read or (plugin.get_reads_own_copy and not self.facts.leader_only)
+        """Whether `local_read` is known to return the data of the node that gets it."""
         # `OffersSigns`, `Swaps` and `ListsMembers` are recognized by their attributes.
         if plugin.reads_need_leader:
             read = self.read(*_DUMMY_KEY).request
@@ -207,6 +215,11 @@ class PluginSystem:
     ) -> PluginRead:
         """Prepare a read that checks the length and first ``compared`` characters of the ``known`` value, if given."""
         return PluginRead(self.guard, f"{namespace}/{key}", known, compared)
+
+    def local_read(self, namespace: str, key: str) -> PluginRead:
+        """Prepare a read of a node's own copy; an ordinary read if the plug-in has no other."""
+        method = "get_own_copy" if self.has_own_copy_read else "get"
+        return PluginRead(self.guard, f"{namespace}/{key}", None, 0, method)
 
     def create(self, namespace: str, description: str | None, owner: str | None) -> None:
         """Return no request, because a plug-in's namespaces need not be created."""

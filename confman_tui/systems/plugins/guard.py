@@ -17,7 +17,7 @@ from confman_tui.systems.interface import JSON_HEADERS, HttpRequest, line
 _T = TypeVar("_T")
 NO_HEADERS: Final[dict[str, str]] = {}
 _METHODS_WITH_SECRETS: Final = ("headers", "login")
-_LATER_METHODS: Final = ("follower_contacts", "has_expired")
+_LATER_METHODS: Final = ("follower_contacts", "has_expired", "get_own_copy")
 
 
 class PluginCallError(ClusterError):

@@ -33,8 +33,11 @@ class PluginWriter:
 class PluginRead:
     """Implements `Read` for a plug-in. The plug-in parses each response with the key that was requested."""
 
-    def __init__(self, guard: PluginGuard, key: str, expected: KnownValue | None, compared_chars: int) -> None:
-        self.request = guard.first_request("get", key)
+    def __init__(
+        self, guard: PluginGuard, key: str, expected: KnownValue | None, compared_chars: int, method: str = "get"
+    ) -> None:
+        self.request = guard.first_request(method, key)
+        self._method = method
         self._guard = guard
         self._key = key
         self._expected_size = expected and expected.size
@@ -48,7 +51,7 @@ class PluginRead:
         )
 
     def value(self, body: bytes) -> str | None:
-        return self._guard.parse("get", body, _checked_value, self._key)
+        return self._guard.parse(self._method, body, _checked_value, self._key)
 
     def versioned(self, body: bytes) -> Versioned:
         """Parse the key's value and revision from a successful response."""

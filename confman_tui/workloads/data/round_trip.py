@@ -88,6 +88,8 @@ class _RoundTrip:
             value = self._new_value()
             await self._succeed(step, client.put_entry(self._node, PROBE_NAMESPACE, key, value))
             await self._expect_value(f"get after {step}", value)
+        if supports("get_own_copy"):
+            await self._expect_value("get_own_copy after put", value, local=True)
         await self._expect_listed("keys after put", listed=True)
         if supports("swap"):
             await self._check_swap()
@@ -98,6 +100,8 @@ class _RoundTrip:
             await self._expect_value("get after put_many", value)
         await self._succeed("delete", client.delete_entry(self._node, PROBE_NAMESPACE, key))
         await self._expect_value("get after delete", None)
+        if supports("get_own_copy"):
+            await self._expect_value("get_own_copy after delete", None, local=True)
         await self._expect_listed("keys after delete", listed=False)
 
     def _new_value(self) -> str:
@@ -111,9 +115,11 @@ class _RoundTrip:
         except (RejectedError, UnknownSystemError) as error:
             raise _MismatchError(step, "success", str(error)) from None
 
-    async def _expect_value(self, step: str, expected: str | None) -> None:
+    async def _expect_value(self, step: str, expected: str | None, *, local: bool = False) -> None:
         async for _ in _attempts():
-            entry = await self._succeed(step, self._client.get_entry(self._node, PROBE_NAMESPACE, self._key))
+            entry = await self._succeed(
+                step, self._client.get_entry(self._node, PROBE_NAMESPACE, self._key, local=local)
+            )
             if (found := entry.value if entry else None) == expected:
                 return
             if found not in self._values:
