@@ -57,6 +57,7 @@ class _LoadKeywords(_CommonKeywords, total=False):
     strict: bool | None
     verify: FlagValue
     late: FlagValue
+    check_values: FlagValue
     check_reads: FlagValue
     register_reads: FlagValue
     register_writes: FlagValue

@@ -52,7 +52,8 @@ def without_losses(verification: Verification, *, expired: bool = False) -> Veri
         return v
     phantoms = tuple(one for one in v.broken if one.breach in (Breach.PHANTOM, Breach.LATE_PHANTOM))
     note = _EXPIRED_TEXT if expired else _REMOVED_TEXT
-    return replace(v, lost=0, diverged=0, unreadable=0, unread=v.unread + missing, broken=phantoms, note=note)
+    excused = replace(v, lost=0, diverged=0, unreadable=0, lost_seeded=0, lost_deletes=0)
+    return replace(excused, unread=v.unread + missing, broken=phantoms, note=note)
 
 
 def is_accusation(finding: Finding) -> bool:

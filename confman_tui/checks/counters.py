@@ -28,7 +28,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.workloads.keyspace import KeySpace
 
 CHECK = "counters"
-_COUNT_DIGITS = 10
+COUNT_DIGITS = 10
 _MAX_SWAPS_IN_EVIDENCE = 8
 _OUTCOME_TEXT = {
     WriteOutcome.ACKNOWLEDGED: "ok",
@@ -39,12 +39,12 @@ _OUTCOME_TEXT = {
 
 def counter_text(value: int, filler: str) -> str:
     """Return a counter's stored value: the count in ten digits, padded with ``filler``."""
-    return f"{value:0{_COUNT_DIGITS}d}{filler[_COUNT_DIGITS:]}"
+    return f"{value:0{COUNT_DIGITS}d}{filler[COUNT_DIGITS:]}"
 
 
 def parse_count(text: str) -> int:
     """Return the count in a `counter_text`, or 0 for any other text."""
-    return int(text[:_COUNT_DIGITS]) if text[:_COUNT_DIGITS].isdecimal() else 0
+    return int(text[:COUNT_DIGITS]) if text[:COUNT_DIGITS].isdecimal() else 0
 
 
 async def read_counters(

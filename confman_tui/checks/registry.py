@@ -5,15 +5,19 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from confman_tui.checks.counters import check_counters
+from confman_tui.checks.leaders import check_leaders
 from confman_tui.checks.leases import check_leases
 from confman_tui.checks.run_history import RunHistory
+from confman_tui.checks.values import check_values
 from confman_tui.checks.watches import check_watches
 from confman_tui.history.finding import Finding
 
 Check = Callable[[RunHistory], Finding | None]
-"""A pure function; it returns None if the history has no operations of its kind."""
+"""A pure function; it returns None if the history has no operations of its kind, or nothing to report."""
 
 CHECKS: tuple[Check, ...] = (
+    check_leaders,
+    check_values,
     check_counters,
     check_watches,
     check_leases,

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from confman_tui.clients.node_names import full_name
+from confman_tui.cluster.election_analysis.claims import LeaderClaim
 from confman_tui.cluster.elections import Fault
 from confman_tui.history.finding import Bar
 from confman_tui.history.log import OperationLog
@@ -24,6 +25,10 @@ class RunHistory:
     """The system under test (``confman``, ``etcd`` or ``consul``), which decides what guarantees are checked."""
     leaders_lost: Sequence[tuple[float, str]] = ()
     """(start time, old leader) for each election."""
+    rival_claims: Sequence[LeaderClaim] = ()
+    """The claims to those terms that more than one node claimed to lead."""
+    checks_values: bool = False
+    """Whether the log has every write to the keys that were read, so that any other value is a violation."""
 
 
 def fault_bars(faults: Sequence[Fault], start: float, end: float) -> list[Bar]:

@@ -35,7 +35,7 @@ EXIT_CODES = {
     EXIT_USAGE: "invalid usage or settings, or too few resources here or in the cluster",
     EXIT_NO_CLUSTER: "no cluster, no leader, or rejected credentials; worker: no master",
     EXIT_UNAVAILABLE: "a node crashed, a node or writes did not come back, or --max-unavailable failed",
-    EXIT_DATA_LOSS: "a lost, diverged or phantom write; a CAS, watch or lease violation",
+    EXIT_DATA_LOSS: "lost, diverged or phantom data; two leaders; a CAS, watch or lease violation",
     EXIT_GENERATOR_BOUND: "--strict: the generator, not the cluster, was the limit of a run",
     EXIT_WORKER_FAILED: "a worker did not start, did not join or was lost: the results are invalid",
     EXIT_REGRESSION: "compare or ab with --fail-on worse: a metric is worse",
@@ -93,6 +93,8 @@ class Reason(StrEnum):
     DOWNTIME_OVER_LIMIT = "unavailable too long"
     DOWNTIME_NOT_CHECKED = "downtime limit not checked"
     LATE_PHANTOMS = "refused writes present"
+    TWO_LEADERS = "two leaders"
+    UNWRITTEN_VALUE = "unwritten value"
     NO_RATE_SUSTAINED = "no rate sustained"
     LIMIT_NOT_FOUND = "limit not found"
     THROTTLED = "throttled"

@@ -51,6 +51,11 @@ class Evidence:
         return min(times), max(times)
 
     @property
+    def first_violation(self) -> Bar | None:
+        """The earliest bar that is a violation; its ``start`` is when the run first went wrong."""
+        return min((bar for bar in self.bars if bar.violation), key=lambda bar: bar.start, default=None)
+
+    @property
     def axis_origin(self) -> float:
         return self.time_range[0] if self.origin is None else self.origin
 

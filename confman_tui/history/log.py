@@ -144,6 +144,13 @@ class OperationLog:
         """The namespaces that have writes for the durability check to read back."""
         return tuple(namespace for read_back, namespace in self.parts if read_back)
 
+    def seeds(self) -> dict[str, dict[str, Operation]]:
+        """Return the `Kind.SEED` operations by namespace and key. They are few, and not among the `writes`."""
+        found: dict[str, dict[str, Operation]] = {}
+        for seed in self.of_kinds(Kind.SEED):
+            found.setdefault(seed.namespace, {})[seed.key] = seed
+        return found
+
     def writes(self, namespace: str, *outcomes: WriteOutcome) -> Iterator[Operation]:
         """Yield a namespace's writes that are read back, optionally only those with the given outcomes."""
         return self._matching_operations((True, namespace), _OUTCOME_OFFSET, bytes(outcomes or _OUTCOMES))

@@ -34,6 +34,10 @@ class Kind(IntEnum):
     LEASE_GRANT = 12
     LEASE_RENEW = 13
     LEASE_CHECK = 14
+    SEED = 15
+    """The write that seeded a key before the run. It is logged only if the key is to be read back."""
+    VALUE_READ = 16
+    """A read of the load that found a value other than the seeded one; ``revision`` is the value's length."""
     VERIFY = 32
     """The read-back of a written key after the run."""
 
@@ -83,4 +87,4 @@ class OperationSink(Protocol):
         """Record that a write (one of `WRITES`) is being sent."""
 
     def ended(self, operation: Operation, /) -> None:
-        """Record a finished operation. The load's ordinary reads are only counted, and not reported here."""
+        """Record a finished operation. Of the load's reads, only a `Kind.VALUE_READ` is reported here."""

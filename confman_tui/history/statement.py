@@ -20,6 +20,8 @@ class StatementKind(StrEnum):
     # the checks of a history
     DURABILITY = auto()
     READS = auto()
+    TWO_LEADERS = auto()
+    UNWRITTEN_VALUES = auto()
     COUNTERS = auto()
     WATCHES = auto()
     LEASES = auto()

@@ -29,6 +29,14 @@ class Breach(StrEnum):
     """A refused write that was absent when the run was verified, but present when it was read again later."""
 
 
+class WriteKind(StrEnum):
+    """What the write was that a violated key fails to reflect."""
+
+    WRITE = "write"
+    DELETE = "delete"
+    SEED = "seed"
+
+
 @dataclass(frozen=True, slots=True)
 class BrokenKey:
     """A key with a durability violation."""
@@ -39,6 +47,8 @@ class BrokenKey:
     holds: dict[str, str] = field(default_factory=dict)
     """The key's state on each configured node, by base URL: ``as written``, ``nothing``, ``another value``, ``a refused
     value``, ``an error`` or ``not read``, followed by ``(not caught up)`` where the state proves nothing."""
+    write: WriteKind | None = None
+    """The kind of the key's last acknowledged write; None in results of early versions."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,7 +69,7 @@ class Verification:
     phantom: int = 0
     """Certainly refused, but present on a node. Includes those counted in ``late``."""
     checked: int = 0
-    """Writes that were read back, whatever their outcome."""
+    """Writes of the run that were read back, whatever their outcome."""
     seconds: float = 0.0
     """How long the verification took."""
     broken: tuple[BrokenKey, ...] = ()
@@ -90,6 +100,14 @@ class Verification:
     """How many of the lost writes no node can return, although all serve other keys."""
     read_errors: int = 0
     """Keys whose reads keep failing on at least one node that serves other keys."""
+    seeded: int = 0
+    """Keys that were read back against their seeded value. They are not among the ``acknowledged`` writes."""
+    lost_seeded: int = 0
+    """How many of the lost writes are seeded keys."""
+    lost_deletes: int = 0
+    """How many of the lost writes are deletes, whose keys came back."""
+    own_copies: bool | None = None
+    """Whether each node that was read served its own copy; if not, the replicas were not compared. None: not known."""
 
     @property
     def lost_keys(self) -> tuple[str, ...]:
@@ -106,12 +124,18 @@ class Verification:
         """Whether the check proves something: some writes were acknowledged, every write selected for checking was read
         from a majority, and none differed only on nodes that had not caught up."""
         open_ = self.unread + self.unproven + self.not_caught_up
-        return self.checked > 0 and self.acknowledged > 0 and open_ == 0 and self.majority_read
+        has_proof = self.checked > 0 and self.acknowledged > 0 if self.has_writes else self.seeded > 0
+        return has_proof and open_ == 0 and self.majority_read
+
+    @property
+    def has_writes(self) -> bool:
+        """Whether the run sent any write."""
+        return self.acknowledged + self.refused + self.unknown > 0
 
     @property
     def inconclusive(self) -> bool:
-        """Whether verification was requested and writes were sent, but the result is not conclusive."""
-        started = self.acknowledged + self.refused + self.unknown > 0
+        """Whether verification was requested and there was something to read back, but the result is not conclusive."""
+        started = self.has_writes or self.seeded + self.unread > 0
         return self.asked and started and not self.conclusive
 
     @property

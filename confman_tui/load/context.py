@@ -26,6 +26,7 @@ from confman_tui.history.operation import OperationSink
 from confman_tui.load.metrics.stalls import StallMeter
 from confman_tui.load.operations.mix import request_factories, weighted_mix
 from confman_tui.load.operations.reads_and_writes import WriteMaker, seeded_key_reads
+from confman_tui.load.operations.value_check import ValueCheck
 from confman_tui.load.routing import Balancer
 from confman_tui.load.run_model import CAUSE_TEXT, RunPlan
 from confman_tui.load.schedule import Schedule
@@ -82,6 +83,9 @@ class RunContext:
         self.writes = WriteMaker(plan, digests=observer is not None)
         self.reads = seeded_key_reads(plan)
         """One prepared read request for each seeded key."""
+        self.value_check = (
+            None if observer is None or plan.check_values == "off" else ValueCheck(plan, self.reads, observer)
+        )
         self.request_factories = request_factories(plan, self.reads, self.writes)
         self.next_request = weighted_mix(self.request_factories, plan.workload.mix)
         unknown = MAX_PAYLOAD if plan.keys and plan.write_share < 1 else 0

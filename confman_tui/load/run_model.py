@@ -110,9 +110,10 @@ class RunPlan(RunParameters):
     key_space: KeySpace | None = None
     """The keys that overwrites, deletes, lists and compare-and-swaps work on; None until they are seeded."""
     warmup_keys: tuple[tuple[str, str], ...] = ()
-    """The (namespace, key) pairs that the warm-up overwrites in place of its puts and deletes, so that the store stays
-    as full as it was; none until they are seeded."""
+    """The (namespace, key) pairs that the warm-up overwrites in place of its puts and deletes; none until seeded."""
     routing: Routing = Routing.HEALTHY
+    check_values: str = "off"
+    """``--check-values``, or ``off`` if the run does not know every write to the keys that it reads."""
 
     @property
     def write_share(self) -> float:
@@ -400,8 +401,7 @@ class RunOutcome(AllPercentiles):
     operations: Mapping[OperationKind, OperationOutcome] = field(default_factory=dict)
     """The totals by kind of operation, which add up to the read and write totals. Empty in runs saved by 0.2.0."""
     client_stall_s: float | None = None
-    """The longest that one user went without a success, think time excluded. None if no request was sent, and in
-    runs saved by 0.2.0."""
+    """The longest that one user went without a success, think time excluded. None without requests, or from 0.2.0."""
     stalled_users: int = 0
     """How many users had a failed request or waited for at least a second."""
     named: Mapping[str, OperationOutcome] = field(default_factory=dict)

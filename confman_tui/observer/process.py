@@ -310,6 +310,8 @@ class ObserverService:
         for fact in facts:
             if fact.kind is FactKind.LEADER_SERVING and view.write_endpoint is not None:
                 self._probe.write_now(view.write_endpoint)
+            elif fact.kind is FactKind.SPLIT_CLAIM and fact.node is not None:
+                self._probe.write_now(fact.node)  # only an acknowledged write proves a second leader
         self._read_member_list_if_due(poll, view)
         self._checker.start_if_due(poll, view, fast=self._polling_mode.fast)
         self._follower_checker.start_if_due(view)

@@ -16,7 +16,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import CAUSE_TEXT, Cause
 from confman_tui.results.formatting import counted
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.wording.base import Wording, in_brackets, model_of, template, values_of
+from confman_tui.wording.base import Wording, in_brackets, model_of, nodes_text, template, values_of
 
 _KEYS_REMOVED = "somebody removed the run's keys"
 _KEYS_EXPIRED = "the store deleted the run's keys"
@@ -50,7 +50,13 @@ def _read_back_counts(v: Verification) -> str:
     rejected = f", {v.refused:,} rejected" if v.refused > 0 and v.checked > v.acknowledged else ""
     keys = " keys" if v.conclusive and 1 < v.checked < v.acknowledged else ""  # overwrites share a key
     counts = f"{v.acknowledged:,} acknowledged{rejected}, {v.checked:,}{keys} read back{nodes}"
-    more = {"stale": v.stale, "on too few nodes": v.unproven, "not caught up": v.not_caught_up, "late": v.late}
+    more = {
+        "seeded": v.seeded,
+        "stale": v.stale,
+        "on too few nodes": v.unproven,
+        "not caught up": v.not_caught_up,
+        "late": v.late,
+    }
     counts += "".join(f", {count:,} {what}" for what, count in more.items() if count)
     return f"{counts}; {v.unknown:,} indeterminate, {v.recovered:,} applied" if v.unknown else counts
 
@@ -78,6 +84,11 @@ def _stale_read_details(statement: Statement, verdict: ReadsVerdict, names: Node
         yield f"{statement.values[f'stale@{node}']:,} from {names.by_url.get(node, short_name)}"
     if verdict.stale_unready:
         yield f"{verdict.stale_unready:,} before the node was ready"
+
+
+def _unwritten_values(statement: Statement, names: NodeNames) -> str:
+    v = values_of(statement)
+    return f"{nodes_text(statement, names)} returned {counted(v.unwritten, 'value')} that nobody wrote to that key"
 
 
 def _counters(statement: Statement, names: NodeNames) -> str:
@@ -172,6 +183,8 @@ WORDINGS: dict[str, Wording] = {
     StatementKind.NOT_CHECKED_AGAIN: template("as recorded, not checked again: {text}"),
     StatementKind.DURABILITY: _durability,
     StatementKind.READS: _reads,
+    StatementKind.TWO_LEADERS: template("two leaders in term {term}: {nodes} each claimed it, and acknowledged writes"),
+    StatementKind.UNWRITTEN_VALUES: _unwritten_values,
     StatementKind.COUNTERS: _counters,
     StatementKind.WATCHES: _watches,
     StatementKind.LEASES: _leases,

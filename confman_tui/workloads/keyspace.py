@@ -33,6 +33,9 @@ class KeySpace:
     def name(self, number: int) -> str:
         return f"item-{self.token}{number:06x}"
 
+    def number_of(self, name: str) -> int:
+        return int(name[-6:], 16)
+
     def key(self, number: int) -> tuple[str, str]:
         """Return a key's namespace and name."""
         in_list = number >= self.count - self.listed_count

@@ -120,6 +120,7 @@ _TEXTS = {
     "entries": "10,20",
     "payload": "2KB",
     "payload-kind": "json",
+    "check-values": "all",
     "check-reads": "strict",
     "register-reads": "8",
     "register-writes": "0.5",

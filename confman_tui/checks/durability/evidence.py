@@ -1,19 +1,33 @@
-"""Evidence for durability violations: when the writes were acknowledged, by which node, and around which fault."""
+"""Evidence for durability violations: what the writes were, when and by which node they were acknowledged, and the
+faults from then on."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.node_names import full_name
 from confman_tui.history.finding import Bar, Evidence
-from confman_tui.history.operation import Operation
-from confman_tui.history.write_verdict import Breach
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.write_verdict import Breach, WriteKind
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 
 _PERIOD_GAP_S = 2.0
 """Violations further apart than this belong to different periods."""
 _MAX_PERIODS = 9
+_MAX_BARS = 20
+_MAX_FAULTS_IN_PERIOD_NOTE = 6
+"""With more faults, one further note has them all."""
+_SIMULTANEOUS_S = 0.25
+"""Faults of one kind that begin within this time are named together, as those of a power cut."""
+_WRITE_KINDS = {Kind.SEED: WriteKind.SEED, Kind.DELETE: WriteKind.DELETE}
+_NOUNS = {WriteKind.SEED: "seeded key", WriteKind.DELETE: "delete"}
+
+
+def write_kind_of(breach: Breach, write: Operation) -> WriteKind:
+    """Return the kind of the write that a violation is about. A phantom is about a refused value."""
+    return WriteKind.WRITE if breach is Breach.PHANTOM else _WRITE_KINDS.get(write.kind, WriteKind.WRITE)
 
 
 @dataclass(slots=True, order=True)
@@ -21,55 +35,121 @@ class _ViolationPeriod:
     start: float
     end: float
     breach: Breach
+    write: WriteKind
     node: str
     count: int = 0
+
+    @property
+    def label(self) -> str:
+        if self.write is WriteKind.WRITE:
+            return f"{self.count:,} {self.breach}"
+        return f"{self.count:,} {_NOUNS[self.write]}{'' if self.count == 1 else 's'} {self.breach}"
 
 
 class Violations:
     """Counts durability violations by second and node, so that millions of them take little memory."""
 
     def __init__(self) -> None:
-        self._seconds: dict[tuple[Breach, str, int], _ViolationPeriod] = {}
+        self._seconds: dict[tuple[Breach, WriteKind, str, int], _ViolationPeriod] = {}
 
     def add(self, breach: Breach, write: Operation) -> None:
         at = write.end
-        second = self._seconds.setdefault((breach, write.node, int(at)), _ViolationPeriod(at, at, breach, write.node))
-        second.start, second.end, second.count = min(second.start, at), max(second.end, at), second.count + 1
+        group = (breach, write_kind_of(breach, write), write.node)
+        second = self._seconds.setdefault((*group, int(at)), _ViolationPeriod(at, at, *group))
+        second.start = min(second.start, at)
+        second.end = max(second.end, at)
+        second.count += 1
 
     def evidence(self, history: RunHistory) -> Evidence:
-        """Return a sentence and a timeline bar for each of the first violation periods, and the faults near them."""
-        periods, notes, bars = self._periods(), list[str](), list[Bar]()
-        for one in periods[:_MAX_PERIODS]:
-            what = f"{one.count:,} {one.breach}"
-            how = "refused" if one.breach is Breach.PHANTOM else "acknowledged"
-            when = f"{one.start - history.started:.2f} to {one.end - history.started:.2f} s into the run"
-            cause = _nearest_cause(one, history)
-            notes.append(f"{what}: {how} by {full_name(one.node)} {when}; {_time_from_cause_text(one, cause)}.")
-            bars += [Bar(one.node, one.start, one.end, what, violation=True), *filter(None, [cause])]
+        """Return a sentence and a timeline bar for each of the first violation periods, and the faults that may have
+        caused them. The read-back does not tell when a write vanished, so every fault until then is named."""
+        if not (periods := self._periods()):
+            return Evidence()
+        causes = _possible_causes(history, min(periods[0].start, history.started))
+        notes = [_period_note(period, causes, history) for period in periods[:_MAX_PERIODS]]
         if more := periods[_MAX_PERIODS:]:
-            notes.append(f"{sum(one.count for one in more):,} more in {len(more):,} later periods.")
-        ordered = tuple(sorted(dict.fromkeys(bars), key=lambda bar: bar.start))
-        return Evidence(tuple(notes), ordered, history.started) if periods else Evidence()
+            notes.append(f"{sum(period.count for period in more):,} more in {len(more):,} later periods.")
+        suspects = _causes_since(periods[0], causes)
+        if len(texts := _cause_texts(suspects, history)) > _MAX_FAULTS_IN_PERIOD_NOTE:
+            notes.append(f"Everything between the first of these writes and the read-back: {', '.join(texts)}.")
+        bars = [_period_bar(period, causes, history) for period in periods[:_MAX_PERIODS]]
+        bars += filter(None, (_nearest_cause(period, causes, history) for period in periods[:_MAX_PERIODS]))
+        bars += [cause for cause in suspects if cause.end >= history.started]
+        shown = list(dict.fromkeys(bars))[:_MAX_BARS]
+        return Evidence(tuple(notes), tuple(sorted(shown, key=lambda bar: bar.start)), history.started)
 
     def _periods(self) -> list[_ViolationPeriod]:
         periods: list[_ViolationPeriod] = []
-        for (breach, node, _), second in sorted(self._seconds.items()):
-            last = periods[-1] if periods else None
-            if last is None or (last.breach, last.node) != (breach, node) or second.start - last.end > _PERIOD_GAP_S:
-                periods.append(last := _ViolationPeriod(second.start, second.end, breach, node))
-            last.end, last.count = second.end, last.count + second.count
+        last_group = None
+        for (*group, _), second in sorted(self._seconds.items()):
+            if group != last_group or second.start - periods[-1].end > _PERIOD_GAP_S:
+                periods.append(_ViolationPeriod(second.start, second.end, second.breach, second.write, second.node))
+            periods[-1].end = second.end
+            periods[-1].count += second.count
+            last_group = group
         return sorted(periods)
 
 
-def _nearest_cause(period: _ViolationPeriod, history: RunHistory) -> Bar | None:
-    """Return the fault closest to the period's end or, in a run without faults, the closest loss of a leader."""
+def _possible_causes(history: RunHistory, since: float) -> list[Bar]:
+    """Return the faults that were in effect since this time or, without any, the losses of a leader."""
     causes = []
     for place, fault in enumerate(history.faults):
-        undone = (one.at for one in history.faults[place:] if one.node == fault.node and one.kind not in ALL_FAULTS)
-        if fault.kind in ALL_FAULTS and (end := next(undone, max(fault.at, history.ended))) >= history.started:
+        later = history.faults[place:]
+        undone = (undo.at for undo in later if undo.node == fault.node and undo.kind not in ALL_FAULTS)
+        if fault.kind in ALL_FAULTS and (end := next(undone, max(fault.at, history.ended))) >= since:
             causes.append(Bar(fault.node, fault.at, end, str(fault.kind)))
-    causes = causes or [Bar(node, at, at, "leadership loss") for at, node in history.leaders_lost]
-    return min(causes, key=lambda bar: max(bar.start - period.end, period.end - bar.end, 0.0), default=None)
+    return causes or [Bar(node, at, at, "leadership loss") for at, node in history.leaders_lost]
+
+
+def _causes_since(period: _ViolationPeriod, causes: Sequence[Bar]) -> list[Bar]:
+    """Return the causes that had not ended when the period's first write was acknowledged."""
+    return sorted((cause for cause in causes if cause.end >= period.start), key=lambda cause: cause.start)
+
+
+def _nearest_cause(period: _ViolationPeriod, causes: Sequence[Bar], history: RunHistory) -> Bar | None:
+    """Return the cause within the run that is closest to the period's end."""
+    in_run = (cause for cause in causes if cause.end >= history.started)
+    return min(in_run, key=lambda bar: max(bar.start - period.end, period.end - bar.end, 0.0), default=None)
+
+
+def _period_bar(period: _ViolationPeriod, causes: Sequence[Bar], history: RunHistory) -> Bar:
+    """Return the time in which the writes were acknowledged; for seeded keys, the run from its first cause on."""
+    if period.write is not WriteKind.SEED:
+        return Bar(period.node, period.start, period.end, period.label, violation=True)
+    first_cause_at = min((cause.start for cause in _causes_since(period, causes)), default=history.started)
+    start = max(first_cause_at, history.started)
+    return Bar("seeded keys", start, max(start, history.ended), period.label, violation=True)
+
+
+def _period_note(period: _ViolationPeriod, causes: Sequence[Bar], history: RunHistory) -> str:
+    suspects = _causes_since(period, causes)
+    texts = _cause_texts(suspects, history)
+    listed = ", ".join(texts[:_MAX_FAULTS_IN_PERIOD_NOTE])
+    if (more := len(texts) - _MAX_FAULTS_IN_PERIOD_NOTE) > 0:
+        listed += f", and {more:,} more"
+    if period.write is WriteKind.SEED:
+        since = f"until the read-back: {listed}" if listed else "no fault was injected, and the run saw no election"
+        return f"{period.label}: acknowledged before the run; {since}."
+    how = "refused" if period.breach is Breach.PHANTOM else "acknowledged"
+    when = f"{period.start - history.started:.2f} to {period.end - history.started:.2f} s into the run"
+    nearest = _nearest_cause(period, causes, history)
+    note = f"{period.label}: {how} by {full_name(period.node)} {when}; {_time_from_cause_text(period, nearest)}"
+    return f"{note}." if suspects in ([], [nearest]) else f"{note}; until the read-back: {listed}."
+
+
+def _cause_texts(causes: Sequence[Bar], history: RunHistory) -> list[str]:
+    """Describe each cause, and simultaneous ones together."""
+    groups: list[list[Bar]] = []
+    for cause in causes:
+        if groups and groups[-1][0].label == cause.label and cause.start - groups[-1][0].start <= _SIMULTANEOUS_S:
+            groups[-1].append(cause)
+        else:
+            groups.append([cause])
+    return [
+        f"{group[0].label} of {' and '.join(full_name(cause.lane) for cause in group)} "
+        f"at {group[0].start - history.started:.2f} s"
+        for group in groups
+    ]
 
 
 def _time_from_cause_text(period: _ViolationPeriod, cause: Bar | None) -> str:

@@ -30,7 +30,15 @@ def durability_finding(verification: Verification) -> Finding:
 
 
 def violations_text(result: Verification) -> str:
-    return ", ".join(_violation_phrases(result, "acknowledged write", "different on a node for good"))
+    phrases = _violation_phrases(result, "acknowledged write", "different on a node for good")
+    special = (
+        (result.lost_seeded, "seeded key", "seeded keys"),
+        (result.lost_deletes, "deleted key came back", "deleted keys came back"),
+    )
+    details = ", ".join(f"{count:,} {single if count == 1 else several}" for count, single, several in special if count)
+    if details and phrases:
+        phrases[0] += f" ({details})"
+    return ", ".join(phrases)
 
 
 def _violation_phrases(result: Verification, acknowledged_write: str, diverged: str) -> list[str]:

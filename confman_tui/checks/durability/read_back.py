@@ -36,8 +36,9 @@ def read_back_operations(
 
 def read_back_keys(log: OperationLog) -> Iterator[tuple[KeyExpectation, list[Operation]]]:
     """Yield (allowed values, `Kind.VERIFY` reads) for each key that the log shows as read back."""
-    for namespace in log.namespaces:
-        writes: dict[str, list[Operation]] = {}
+    seeds = log.seeds()
+    for namespace in dict.fromkeys((*log.namespaces, *seeds)):
+        writes = {key: [seed] for key, seed in seeds.get(namespace, {}).items()}
         for write in log.writes(namespace):
             writes.setdefault(write.key, []).append(write)
         for key, reads in groupby(log.of_kinds(Kind.VERIFY, namespace=namespace), lambda read: read.key):
@@ -60,5 +61,5 @@ def verify_again(log: OperationLog, recorded: Verification, violations: Violatio
             reads[0].namespace, reads[0].key, wanted, states, behind, healed=bool(reads[0].revision & HEALED)
         )
     counts.phantom += recorded.late
-    unread = recorded.unread + max(0, recorded.checked - counts.checked)
+    unread = recorded.unread + max(0, recorded.checked - counts.checked + counts.untouched)
     return replace(counts.apply_to(recorded, log.outcome_counts()), unread=unread, broken=recorded.broken)

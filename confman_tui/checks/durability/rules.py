@@ -22,11 +22,11 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
-from confman_tui.checks.durability.evidence import Violations
+from confman_tui.checks.durability.evidence import Violations, write_kind_of
 from confman_tui.core.quorum import quorum_of
-from confman_tui.history.operation import NO_VALUE, Operation
+from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
+from confman_tui.history.write_verdict import Breach, BrokenKey, Verification, WriteKind
 
 ERROR_RESPONSE, NO_USABLE_RESPONSE = -1, -2
 """Stand-ins for the digest of a key whose read keeps failing on a node that serves other keys: with the node's own
@@ -58,7 +58,7 @@ class KeyExpectation:
     must not have it if the write was refused. A key written more than once must have the value of an acknowledged write
     that no later acknowledged write (started after its end) replaced, or of an indeterminate write, which may have
     happened at any time. These are the linearizable histories of a register, except for the order of concurrent writes.
-    A delete is a write of `NO_VALUE`.
+    A delete is a write of `NO_VALUE`, and seeding is an acknowledged write before all others.
     """
 
     outcome: WriteOutcome
@@ -69,6 +69,13 @@ class KeyExpectation:
     """Digests of refused writes that differ from all other writes."""
     write: Operation = field(compare=False)
     """The write to show if the key is wrong: the last acknowledged one, or else the last one."""
+    last_write: Operation | None = field(default=None, compare=False)
+    """The last write, whatever its outcome."""
+
+    @property
+    def is_untouched(self) -> bool:
+        """Whether the key was only seeded, and the run sent no write to it."""
+        return self.last_write is not None and self.last_write.kind is Kind.SEED
 
     @property
     def must_exist(self) -> bool:
@@ -101,7 +108,8 @@ def expectation_of(writes: Iterable[Operation]) -> KeyExpectation:
     refused = {write.value for write in every} - {NO_VALUE}
     kind = WriteOutcome.ACKNOWLEDGED if acknowledged else WriteOutcome.UNKNOWN if unknown else WriteOutcome.REFUSED
     # tuples, because there are millions of these and nearly all have one digest
-    return KeyExpectation(kind, tuple(allowed | unknown), tuple(refused - written), (acknowledged or every)[-1])
+    shown = (acknowledged or every)[-1]
+    return KeyExpectation(kind, tuple(allowed | unknown), tuple(refused - written), shown, every[-1])
 
 
 class WriteFate(Enum):
@@ -158,19 +166,21 @@ def broken_key(
     all_nodes: Iterable[str],
     node_states: Mapping[str, KeyState],
     lagging_nodes: Collection[str] = (),
+    write: WriteKind = WriteKind.WRITE,
 ) -> BrokenKey:
     holds = {}
     for node in all_nodes:
         text = _STATE_TEXT[node_states[node]] if node in node_states else "not read"
         late = node in node_states and node in lagging_nodes and node_states[node] is not KeyState.GOOD
         holds[node] = text + (" (not caught up)" if late else "")
-    return BrokenKey(f"{namespace}/{key}", breach, holds)
+    return BrokenKey(f"{namespace}/{key}", breach, holds, write)
 
 
 @dataclass(slots=True)
 class VerificationCounts:
     """The running key counts of a verification, mostly by `WriteFate`. ``stale`` counts keys that were correct only
-    when read again, and ``recovered`` counts indeterminate writes that were applied."""
+    when read again, and ``recovered`` counts indeterminate writes that were applied. ``checked`` includes the
+    ``untouched`` keys, which were only seeded."""
 
     configured_nodes: Sequence[str]
     checked: int = 0
@@ -182,6 +192,10 @@ class VerificationCounts:
     unproven: int = 0
     recovered: int = 0
     phantom: int = 0
+    untouched: int = 0
+    seeded: int = 0
+    lost_seeded: int = 0
+    lost_deletes: int = 0
     broken_keys: list[BrokenKey] = field(default_factory=list)
     phantoms: set[str] = field(default_factory=set)
     """The keys that have the value of a refused write, as ``namespace/key``."""
@@ -189,8 +203,9 @@ class VerificationCounts:
 
     def apply_to(self, verification: Verification, outcomes: tuple[int, int, int]) -> Verification:
         """Return ``verification`` with these counts and the (acknowledged, refused, indeterminate) ``outcomes``."""
-        names = ("checked", "lost", "diverged", "stale", "not_caught_up", "unproven", "recovered", "phantom")
-        counts = {name: getattr(self, name) for name in (*names, "unreadable")}
+        names = ("lost", "diverged", "stale", "not_caught_up", "unproven", "recovered", "phantom")
+        counts = {name: getattr(self, name) for name in (*names, "unreadable", "seeded", "lost_seeded", "lost_deletes")}
+        counts["checked"] = self.checked - self.untouched
         counts.update(zip(("acknowledged", "refused", "unknown"), outcomes, strict=True))
         return replace(verification, broken=tuple(self.broken_keys), **counts)
 
@@ -207,8 +222,14 @@ class VerificationCounts:
         """Count one key by its last state on each node that was read. ``behind`` are the lagging nodes;
         ``healed``: the key was wrong on a node at first. Returns None unless a write to the key was acknowledged."""
         self.checked += 1
+        self.untouched += expected.is_untouched
+        self.seeded += expected.write.kind is Kind.SEED
         states = node_states.values()
+        shown = expected.write
         fate = write_fate(len(self.configured_nodes), node_states, behind) if expected.must_exist else None
+        if shown.kind is Kind.SEED and KeyState.PHANTOM in states:  # a refused write has replaced the seeded value
+            shown = expected.last_write or shown
+            fate = None
         breach = _BREACH_BY_FATE.get(fate) if fate is not None else None
         if KeyState.PHANTOM in states:
             self.phantom += 1
@@ -223,7 +244,16 @@ class VerificationCounts:
         if expected.outcome is WriteOutcome.UNKNOWN and KeyState.GOOD in states:
             self.recovered += 1
         if breach is not None:
-            self.violations.add(breach, expected.write)
-        if breach is not None and len(self.broken_keys) < MAX_LISTED_KEYS:
-            self.broken_keys.append(broken_key(namespace, key, breach, self.configured_nodes, node_states, behind))
+            write = write_kind_of(breach, shown)
+            broken = broken_key(namespace, key, breach, self.configured_nodes, node_states, behind, write)
+            self._count_violation(broken, shown)
         return fate
+
+    def _count_violation(self, broken: BrokenKey, write: Operation) -> None:
+        self.violations.add(broken.breach, write)
+        if broken.breach in (Breach.LOST, Breach.UNREADABLE):
+            self.lost_seeded += broken.write is WriteKind.SEED
+        if broken.breach is Breach.LOST:
+            self.lost_deletes += broken.write is WriteKind.DELETE
+        if len(self.broken_keys) < MAX_LISTED_KEYS:
+            self.broken_keys.append(broken)

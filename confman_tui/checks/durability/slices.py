@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import random
-from collections.abc import AsyncGenerator, Collection, Iterable
+from collections.abc import AsyncGenerator, Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from itertools import chain
 from typing import TypeVar
@@ -80,10 +80,16 @@ def sample_writes(log: OperationLog, sample: int) -> dict[str, set[int]]:
 
 
 async def slices_of(
-    log: OperationLog, namespace: str, sampled_positions: Collection[int] | None, unlogged_key_count: int
+    log: OperationLog,
+    namespace: str,
+    sampled_positions: Collection[int] | None,
+    unlogged_key_count: int,
+    seeds: Mapping[str, Operation] | None = None,
 ) -> AsyncGenerator[KeySlice, None]:
     """Yield a namespace's keys in slices of at most `MAX_SLICE_KEYS`, which bounds memory use. ``sampled_positions``
-    comes from `sample_writes` (None: all writes). ``unlogged_key_count`` estimates the keys that the log lacks."""
+    comes from `sample_writes` (None: all writes). ``unlogged_key_count`` estimates the keys that the log lacks.
+    The keys of ``seeds`` are always included."""
+    untouched = dict(seeds or {})
     several, repeats = await _rewritten_keys(log, namespace)
     key_slice = KeySlice(namespace, unlogged_key_count + log.read_back_write_count(namespace) - repeats)
     chosen = None
@@ -95,11 +101,14 @@ async def slices_of(
         }
     once = ([] if write.key in several else [write] for write in log.writes(namespace))
     async for writes in iterate_cooperatively(chain(several.values(), once)):
-        if writes and (chosen is None or writes[0].key in chosen):
+        if writes and (seed := untouched.pop(writes[0].key, None)) is not None:
+            key_slice.expectations[seed.key] = expectation_of([seed, *writes])
+        elif writes and (chosen is None or writes[0].key in chosen):
             key_slice.expectations[writes[0].key] = expectation_of(writes)
         if len(key_slice.expectations) >= MAX_SLICE_KEYS:
             yield key_slice
             key_slice = KeySlice(namespace, key_slice.namespace_key_count)
+    key_slice.expectations.update((key, expectation_of([seed])) for key, seed in untouched.items())
     if key_slice.expectations:
         yield key_slice
 

@@ -26,6 +26,7 @@ from confman_tui.clients.leader_requests import ProgressCallback
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import Clock, now
 from confman_tui.history.log import MAX_SAVED_OPERATIONS, OperationLog
+from confman_tui.history.operation import Operation
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 
@@ -70,7 +71,7 @@ async def verify(
     violations: Violations | None = None,
     has_other_members: bool = False,
 ) -> Verification:
-    """Read the logged writes back from ``nodes``, compare them, and add the reads to ``log``.
+    """Read the logged writes and seeded keys back from ``nodes``, compare them, and add the reads to ``log``.
 
     Call this after waiting for lagging nodes, and before removing any key. Mode ``sample`` picks ``sample``
     acknowledged writes at random, and at most as many others. ``stop`` ends early with partial results.
@@ -85,7 +86,8 @@ async def verify(
     """
     begun = clock()
     counts, by_probe = log.outcome_counts(), log.outcome_counts(PROBE_NAMESPACE)[0]
-    if mode == "off" or not log.read_back_write_count():
+    seeds = log.seeds()
+    if mode == "off" or not (log.read_back_write_count() or seeds):
         note = "not verified (--verify off)" if mode == "off" else "nothing to check: no write was recorded"
         configured = len(nodes) + len(skipped_nodes)
         return Verification(*counts, note=note, asked=mode != "off", by_probe=by_probe, nodes=configured)
@@ -102,7 +104,8 @@ async def verify(
     run.counts.violations, run.has_other_members = violations or Violations(), has_other_members
     chosen = sample_writes(log, sample) if mode == "sample" else None
     run.total_writes = sum(len(some) for some in chosen.values()) if chosen is not None else log.read_back_write_count()
-    await run.check_all(chosen, entries_before // max(1, len(log.namespaces)))
+    run.total_writes += sum(map(len, seeds.values()))
+    await run.check_all(chosen, entries_before, seeds)
     await run.recheck_mismatches()
     if phantoms is not None:
         phantoms |= run.counts.phantoms
@@ -151,12 +154,21 @@ class _ReadBack:
     def _keys_read(self) -> int:
         return self.counts.checked + len(self._first_wrong_nodes)
 
-    async def check_all(self, sampled_positions: Mapping[str, Collection[int]] | None, unlogged_keys: int) -> None:
-        for namespace in self._log.namespaces:
+    async def check_all(
+        self,
+        sampled_positions: Mapping[str, Collection[int]] | None,
+        entries_before: int,
+        seeds: Mapping[str, Mapping[str, Operation]],
+    ) -> None:
+        namespaces = dict.fromkeys((*self._log.namespaces, *seeds))
+        unlogged_keys = entries_before // len(namespaces)
+        for namespace in namespaces:
             if self._reader.aborted:
                 return
             positions = None if sampled_positions is None else sampled_positions.get(namespace, ())
-            async with aclosing(slices_of(self._log, namespace, positions, unlogged_keys)) as slices:
+            async with aclosing(
+                slices_of(self._log, namespace, positions, unlogged_keys, seeds.get(namespace))
+            ) as slices:
                 async for key_slice in slices:
                     await self.check(key_slice)
                     del key_slice  # or two slices would be in memory while the next one is built
@@ -295,14 +307,15 @@ class _ReadBack:
 
     def _result_notes(self, result: Verification) -> list[str]:
         notes, reader = list[str](), self._reader
+        checked = self.counts.checked
         names = short_names(self.counts.configured_nodes)
-        if not result.acknowledged:
+        if result.has_writes and not result.acknowledged:
             notes.append("nothing to check: no write was acknowledged")
         if reader.nodes and self._unread_writes:
-            notes.append(f"stopped after {result.checked:,} of {self.total_writes:,} writes")
+            notes.append(f"stopped after {checked:,} of {self.total_writes:,} writes")
         left_out = [f"{names[one.node]} ({one.why})" for one in result.without if one.node not in reader.unreadable]
         if left_out:
-            notes.append(f"{'checked without' if result.checked else 'not read:'} {' and '.join(left_out)}")
+            notes.append(f"{'checked without' if checked else 'not read:'} {' and '.join(left_out)}")
         if result.not_caught_up:
             notes.append(f"{result.not_caught_up:,} acknowledged writes differ there and had not caught up")
         if result.read_errors:
@@ -310,7 +323,7 @@ class _ReadBack:
             notes.append(f"reads of {keys} keep failing on nodes that serve other keys ({self._example_error[1]})")
         notes += [f"{node} could not be read: {why}" for node, why in reader.unreadable.items()]
         if not reader.nodes:
-            notes.append(f"no node was left to read from after {result.checked:,} of {self.total_writes:,} writes")
-        elif result.checked and not result.majority_read:
+            notes.append(f"no node was left to read from after {checked:,} of {self.total_writes:,} writes")
+        elif checked and not result.majority_read:
             notes.append(f"{result.nodes_read} of {result.nodes} nodes were read, which is not a majority")
         return notes

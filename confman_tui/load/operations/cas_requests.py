@@ -4,11 +4,12 @@ response does not say what the key holds."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import partial
 from typing import NamedTuple
+from zlib import crc32
 
-from confman_tui.checks.counters import counter_text, parse_count
+from confman_tui.checks.counters import COUNT_DIGITS, counter_text, parse_count
 from confman_tui.history.operation import Kind
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.operations.reads_and_writes import Mutation, WriteMaker
@@ -16,10 +17,27 @@ from confman_tui.load.run_model import RunPlan
 from confman_tui.settings.workload import MAX_WARMUP_KEYS, OperationKind
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.cas import MALFORMED, Swaps, Versioned
-from confman_tui.systems.interface import HttpRequest, Meaning, Read, ResponseOutcome
+from confman_tui.systems.interface import Entry, HttpRequest, Meaning, Read, ResponseOutcome
 from confman_tui.systems.plugins.adapter import PluginSystem
 from confman_tui.systems.plugins.keys import PluginRead
 from confman_tui.workloads.keyspace import KeySpace, key_chooser
+
+_CHECKSUM_END = COUNT_DIGITS + 6
+
+
+def with_checksum(key: str, text: str) -> str:
+    """Return a `counter_text` whose count is followed by as much as fits of a checksum of the key and the rest. The
+    history has only a swap's count, so this is how a reader tells that somebody wrote the value."""
+    count = text[:COUNT_DIGITS]
+    rest = text[_CHECKSUM_END:]
+    checksum = crc32(f"{key}{count}{rest}".encode("utf-8", "surrogatepass")) & 0xFFFFFF
+    return f"{count}{checksum:06x}{rest}"[: len(text)]
+
+
+def is_intact_counter(key: str, text: str, value_sizes: Iterable[int]) -> bool:
+    """Return whether a swap with values of these sizes can have written this text to the key."""
+    has_its_size = any(len(text) == max(size, COUNT_DIGITS) for size in value_sizes)
+    return has_its_size and parse_count(text) > 0 and text == with_checksum(key, text)
 
 
 class _CounterState(NamedTuple):
@@ -58,8 +76,8 @@ class CasRequests:
         seen = self._cached_states.get(number, _ABSENT)
         on_state = partial(self._update_cache, number, seen)
         if seen is None:
-            return OperationKind.GET, _CounterRead(self._read(namespace, key), self._system, on_state)
-        value = counter_text(seen.value + 1, self._writes.make_payload(b"").decode())
+            return OperationKind.GET, _CounterRead(namespace, key, self._read(namespace, key), self._system, on_state)
+        value = with_checksum(key, counter_text(seen.value + 1, self._writes.make_payload(b"").decode()))
         request = self._system.swap(namespace, key, seen.revision, value)
         return OperationKind.CAS, _Increment(namespace, key, request, seen.value, self._system, on_state)
 
@@ -75,6 +93,8 @@ class _Increment(Mutation):
     """A compare-and-swap that adds 1 to ``old_count``, which `revision` holds. A conflict is not a failure."""
 
     kind = Kind.CAS
+    _found: Versioned | None = None
+    """The counter that a conflict's response reported."""
 
     def __init__(
         self, namespace: str, key: str, request: HttpRequest, old_count: int, system: Swaps, on_state: _StateCallback
@@ -88,6 +108,7 @@ class _Increment(Mutation):
         """Return whether the body is a valid swap result, and record the outcome that it shows."""
         try:
             swapped, current = self._system.swap_result(body or b"")
+            self._found = None if swapped else current
             if current is None:
                 self._on_state(None)
             else:
@@ -99,6 +120,9 @@ class _Increment(Mutation):
         self.outcome = WriteOutcome.ACKNOWLEDGED if swapped else WriteOutcome.CONFLICT
         return True
 
+    def values_in(self, body: bytes) -> list[Entry]:
+        return _entries_of(self.namespace, self.key, self._found)
+
     def expects(self, outcome: ResponseOutcome, body: bytes) -> bool:
         """Return whether an error response is a conflict, which counts as a success."""
         if outcome.meaning is Meaning.CONFLICT:
@@ -109,8 +133,15 @@ class _Increment(Mutation):
         return not isinstance(self._system, PluginSystem) and self.is_in(body) and self.outcome is WriteOutcome.CONFLICT
 
 
+def _entries_of(namespace: str, key: str, found: Versioned | None) -> list[Entry]:
+    return [Entry(namespace, key, found.value)] if found is not None and found.revision else []
+
+
 class _CounterRead:
-    def __init__(self, read: Read, system: Swaps, on_state: _StateCallback) -> None:
+    def __init__(self, namespace: str, key: str, read: Read, system: Swaps, on_state: _StateCallback) -> None:
+        self._namespace = namespace
+        self._key = key
+        self._found: Versioned | None = None
         self.request = read.request
         self._parse = read.versioned if isinstance(read, PluginRead) else system.versioned
         self._on_state = on_state
@@ -118,10 +149,14 @@ class _CounterRead:
     def is_in(self, body: bytes | None) -> bool:
         """Return whether the body holds a valid counter, and pass on its state."""
         try:
-            self._on_state(_CounterState.from_versioned(self._parse(body or b"")))
+            self._found = self._parse(body or b"")
+            self._on_state(_CounterState.from_versioned(self._found))
         except MALFORMED:
             return False
         return True
+
+    def values_in(self, body: bytes) -> list[Entry]:
+        return _entries_of(self._namespace, self._key, self._found)
 
     def expects(self, outcome: ResponseOutcome, body: bytes) -> bool:
         """Return whether an error response means that the key is missing, which is valid."""

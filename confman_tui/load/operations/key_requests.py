@@ -24,9 +24,10 @@ class KeyRequests:
         self._workload_deletes = OperationKind.DELETE in plan.workload.mix
         self._writers = {namespace: self._system.writer(namespace, "") for namespace in keys.namespaces}
 
-    def get(self) -> Read | _OptionalRead:
-        read = self._system.read(*self._keys.key(self._choose_key_number()), consistency=self._consistency)
-        return _OptionalRead(read) if self._workload_deletes else read
+    def get(self) -> _KeyRead:
+        key = self._keys.key(self._choose_key_number())
+        read = self._system.read(*key, consistency=self._consistency)
+        return _OptionalRead(read, key) if self._workload_deletes else _KeyRead(read, key)
 
     def overwrite(self) -> Mutation:
         """Return a write of a unique value, so that verification can tell which write a key holds."""
@@ -43,12 +44,28 @@ class KeyRequests:
         return _ListRequest(self._system.entries(keys.namespaces.listed), keys, counts)
 
 
-class _OptionalRead:
-    """A read of a key that may have been deleted."""
-
-    def __init__(self, read: Read) -> None:
+class _KeyRead:
+    def __init__(self, read: Read, key: tuple[str, str]) -> None:
         self.request = read.request
         self._read = read
+        self._key = key
+
+    def is_in(self, body: bytes | None) -> bool:
+        """Return whether the body of a 200 response holds the key."""
+        return self._read.is_in(body)
+
+    def values_in(self, body: bytes) -> list[Entry]:
+        value = self._read.value(body)
+        return [] if value is None else [Entry(*self._key, value)]
+
+
+class _OptionalRead(_KeyRead):
+    """A read of a key that may have been deleted."""
+
+    _is_missing = False
+
+    def values_in(self, body: bytes) -> list[Entry]:
+        return [] if self._is_missing else super().values_in(body)
 
     def is_in(self, body: bytes | None) -> bool:
         """Return True if the body of a 200 response is valid: it either holds the key or reports the key as missing."""
@@ -59,7 +76,8 @@ class _OptionalRead:
 
     def expects(self, outcome: ResponseOutcome, body: bytes) -> bool:
         """Return whether an error response means that the key is missing, which counts as a success."""
-        return outcome.meaning is Meaning.MISSING
+        self._is_missing = outcome.meaning is Meaning.MISSING
+        return self._is_missing
 
 
 class _Delete(Mutation):
@@ -86,16 +104,24 @@ class _ListRequest:
         assert listing.request is not None
         self.request = listing.request
         self._listing = listing
+        self._keys = keys
         self._run_key_token = keys.token
+        self._entries: tuple[Entry, ...] = ()
         self._plausible_counts = valid_counts
 
     def is_in(self, body: bytes | None) -> bool:
         """Return whether the body of a 200 response lists a plausible number of this run's keys."""
         try:
-            entries = (*self._listing.feed(body or b""), *self._listing.end())
+            entries = self._entries = (*self._listing.feed(body or b""), *self._listing.end())
         except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
             return False
         return sum(self._run_key_token in entry.key for entry in entries) in self._plausible_counts
+
+    def values_in(self, body: bytes) -> list[Entry]:
+        """Return this run's entries among those that `is_in` has parsed."""
+        namespace = self._keys.namespaces.listed
+        own = (entry for entry in self._entries if self._keys.contains(namespace, entry.key))
+        return [Entry(namespace, entry.key, entry.value) for entry in own]
 
     def expects(self, outcome: ResponseOutcome, body: bytes) -> bool:
         """Return whether an error response means "no keys" in a workload that may have deleted them all."""

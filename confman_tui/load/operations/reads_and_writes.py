@@ -39,9 +39,14 @@ PayloadFactory = Callable[[bytes], bytes]
 """Makes an ASCII value from hex digits that are unique to one write."""
 
 
+def compared_seeded_bytes(plan: RunPlan) -> int:
+    """Return how much of a seeded value each read compares, besides its length."""
+    return max(_MIN_COMPARED_BYTES, _MAX_TOTAL_COMPARED_BYTES // max(len(plan.keys), 1))
+
+
 def seeded_key_reads(plan: RunPlan) -> tuple[Read, ...]:
     system, size = SYSTEMS[plan.access.system], plan.seeded_bytes
-    compared = max(_MIN_COMPARED_BYTES, _MAX_TOTAL_COMPARED_BYTES // max(len(plan.keys), 1))
+    compared = compared_seeded_bytes(plan)
     return tuple(
         system.read(
             *(namespace, key, KnownValue(size, partial(seeded_value, namespace, key)) if size else None),

@@ -25,6 +25,8 @@ _ADVICE = {
     "stale reads": "read from the leader, or with a stricter consistency",
     "not linearizable": "read from the leader, or with a stricter consistency",
     "reads": "run for longer, so that there are enough reads to check",
+    "two leaders": _KEEP_THE_RUN,
+    "unwritten value": _KEEP_THE_RUN,
     "counters": _KEEP_THE_RUN,
     "watches": _KEEP_THE_RUN,
     "leases": _KEEP_THE_RUN,
@@ -85,6 +87,12 @@ _ADVICE = {
     "patterns not tried": "remove the cause, or try them alone with --pattern",
     "verdict": _RUN_STATUS,
 }
+_ADVICE_BY_PROMISE: dict[object, str] = {
+    True: _KEEP_THE_RUN,
+    None: "if the store promises linearizable reads, report it with the evidence",
+}
+"""For stale reads, by whether the system promises none. Where it does, or where only a plug-in knows its reads, there
+is no stricter consistency to choose."""
 KINDS = tuple(_ADVICE)
 _KIND_BY_STATEMENT: dict[str, str] = {StatementKind.NO_SUCCESS: "no request succeeded"}
 """For the findings whose short form has counts in it."""
@@ -95,6 +103,8 @@ def kind_and_advice(finding: Finding) -> tuple[str, str]:
     is_loss = finding.check == DURABILITY and finding.exit_code == EXIT_DATA_LOSS
     of_statement = "lost writes" if is_loss else _KIND_BY_STATEMENT.get(finding.kind, "")
     kind = next((word for word in (of_statement, label_of(finding.brief), finding.check) if word in _ADVICE), "verdict")
+    if finding.kind == StatementKind.READS and kind != finding.check:
+        return kind, _ADVICE_BY_PROMISE.get(finding.statements[0].values.get("promised"), _ADVICE[kind])
     return kind, _ADVICE[kind]
 
 

@@ -176,7 +176,7 @@ def _failed_tile(failures: int, requests: int) -> Tile:
 
 def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile:
     """Return the lost writes of the verification ``v``, with the load's writes apart from this program's own."""
-    if v is None or not ((v.asked and v.acknowledged) or v.failed or v.inconclusive):
+    if v is None or not ((v.asked and v.acknowledged) or v.seeded or v.failed or v.inconclusive):
         return Tile(
             "Writes lost", "lost", NOT_MEASURED, details=("not verified" if _sent_writes(results) else "no writes",)
         )
@@ -212,7 +212,8 @@ def split_acknowledged(v: Verification, results: Sequence[ScenarioResult]) -> tu
             # of repeats, only the last has its writes apart from its reads
             earlier = sum(run.requests - run.failures for run in one.repeats[:-1])
             warm += max(0, one.verification.acknowledged - one.verification.by_probe - one.outcome.writes_ok - earlier)
-    return load - warm, {kind: count for kind, count in (("probe", v.by_probe), ("warm-up", warm)) if count}
+    own = {"probe": v.by_probe, "warm-up": warm, "seeded": v.seeded}
+    return load - warm, {kind: count for kind, count in own.items() if count}
 
 
 def acknowledged_text(v: Verification, results: Sequence[ScenarioResult]) -> str:

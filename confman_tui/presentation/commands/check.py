@@ -113,7 +113,7 @@ def _as_register_operations(log: OperationLog) -> Iterator[Operation]:
         finals = {read.key: read.value for read in log.of_kinds(Kind.GET, namespace=listing.namespace)}
         for key in sorted({swap.key for swap in log.of_kinds(Kind.CAS, namespace=listing.namespace)}):
             yield replace(listing, kind=Kind.REGISTER_READ, key=key, value=finals.get(key, 0))
-    for write in log.of_kinds(*READ_BACK):
+    for write in log.of_kinds(Kind.SEED, *READ_BACK):
         yield replace(write, kind=Kind.REGISTER_WRITE, value=write.value & _JSON_SAFE_MASK)
     for wanted, reads in read_back_keys(log):
         for read in reads:

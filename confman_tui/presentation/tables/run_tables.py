@@ -250,6 +250,8 @@ def verification_table(v: Verification | None, name_of: NodeNames = NO_NAMES, in
             "warn" if v.inconclusive else "plain",
         ),
         ("lost", (v.conclusive or v.failed) and count(v.lost), "bad" if v.lost else "good"),
+        ("seeded keys lost", v.lost_seeded and f"{v.lost_seeded:,} of the lost", "bad"),
+        ("deletes lost", v.lost_deletes and f"{v.lost_deletes:,} of the lost (the keys came back)", "bad"),
         ("unreadable", v.unreadable and f"{v.unreadable:,} of the lost (no node can return them)", "bad"),
         ("diverged", v.diverged and f"{v.diverged:,} (permanently different on one node)", "bad"),
         ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{f'; {v.late:,} late' if v.late else ''})", "bad"),
@@ -259,6 +261,7 @@ def verification_table(v: Verification | None, name_of: NodeNames = NO_NAMES, in
             count(v.acknowledged - v.by_probe - in_warmup) + f" + {in_warmup:,} warm-up" * bool(in_warmup),
         ),
         ("probe writes", v.by_probe and f"{v.by_probe:,} acknowledged, and read back with the others"),
+        ("seeded keys", v.seeded and f"{v.seeded:,} read back"),
         (
             "read back",
             f"{counted(v.checked, 'key')} in {seconds(v.seconds)}"

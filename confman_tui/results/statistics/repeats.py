@@ -24,7 +24,7 @@ MAX_LISTED_VIOLATIONS = 1000
 VERIFICATION_COUNT_FIELDS = ("acknowledged", "refused", "unknown", "lost", "stale", "recovered", "phantom", "checked")
 _OPTIONAL_VERIFICATION_COUNT_FIELDS = (
     *("diverged", "not_caught_up", "unproven", "late", "unread", "by_probe"),
-    *("unreadable", "read_errors"),
+    *("unreadable", "read_errors", "seeded", "lost_seeded", "lost_deletes"),
 )
 """Counts that may be missing in documents of early versions."""
 _READ_CHECK_COUNT_FIELDS = (
@@ -106,11 +106,13 @@ def merge_verifications(verifications: Iterable[Verification | None]) -> Verific
     if not given:
         return None
     # a run in which nothing was read back has no number of nodes
-    read = [verdict for verdict in given if verdict.checked] or given
+    read = [verdict for verdict in given if verdict.checked or verdict.seeded] or given
+    copies = {verdict.own_copies for verdict in read}
     fewest = min(read, key=lambda verdict: verdict.nodes_read - verdict.nodes)
     return Verification(
         nodes_read=fewest.nodes_read,
         nodes=fewest.nodes,
+        own_copies=None if None in copies else all(copies),
         asked=any(verdict.asked for verdict in given),
         **{
             name: sum(getattr(verdict, name) for verdict in given)

@@ -83,6 +83,7 @@ class Dataset:
         self.keys: tuple[tuple[str, str], ...] = ()
         """The seeded (namespace, key) pairs, and those added by `seed_extra_keys`."""
         self.seeded_value_bytes = 0
+        self.seeded_at = 0.0
         self._keys_before_fill: tuple[tuple[str, str], ...] = ()
         self.seeded = False
         """Whether all of the tier's keys exist."""
@@ -247,13 +248,11 @@ class Dataset:
         self._notice(text + (f"; {in_use} are in use by this run and go at its end" if in_use else ""))
 
     async def removal_text(self, namespaces: Sequence[str]) -> str:
-        """Return a phrase that says from which members these namespaces have been removed. Namespaces shared with other
-        benchmarks are ignored, because those may still write there."""
+        """Say from which members these namespaces were removed, apart from those in which other benchmarks write."""
         return await removal.removal_text(self._client, self._monitor.view, set(namespaces) - set(SHARED_NAMESPACES))
 
     async def seed(self, payload_bytes: int | None = None) -> None:
-        """Write the tier's keys and the file that lists them. After a stop the tier counts as unseeded. Raises
-        UsageError if the keys would exceed the storage quota."""
+        """Write and list the tier's keys; a stop leaves the tier unseeded. Raises UsageError if they would not fit."""
         await self._require_own_tier()
         size = payload_bytes or self.default_value_bytes
         (await self.fetch_free_quota()).check("seeding", self.tier.key_count, size)
@@ -262,6 +261,7 @@ class Dataset:
         self.permanent_space.add_seeded(self.tier.key_count, {size: 1.0})
         self._keys_before_fill = ()
         self.seeded_value_bytes = size
+        self.seeded_at = self._clock()
         progress = ProgressReporter(Phase.SEEDING, self._emit, self._clock)
         self.keys = await seeding.seed(self._client, self._leader, self.tier, size, progress, self._stop)
         self.seeded = not self._stop.is_set()

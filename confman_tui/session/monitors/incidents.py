@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from confman_tui.checks.reads.availability import ReadAvailability
 from confman_tui.checks.stalled_writes import StalledWriteCounter
 from confman_tui.cluster.downtime.gaps import WriteActivity
+from confman_tui.cluster.election_analysis.claims import LeaderClaims
 from confman_tui.cluster.election_analysis.meter import ElectionMeter
 from confman_tui.cluster.election_analysis.open_election import with_current_downtime
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
@@ -55,6 +56,7 @@ class IncidentTracker:
         self._elections_awaiting_stall: dict[float, Election] = {}
         """The elections, by start time, for which it is not yet known how long they blocked clients."""
         self.elections: list[Election] = []
+        self.leader_claims = LeaderClaims()
         self._recovery_timer = RecoveryTimer(monitor.recorder.stream)
         monitor.listener = self
         monitor.register_listeners.append(self._on_register_operation)
@@ -71,6 +73,7 @@ class IncidentTracker:
     def on_poll(self, poll: Poll) -> None:
         self.fault_tracker.log.record_poll(poll)
         self._election_meter.record_poll(poll)
+        self.leader_claims.record_poll(poll)
         self._recovery_timer.record_poll(poll, self._monitor.view)
         if self.availability is not None:
             self.availability.record_poll(poll)

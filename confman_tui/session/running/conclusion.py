@@ -32,6 +32,7 @@ from confman_tui.session.running.claim_check import check_claim
 from confman_tui.session.running.failure_details import with_failure_details
 from confman_tui.session.running.fault_scheduler import wait_for_recovery
 from confman_tui.session.running.locustfiles import finding_on_locustfile
+from confman_tui.session.running.seeded_keys import seeds_to_read_back
 from confman_tui.session.running.write_check import verify_run
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
@@ -59,10 +60,10 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
     log, started = cluster.monitor.stop_recording(), outcome.started - run.plan.warmup_s
     _note_what_was_written(cluster.dataset, run.plan, outcome, log)
     await wait_for_recovery(session)
-    lost = [(one.origin, one.old_leader or "") for one in run.timeline.elections]
-    history = RunHistory(log, tuple(cluster.incidents.faults), started, outcome.ended, run.plan.access.system, lost)
+    history = _history_of(run, cluster, log, outcome)
+    log.extend(seeds := await seeds_to_read_back(session, run, history))
     # if the program is ending, this returns at once and reports that the writes were not checked
-    verification = await verify_run(session, run, history) if run.plan.write_share > 0 else None
+    verification = await verify_run(session, run, history) if run.plan.write_share > 0 or seeds else None
     # the swaps that a lost worker never reported would look like doubled updates
     if run.plan.key_space is not None and OperationKind.CAS in run.plan.workload.mix and not outcome.invalid:
         requests = LeaderRequests(
@@ -109,6 +110,21 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
         interrupted=session.interrupted and not session.interactive,
     )
     return await with_failure_details(session, run, result)
+
+
+def _history_of(run: ScenarioRun, cluster: ClusterConnection, log: OperationLog, outcome: RunOutcome) -> RunHistory:
+    started = outcome.started - run.plan.warmup_s
+    return RunHistory(
+        log,
+        tuple(cluster.incidents.faults),
+        started,
+        outcome.ended,
+        run.plan.access.system,
+        leaders_lost=[(election.origin, election.old_leader or "") for election in run.timeline.elections],
+        rival_claims=cluster.incidents.leader_claims.rivals_since(started),
+        # the writes that a lost worker never reported would look like values that nobody wrote
+        checks_values=run.plan.check_values != "off" and not outcome.invalid,
+    )
 
 
 async def _conclude_local_nodes(session: Session, run: ScenarioRun, started: float) -> list[Finding]:

@@ -28,6 +28,7 @@ from confman_tui.session.running.locustfiles import (
     reject_unsupported_locustfile_options,
     with_locustfile_loaded,
 )
+from confman_tui.session.running.seeded_keys import value_check_mode
 from confman_tui.session.running.warmup import after_separate_warmup, recount_keys_after_warmup, with_warmup_keys_seeded
 from confman_tui.session.saving.run_recorder import MAX_STOP_DELAY_S, ScenarioRun
 from confman_tui.session.session import Session
@@ -140,6 +141,7 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
         full_history=settings.full_history,
         seeded_bytes=dataset.seeded_value_bytes,
         tls=TlsOptions.of(settings),
+        check_values=value_check_mode(session, scenario.workload),
     )
 
 

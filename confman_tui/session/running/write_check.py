@@ -26,7 +26,6 @@ from confman_tui.session.running.claim_check import check_claim
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.kinds import ALL_FAULTS
-from confman_tui.systems.interface import Facts
 
 
 async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) -> Verification:
@@ -36,8 +35,11 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     cluster, settings, phantoms = session.cluster, session.settings, set[str]()
     log, violations = history.log, Violations()
     status = _CatchUpStatus(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
-    wanted = settings.verify.mode != "off" and log.read_back_write_count()
-    absent = await _wait_for_all_caught_up(session, status, f"{log.read_back_write_count()} writes") if wanted else ()
+    seeds = log.seeds()
+    count = log.read_back_write_count() + sum(map(len, seeds.values()))
+    wanted = settings.verify.mode != "off" and count
+    absent = await _wait_for_all_caught_up(session, status, f"{count} writes") if wanted else ()
+    tier_value_bytes = run.plan.seeded_bytes if seeds.keys() & run.plan.namespaces else 0
     reader = ReplicaReader(cluster.client, lambda: cluster.monitor.view.write_endpoint)
     nodes = [node for node in cluster.monitor.view.readable if node not in {one.node for one in absent}]
     # A client agent or a balancer has no copy of its own, so it is read only if no server can be.
@@ -45,7 +47,7 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     absent += await reader.catch_up(servers, settings.wait_s, session.stop_verifying) if wanted else ()
     skipped = _members_without_readable_endpoint(cluster.monitor.view)
     nodes = [node for node in servers or nodes if node not in {one.node for one in absent}]
-    if cluster.system.facts.leader_only and (leader := cluster.monitor.view.write_endpoint) is not None:
+    if reader.reads_leader_only and (leader := cluster.monitor.view.write_endpoint) is not None:
         nodes, absent, skipped = [leader], (), []
     verification = await verify(
         reader,
@@ -53,7 +55,7 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
         nodes,
         mode=settings.verify.mode,
         sample=settings.verify.sample,
-        payload_bytes=run.plan.payload_bytes,
+        payload_bytes=max(run.plan.payload_bytes, tier_value_bytes),
         entries_before=run.entries_before,
         progress=ProgressReporter(Phase.VERIFYING, session.emit, session.clock),
         stop=session.stop_verifying,
@@ -67,8 +69,8 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
     )
     if await check_claim(session, run, history.started, [durability_finding(verification)]):
         verification = without_losses(verification, expired=have_keys_expired(run.findings))
-    if verification.checked:
-        verification = _with_coverage_notes(verification, skipped, run, cluster.system.facts)
+    if verification.checked or verification.seeded:
+        verification = _with_coverage_notes(verification, skipped, run, reader)
     if verification.asked and session.late_check is not None:
         await session.late_check.add_run(run, log, phantoms)
     evidence = Evidence() if were_keys_removed(run.findings) else violations.evidence(history)
@@ -82,22 +84,22 @@ def _members_without_readable_endpoint(view: ClusterView) -> list[RaftMember]:
 
 
 def _with_coverage_notes(
-    verification: Verification, skipped: list[RaftMember], run: ScenarioRun, facts: Facts
+    verification: Verification, skipped: list[RaftMember], run: ScenarioRun, reader: ReplicaReader
 ) -> Verification:
     """Add to the note what the read-back could not see."""
     notes = (
         verification.note,
         f"not read from {', '.join(one.name for one in skipped)} (no endpoint, or a learner)" if skipped else "",
         UNVERIFIED_WRITES_NOTE if run.plan.workload.locustfile else "",
-        _copies_note(facts),
+        _copies_note(reader),
     )
-    return replace(verification, note="; ".join(filter(None, notes)))
+    return replace(verification, note="; ".join(filter(None, notes)), own_copies=reader.reads_own_copies)
 
 
-def _copies_note(facts: Facts) -> str:
-    if facts.leader_only:
+def _copies_note(reader: ReplicaReader) -> str:
+    if reader.reads_leader_only:
         return "read from the leader only, because followers serve no reads"
-    return "followers may have served the leader's copy" if facts.is_plugin else ""
+    return "" if reader.reads_own_copies else "replicas not compared: followers may have served the leader's copy"
 
 
 async def _wait_for_all_caught_up(session: Session, status: _CatchUpStatus, phase_text: str) -> tuple[UnreadNode, ...]:

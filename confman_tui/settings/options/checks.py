@@ -47,6 +47,13 @@ class CheckOptions:
         "0s",
     )
     """Seconds to wait before checking that no rejected write was applied late. This may delay the program's exit."""
+    check_values: str = _option(
+        "--check-values sample|all",
+        LOAD_COMMANDS,
+        "which of the load's reads to check for a value that nobody wrote: as many as cost nothing measurable, or all",
+        values.choice(("sample", "all")),
+        "sample",
+    )
     check_reads: str | None = _option(
         "--check-reads [off|on|strict]",
         LOAD_COMMANDS,

@@ -13,6 +13,7 @@ from typing import Annotated
 import msgspec
 
 from confman_tui.checks.run_history import RunHistory
+from confman_tui.cluster.election_analysis.claims import LeaderClaim
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import MAX_SAVED_OPERATIONS, RECORD, OperationLog
@@ -55,6 +56,8 @@ class _Header(_Version):
     prefixes: list[str]
     keys: list[str]
     parts: list[_Part]
+    rival_claims: tuple[LeaderClaim, ...] = ()
+    checks_values: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +79,8 @@ def save_history(folder: Path, history: RunHistory) -> bool:
     faults = [(one.kind, one.node, one.at) for one in history.faults]
     run = (history.system, history.started, history.ended, faults, list(history.leaders_lost))
     header = _Header(_FORMAT_VERSION, *run, list(log.nodes), list(log.prefixes), list(log.keys), parts)
+    header.rival_claims = tuple(history.rival_claims)
+    header.checks_values = history.checks_values
     with replacing(folder / HISTORY_FILE_NAME) as stream, gzip.GzipFile("", "wb", 1, stream.buffer) as file:
         file.write(msgspec.json.encode(header) + b"\n")
         for part in parts:
@@ -111,7 +116,8 @@ def read_history(folder: Path) -> SavedHistory:
     except (OSError, EOFError, zlib.error, ValueError, LookupError, RecursionError) as error:
         raise ResultsError(f"{path} is damaged or unreadable: {error}") from error
     faults = [Fault(*fields) for fields in header.faults]
-    history = RunHistory(log, faults, header.started, header.ended, header.system, header.leaders_lost)
+    run = (header.started, header.ended, header.system, header.leaders_lost, header.rival_claims, header.checks_values)
+    history = RunHistory(log, faults, *run)
     return SavedHistory(history, frozenset(part.namespace for part in header.parts if part.saved != part.operations))
 
 

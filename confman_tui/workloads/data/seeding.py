@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import random
 import secrets
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 
@@ -15,7 +14,7 @@ from confman_tui.settings.tiers import Tier, namespaces_of
 from confman_tui.systems.interface import Entry
 from confman_tui.workloads.data.key_registry import Key
 from confman_tui.workloads.data.removal import MAX_PASSES, delete_keys, require_own_namespaces
-from confman_tui.workloads.data.seeded_values import seeded_value
+from confman_tui.workloads.data.seeded_values import seeded_sizes, seeded_value
 from confman_tui.workloads.keyspace import KeySpace
 
 SMALL_REQUEST_CONCURRENCY = 64
@@ -74,8 +73,7 @@ async def seed_key_space(
     """Seed a workload's keys like `seed`. ``sizes`` maps each value size in bytes to its weight in a random draw."""
     requests, done = LeaderRequests(leader_of, stop), 0
     by_size: dict[int, list[Key]] = {size: [] for size in sizes}
-    # the same draw in every run, so that the popular keys have the same sizes
-    for number, size in enumerate(random.Random(0).choices(list(sizes), list(sizes.values()), k=keys.count)):
+    for number, size in enumerate(seeded_sizes(keys.count, sizes)):
         by_size[size].append(keys.key(number))
 
     def note(written: Sequence[Key]) -> None:

@@ -1,8 +1,11 @@
 """When writes were lost, and what happened to the cluster at that time."""
 
+from msgspec.structs import replace
+
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.history.operation import Kind
 from confman_tui.history.write_verdict import Breach
 from tests.support.operations import log_of, put
 
@@ -25,7 +28,8 @@ def test_each_period_names_the_nearest_fault_before_a_lost_leadership():
     faults = [Fault(FaultKind.KILL, A, 112.0), Fault(FaultKind.RESTART, A, 115.0), Fault(FaultKind.PAUSE, B, 150.0)]
     evidence = evidence_of([110.0, 111.5, 110.5, 190.0], faults=faults, leaders_lost=[(111.6, B)])
     assert evidence.notes == (
-        "3 lost: acknowledged by a:1 10.00 to 11.50 s into the run; the last 0.50 s before the kill of a:1.",
+        "3 lost: acknowledged by a:1 10.00 to 11.50 s into the run; the last 0.50 s before the kill of a:1; "
+        "until the read-back: kill of a:1 at 12.00 s, pause of b:1 at 50.00 s.",
         "1 lost: acknowledged by a:1 90.00 to 90.00 s into the run; the last 40.00 s after the pause of b:1.",
     )
     assert [(bar.start, bar.end) for bar in evidence.bars if not bar.violation] == [(112.0, 115.0), (150.0, 200.0)]
@@ -43,3 +47,16 @@ def test_a_fault_that_was_over_before_the_run_is_not_blamed():
 def test_later_periods_are_summed_up():
     notes = evidence_of([*range(100, 160, 5), 155.5]).notes
     assert (len(notes), notes[-1]) == (10, "4 more in 3 later periods.")
+
+
+def test_every_fault_until_the_read_back_is_named_however_many():
+    faults = [Fault(FaultKind.KILL, node, float(at)) for at in range(120, 200, 10) for node in (A, B)]
+    first, everything = evidence_of([110.0], faults=faults).notes
+    assert first.endswith("kill of a:1 and b:1 at 70.00 s, and 2 more.")
+    assert everything.count("kill of a:1 and b:1") == 8
+
+
+def test_a_lost_delete_is_named():
+    violations = Violations()
+    violations.add(Breach.LOST, replace(put("space", "key", 0, 1.0, 1.1, A), kind=Kind.DELETE))
+    assert violations.evidence(RunHistory(log_of())).notes[0].startswith("1 delete lost: acknowledged by a:1")

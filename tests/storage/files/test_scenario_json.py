@@ -58,9 +58,9 @@ _KEYS = {
     "verification": (
         "acknowledged refused unknown lost stale recovered phantom checked judged passed seconds lost_keys note "
         "without unread asked by_probe broken diverged not_caught_up unproven late nodes_read nodes "
-        "unreadable read_errors"
+        "unreadable read_errors seeded lost_seeded lost_deletes own_copies"
     ),
-    "verification.broken": "key breach holds",
+    "verification.broken": "key breach holds write",
     "verification.without": "node why",
     "by_node": "node requests failed reads writes reads_failed writes_failed rps p50_us p99_us",
     "rate_changes": "after_s rate",

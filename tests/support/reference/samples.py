@@ -20,6 +20,7 @@ from confman_tui.checks.client_stall import ClientStall, stall_finding
 from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.registry import CHECKS, run_checks
 from confman_tui.checks.run_history import RunHistory
+from confman_tui.cluster.election_analysis.claims import LeaderClaim
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem
 from confman_tui.cluster.states import ClusterView, Fact
 from confman_tui.cluster.unobserved import Unobserved
@@ -60,7 +61,7 @@ from confman_tui.storage.files.summary import json_document, save_result
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from tests.support import program
 from tests.support.experiments import drifting_pairs, experiment_of, keep_experiment
-from tests.support.operations import log_of
+from tests.support.operations import log_of, put
 from tests.support.result_samples import NODES, START, settings_for, sweep, user_series
 
 Samples = Iterator[tuple[str, Any]]
@@ -197,7 +198,10 @@ def _findings() -> Samples:
         client_count_marker(Kind.WATCH_OPEN, 1, 0, every_event=True),
         client_count_marker(Kind.LEASE_GRANT, 1, 5),
     )
-    found = run_checks(RunHistory(log_of(*announced, *watches, *leases, _operation(Kind.CAS, 1)), ended=9))
+    rivals = [LeaderClaim(node, node, 1, 0, 9) for node in NODES[:2]]
+    writes = [put("ns", "other", 1, 1, 2, claim.node) for claim in rivals]
+    log = log_of(*announced, *watches, *leases, *writes, _operation(Kind.CAS, 1), _operation(Kind.VALUE_READ, 1))
+    found = run_checks(RunHistory(log, ended=9, rival_claims=rivals, checks_values=True))
     assert len(found) == len(CHECKS), "a check has no operations in this history"
     others = (
         faults_finding([], ["skipped"], [], str),

@@ -43,6 +43,7 @@ class _User:
         self.number = number
         self.node = ""
         """The node that got the latest request last."""
+        self.body = b""
         self._context = context
         self._connections = {}
 
@@ -62,6 +63,7 @@ class _User:
         policy = RequestPolicy(self.node, credentials, self._context.redirect_target)
         while True:
             status, location, body = await self._exchange(prepared.request, credentials.headers)
+            self.body = body
             if status == 200:
                 return None if prepared.is_in(body) else RequestFailure(Cause.WRONG_ANSWER)
             action = policy.next_action(credentials.headers, status, location, body)
@@ -216,6 +218,8 @@ class _Run:
                 context.report_trouble(ended, f"a request failed: {failure}")
             if is_write:
                 self._observer.ended(prepared.as_operation(ended, user.node, failure, due, user.number))
+            if context.value_check is not None:
+                context.value_check.on_response(prepared, user.body, failure, user.node, started, ended)
             self._recorder.on_request(LOCUST_ROWS[kind][0], (ended - started) * 1000, failure, late_us, node)
         return failure
 

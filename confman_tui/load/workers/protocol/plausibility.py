@@ -49,6 +49,7 @@ class WorkerReportChecker:
         self._share = share
         self._namespaces = frozenset(plan.namespaces)
         self._key_space = plan.key_space
+        self._checks_values = plan.check_values != "off"
         self._warmup_keys = frozenset(plan.warmup_keys)
         self._kinds = {Kind[kind.name] for kind in plan.workload.mix if kind in WRITE_KINDS}
         self._match_own_key = re.compile(rf"key-{re.escape(share.token)}[0-9a-f]{{7}}").fullmatch
@@ -111,6 +112,8 @@ class WorkerReportChecker:
         if write.kind is Kind.OVERWRITE and (write.namespace, write.key) in self._warmup_keys:
             return True
         keys = self._key_space
+        if write.kind is Kind.VALUE_READ and self._checks_values:
+            return write.namespace in self._namespaces if keys is None else keys.contains(write.namespace, write.key)
         return write.kind in self._kinds and keys is not None and keys.contains(write.namespace, write.key)
 
     def check_locust_stats(self, report: Stats, elapsed_s: float) -> None:

@@ -1,0 +1,82 @@
+"""Checks that reads returned only values that somebody wrote to their key.
+
+The load logs each value that is not a key's seeded one as a `Kind.VALUE_READ`; registers log all their reads. An
+acknowledged or indeterminate write to the same key explains a value, however old it is: staleness is another check's
+matter, and so is a missing key.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars
+from confman_tui.clients.node_names import full_name
+from confman_tui.core.errors import Reason
+from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
+from confman_tui.history.log import OperationLog
+from confman_tui.history.operation import NO_VALUE, READ_BACK, Kind, Operation
+from confman_tui.history.statement import Statement, StatementKind
+
+CHECK = "values"
+_MAX_READS_IN_EVIDENCE = 5
+
+
+def check_values(history: RunHistory) -> Finding | None:
+    """Fail if a read returned a value that nobody wrote to its key; None otherwise."""
+    if not history.checks_values:
+        return None
+    unexplained = (*_unexplained_load_reads(history.log), *_unexplained_register_reads(history.log))
+    if not (reads := sorted(unexplained, key=lambda read: read.start)):
+        return None
+    count = len({(read.namespace, read.key, read.value) for read in reads})
+    statement = Statement.of(StatementKind.UNWRITTEN_VALUES, *sorted({read.node for read in reads}), unwritten=count)
+    return Finding(
+        CHECK,
+        FindingStatus.FAILED,
+        brief=Reason.UNWRITTEN_VALUE,
+        metrics={"unwritten": count},
+        evidence=_evidence(history, reads[:_MAX_READS_IN_EVIDENCE]),
+        statements=(statement,),
+    )
+
+
+def _unexplained_load_reads(log: OperationLog) -> Iterator[Operation]:
+    # A namespace's reads are compared by hash, because there may be millions.
+    for namespace in {read.namespace for read in log.of_kinds(Kind.VALUE_READ)}:
+        unexplained = {hash((read.key, read.value)) for read in log.of_kinds(Kind.VALUE_READ, namespace=namespace)}
+        for write in log.writes(namespace):
+            if not write.never_applied:
+                unexplained.discard(hash((write.key, write.value)))
+        reads = log.of_kinds(Kind.VALUE_READ, namespace=namespace) if unexplained else ()
+        yield from (read for read in reads if hash((read.key, read.value)) in unexplained)
+
+
+def _unexplained_register_reads(log: OperationLog) -> Iterator[Operation]:
+    writes = list(log.of_kinds(Kind.REGISTER_WRITE))
+    key_by_value = {write.value: write.key for write in writes if not write.never_applied}
+    # if the writer's process ended, its last write was never reported
+    unreported = max((write.value for write in writes), default=0) + 1
+    for read in log.of_kinds(Kind.REGISTER_READ):
+        if read.ok and read.value not in (NO_VALUE, unreported) and key_by_value.get(read.value) != read.key:
+            yield read
+
+
+def _evidence(history: RunHistory, reads: Sequence[Operation]) -> Evidence:
+    digests = {read.value for read in reads if read.kind is Kind.VALUE_READ} - {NO_VALUE}
+    sources = {write.value: write for write in history.log.of_kinds(Kind.SEED, *READ_BACK) if write.value in digests}
+    notes = []
+    for read in reads:
+        when = f"{read.end - history.started:.2f} s into the run{after_fault_text(history.faults, read.end)}"
+        what = _value_text(read, sources.get(read.value))
+        notes.append(f"{read.namespace}/{read.key}: {full_name(read.node)} returned {what}, {when}.")
+    bars = [Bar(read.node, read.start, read.end, "read of an unwritten value", violation=True) for read in reads]
+    return Evidence(tuple(notes), (*bars, *fault_bars(history.faults, history.started, reads[0].end)))
+
+
+def _value_text(read: Operation, source: Operation | None) -> str:
+    """Describe the value that a read returned; ``source`` is a write of the same value, if there is one."""
+    if source is None:
+        return f"an unknown value of {read.revision:,} bytes" if read.kind is Kind.VALUE_READ else "an unknown value"
+    if (source.namespace, source.key) == (read.namespace, read.key):
+        return "the value of a refused write"
+    return f"the value of {source.namespace}/{source.key}"

@@ -1,0 +1,85 @@
+"""Decides what a run checks of its seeded keys. Seeding was acknowledged like any write, but its keys are the oldest,
+so they show damage to a snapshot that no write of the run shows."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Iterator, Sequence
+
+from confman_tui.checks.run_history import RunHistory
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.write_outcome import WriteOutcome, value_digest
+from confman_tui.load.run_model import RunPlan
+from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.session import Session
+from confman_tui.settings import Settings
+from confman_tui.settings.values import MB
+from confman_tui.settings.workload import Workload
+from confman_tui.workloads.data.seeded_values import seeded_sizes, seeded_value
+
+MAX_KEYS = 1000
+MAX_BYTES = 16 * MB
+"""Of the tier's keys, and of a workload's, a sample of at most `MAX_KEYS` and this size is read back."""
+
+
+def controls_keys(settings: Settings, workload: Workload) -> bool:
+    """Return whether a run is checked, and knows every write to its keys."""
+    return not (workload.locustfile or settings.read_only or settings.verify.mode == "off")
+
+
+def value_check_mode(session: Session, workload: Workload) -> str:
+    """Return ``--check-values``, or ``off`` if the keys that the workload reads may have values of others."""
+    reads_tier = not workload.keys and workload.write_share < 1
+    is_unknown = reads_tier and session.cluster.dataset.maybe_overwritten
+    return session.settings.check_values if controls_keys(session.settings, workload) and not is_unknown else "off"
+
+
+async def seeds_to_read_back(session: Session, run: ScenarioRun, history: RunHistory) -> list[Operation]:
+    """Return a `Kind.SEED` for each key to read back; none unless there was a fault or an election since seeding."""
+    cluster = session.cluster
+    dataset = cluster.dataset
+    if not (controls_keys(session.settings, run.plan.workload) and _was_disturbed(cluster, dataset.seeded_at)):
+        return []
+    verify = session.settings.verify
+    limit = min(verify.sample, MAX_KEYS) if verify.mode == "sample" else MAX_KEYS
+    seeds: list[Operation] = []
+    # A claim that vanished during the run marks the tier as unseeded. The claim check decides whose fault that is.
+    was_seeded = dataset.seeded or await dataset.claim_removals(history.started, look_now=False)
+    if was_seeded and not dataset.maybe_overwritten:
+        seeds += _tier_seeds(run.plan, limit, dataset.seeded_at)
+    # the overwrites and deletes that a lost worker never reported would look like losses
+    if run.outcome is not None and not run.outcome.invalid:
+        seeds += _workload_seeds(run.plan, limit, run.nodes.began)
+    return seeds
+
+
+def _was_disturbed(cluster: ClusterConnection, since: float) -> bool:
+    incidents = cluster.incidents
+    elections = filter(None, (*incidents.elections, incidents.current_election()))
+    has_crashes = cluster.node_monitor is not None and bool(cluster.node_monitor.crashes_since(since))
+    times = (*(fault.at for fault in incidents.faults), *(election.origin for election in elections))
+    return has_crashes or any(at >= since for at in times)
+
+
+def _tier_seeds(plan: RunPlan, limit: int, seeded_at: float) -> Iterator[Operation]:
+    for number in _sample(len(plan.keys), plan.seeded_bytes, limit):
+        yield _seed(*plan.keys[number], plan.seeded_bytes, seeded_at)
+
+
+def _workload_seeds(plan: RunPlan, limit: int, seeded_at: float) -> Iterator[Operation]:
+    if (keys := plan.key_space) is None or not plan.workload.seeded_key_count:
+        return
+    sizes = seeded_sizes(keys.count, plan.workload.size_weights(plan.payload_bytes))
+    for number in _sample(keys.count, plan.workload.mean_value_bytes(plan.payload_bytes), limit):
+        yield _seed(*keys.key(number), sizes[number], seeded_at)
+
+
+def _sample(key_count: int, value_bytes: int, limit: int) -> Sequence[int]:
+    affordable = max(1, MAX_BYTES // max(1, value_bytes))
+    return sorted(random.Random().sample(range(key_count), min(key_count, limit, affordable)))
+
+
+def _seed(namespace: str, key: str, size_bytes: int, seeded_at: float) -> Operation:
+    digest = value_digest(seeded_value(namespace, key, size_bytes))
+    return Operation(Kind.SEED, namespace, key, digest, seeded_at, seeded_at, "", WriteOutcome.ACKNOWLEDGED)
