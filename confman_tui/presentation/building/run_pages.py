@@ -9,6 +9,7 @@ from typing import Any
 
 from confman_tui.core.errors import EXIT_INTERRUPTED, Reason
 from confman_tui.core.text.shell_line import shell_line
+from confman_tui.history.finding import FindingStatus
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline, series_headline
 from confman_tui.presentation.building.remarks import RemarkContext, of_run, remark_fields, remarks_of, run_notes
 from confman_tui.presentation.building.tiles import split_acknowledged
@@ -30,8 +31,9 @@ from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import reasons_of_part, verdict_of
 
 _BRIEF_EVENTS, _BRIEF_THRESHOLDS = 8, 4
-_KEY_INCIDENTS = (IncidentKind.FAULT, IncidentKind.ELECTION, IncidentKind.OUTAGE)
+_KEY_INCIDENTS = (IncidentKind.FAULT, IncidentKind.ELECTION, IncidentKind.OUTAGE, IncidentKind.VIOLATION)
 """What a brief page keeps of the events, if not all of them fit."""
+_EVENTS_BEFORE_VIOLATION = 3
 
 
 def names_of(results: Iterable[ScenarioResult]) -> NodeNames:
@@ -51,7 +53,7 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
     events = [
         (f"{f'{label}, ' * several}{one.at - _first_start(result):.2f} s", one)
         for label, result in zip(labels, results, strict=True)
-        for one in incidents_of(result, names)
+        for one in _incidents_with_violations(result, names)
     ]
     thresholds = [(label * several, one) for label, run in zip(labels, results, strict=True) for one in run.thresholds]
     sections = [
@@ -98,13 +100,19 @@ def drill_page(drill: DrillEnded) -> ResultPage:
         *(_run_sections(replace(load, verification=measured.verification), names) if load else ()),
         *(() if load else [Section(run_tables.verification_table(measured.verification, names))]),
     ]
-    events = [(f"{one.at - run.outcome.started:.2f} s", one) for run in loads for one in incidents_of(run, names)]
+    events = [
+        (f"{incident.at - run.outcome.started:.2f} s", incident)
+        for run in loads
+        for incident in _incidents_with_violations(run, names)
+    ]
+    happened = events_section(events, names)
+    is_violated = any(incident.kind is IncidentKind.VIOLATION for _, incident in events)
     return ResultPage(
         "rolling restart" if drill.is_rolling_restart else "election drill",
         headline_of(drill),
         **_shared_fields(remarks, sections, loads, [*unserved, *measurement_notes(loads, names)]),
         repeat_commands=_repeat_commands([drill]),
-        events=Section(events_section(events, names).table),
+        events=happened if is_violated else Section(happened.table),
         graphs=latency_graphs(load.outcome) if load is not None else (),
     )
 
@@ -164,6 +172,17 @@ def _first_start(result: ScenarioResult) -> float:
     return result.repeats[0].started if result.repeats else result.outcome.started
 
 
+def _incidents_with_violations(result: ScenarioResult, names: NodeNames) -> list[Incident]:
+    """Return the result's incidents, and the first violation of each failed check, in order."""
+    incidents = list(incidents_of(result, names))
+    for finding in findings_of(result):
+        if finding.status is FindingStatus.FAILED and (bar := finding.evidence.first_violation) is not None:
+            text = f"first violation ({finding.check}): {bar.label}"
+            incidents.append(Incident(bar.start, IncidentKind.VIOLATION, text))
+    # a violation that begins with a fault comes after it
+    return sorted(incidents, key=lambda incident: (round(incident.at, 2), incident.kind is IncidentKind.VIOLATION))
+
+
 def _scenario_remarks(result: ScenarioResult, names: NodeNames, *, several: bool) -> list[Remark]:
     context = RemarkContext(names, runs_in(result), [result])
     remarks = [*remarks_of(verdict_of(result).reasons, findings_of(result), context), *run_notes(result, names)]
@@ -204,7 +223,8 @@ def _shared_fields(
 
 
 def events_section(events: Sequence[tuple[str, Incident]], names: NodeNames) -> Section:
-    """Tabulate (time label, incident) pairs. A brief page has a few of them, faults, elections and downtime first."""
+    """Tabulate (time label, incident) pairs. A brief page has a few of them, faults, elections and downtime first:
+    those around the first violation, or else the earliest."""
 
     def table(some: Sequence[tuple[str, Incident]]) -> Table:
         return Table.of_pairs(
@@ -213,7 +233,9 @@ def events_section(events: Sequence[tuple[str, Incident]], names: NodeNames) -> 
         )
 
     key = [pair for pair in events if pair[1].kind in _KEY_INCIDENTS]
-    kept = events if len(events) <= _BRIEF_EVENTS else (key or events)[:_BRIEF_EVENTS]
+    violation = next((place for place, pair in enumerate(key) if pair[1].kind is IncidentKind.VIOLATION), 0)
+    first = max(0, min(violation - _EVENTS_BEFORE_VIOLATION, len(key) - _BRIEF_EVENTS))
+    kept = events if len(events) <= _BRIEF_EVENTS else (key or events)[first : first + _BRIEF_EVENTS]
     return Section(table(events), replace(table(kept), left_out=len(events) - len(kept)))
 
 

@@ -276,8 +276,8 @@ class IncidentKind(StrEnum):
     ELECTION = "election"
     OUTAGE = "outage"
     RECOVERY = "return"
-    LOAD = "load"
-    """The rate was changed, or the generator became the limit."""
+    VIOLATION = "violation"
+    LOAD = "load"  # the rate was changed, or the generator became the limit
     OTHER = "other"
     """For example, writes stalled, the membership changed, or a fault command took effect."""
 
