@@ -91,7 +91,7 @@ def _with_coverage_notes(
         verification.note,
         f"not read from {', '.join(one.name for one in skipped)} (no endpoint, or a learner)" if skipped else "",
         UNVERIFIED_WRITES_NOTE if run.plan.workload.locustfile else "",
-        _copies_note(reader),
+        "" if verification.diverged else _copies_note(reader),
     )
     return replace(verification, note="; ".join(filter(None, notes)), own_copies=reader.reads_own_copies)
 
