@@ -190,6 +190,7 @@ class ExperimentKeywords(TypedDict, total=False):
     verify: FlagValue
     late: FlagValue
     check_reads: FlagValue
+    check_values: FlagValue
     workers: FlagValue
     output_dir: FlagValue
     label: FlagValue

@@ -50,7 +50,13 @@ list_size = 20
 """Few keys get most requests and the others hardly any, so there are both conflicts and swaps that succeed."""
 _TRIAL_DEFAULTS: Flags = {"request-timeout": "15s"}
 """A client must outwait an election to be told, wrongly, that its write to the old leader has succeeded."""
-_OF_EVERY_TRIAL: Flags = {"headless": True, "no-quorum-guard": True, "register-reads": "20", "register-writes": "5"}
+_OF_EVERY_TRIAL: Flags = {
+    "headless": True,
+    "no-quorum-guard": True,
+    "check-values": "all",
+    "register-reads": "20",
+    "register-writes": "5",
+}
 _SHARE_LOSING_UNSYNCED = 0.3
 _NO_RELAY = "they need a relay: use {relay:NAME} or {proxy} in the launch file"
 

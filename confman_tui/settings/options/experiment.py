@@ -22,7 +22,7 @@ SAMPLE_FLAGS = frozenset(
         *VARIABLE_FLAGS,
         *("demo", "etcd", "system", "launch-env", "api-key", "wait", "poll", "probe", "no-metrics"),
         *("scenario", "workload", "locustfile", "locust-args", "fault", "max-unavailable"),
-        *("threshold", "strict", "verify", "late", "check-reads", "output-dir", "yes"),
+        *("threshold", "strict", "verify", "late", "check-reads", "check-values", "output-dir", "yes"),
     )
 )
 """The flags of a run or drill that ``ab`` takes too, and passes on to each sample. Any other is refused by name."""
