@@ -9,6 +9,7 @@ from confman_tui.results.hunt.model import Happening, HuntTrial, Violation, Viol
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.session.hunt.plan import plan_hunt
 from confman_tui.session.hunt.runner import HuntRunner
+from confman_tui.session.hunt.saving import HuntFolder
 from confman_tui.session.session import Session
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
@@ -57,3 +58,10 @@ def found_and_shrunk():
         for number, (name, setup, fields) in enumerate(trials, 1)
     )
     return HuntResult(replace(plan.hunt, started=START, trials=made, smallest=smallest))
+
+
+def keep_hunt(output_dir, result):
+    """Save the hunt as the program does, and return its ID."""
+    folder = HuntFolder(plan_of(f"--demo --lose-unsynced=no --output-dir {shlex.quote(str(output_dir))}"), START)
+    folder.save(HuntResult(replace(result.hunt, run_id=folder.id)), ended=START + 100)
+    return folder.id

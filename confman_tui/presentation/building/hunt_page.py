@@ -26,6 +26,8 @@ def hunt_page(result: HuntResult) -> ResultPage:
     if not verdict.exit_code:
         badge = replace(badge, state=words.NO_VIOLATION)
     remarks = remarks_of(verdict.reasons, (), RemarkContext())
+    if result.violation is not None:
+        remarks[0] = replace(remarks[0], advice=result.violation.advice)
     remarks += (Remark(_KIND, "note", text) for text in _notes(result))
     extent = words.extent_text(result)
     is_found = result.violation is not None
@@ -66,7 +68,8 @@ def _happenings_section(trial: HuntTrial | None) -> Section:
     if trial is None:
         return Section(NO_TABLE)
     rows = [(f"{happening.at_s:.2f} s", happening.text) for happening in trial.happenings]
-    table = Table.of_pairs(f"What happened in trial {trial.number}", *rows)
+    saved = f"Its run, with the nodes' logs: {trial.run_id}" if trial.run_id else ""
+    table = Table.of_pairs(f"What happened in trial {trial.number}", *rows, notes=[saved])
     return Section(table, table.first(_BRIEF_HAPPENINGS))
 
 

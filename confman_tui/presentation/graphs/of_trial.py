@@ -52,5 +52,5 @@ def _marks(load: TrialLoad) -> tuple[Mark, ...]:
     # A power cut is a fault for each node, and gets one mark.
     faults = {(round(fault.at - load.began, 1), fault.kind) for fault in load.faults}
     marks = [Mark(at, str(kind), "warn" if kind in ALL_FAULTS else "dim") for at, kind in faults]
-    marks += [Mark(at - load.began, "elected", "leader", short_labels=("★",)) for at in load.elected_at.values()]
+    marks += [Mark(at - load.began, "★", "leader") for at in load.elected_at.values()]
     return tuple(sorted(marks, key=lambda mark: (mark.x, mark.text)))

@@ -29,6 +29,8 @@ class ViolationKind(StrEnum):
 class Violation(msgspec.Struct, frozen=True):
     kind: ViolationKind
     finding: Finding
+    """In the words of its run's own page, which need the whole run."""
+    advice: str = ""
 
 
 class TrialSetup(msgspec.Struct, frozen=True, kw_only=True):

@@ -73,8 +73,11 @@ class HuntResult:
         if self.violation is None:
             return verdict_of_reasons(reasons_of([*troubles, *self._findings_on_the_search()]))
         # Whatever ends the shrinking, the violation was seen.
-        excused = (EXIT_INTERRUPTED, EXIT_INCONCLUSIVE)
-        troubles = [trouble.as_warning() if trouble.exit_code in excused else trouble for trouble in troubles]
+        troubles = [
+            trouble.as_warning() if trouble.exit_code == EXIT_INCONCLUSIVE else trouble
+            for trouble in troubles
+            if trouble.exit_code != EXIT_INTERRUPTED
+        ]
         return verdict_of_reasons(reasons_of([self.violation.finding, *troubles]))
 
     def _findings_on_the_search(self) -> Iterator[Finding]:

@@ -12,6 +12,7 @@ from confman_tui.checks.crashes import crashes_finding
 from confman_tui.faults.unsynced_report import CHECK as UNSYNCED_DATA
 from confman_tui.faults.unsynced_report import POWER_CUT_KEPT_UNSYNCED
 from confman_tui.history.finding import Finding
+from confman_tui.presentation.building.advice import kind_and_advice
 from confman_tui.presentation.building.checks import shown_finding
 from confman_tui.results.formatting import name_list
 from confman_tui.results.hunt.model import Happening, HuntTrial, Violation, ViolationKind
@@ -39,7 +40,7 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -
     crash = crashes_finding(fresh.crashes, fresh.session.settings.demo_nodes, launched=True)
     if crash is not None and fresh.start_error is None:
         found[ViolationKind.CRASH] = crash
-    violations = tuple(Violation(kind, _as_shown(found[kind], run, names)) for kind in ViolationKind if kind in found)
+    violations = tuple(_violation(kind, found[kind], run, names) for kind in ViolationKind if kind in found)
     trial = structs.replace(trial, violations=violations)
     if not violations:
         why = "this program was suspended" if was_disturbed else _why_not_counted(trial, fresh, run, names)
@@ -54,9 +55,10 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -
     return structs.replace(trial, happenings=happenings, notes=_notes_on_files(run, names), kept_data=run.node_data)
 
 
-def _as_shown(finding: Finding, run: ScenarioResult | None, names: NodeNames) -> Finding:
-    """Return the finding in the words of the run's own page, which need the whole run."""
-    return replace(shown_finding(finding, [] if run is None else [run], names), statements=())
+def _violation(kind: ViolationKind, finding: Finding, run: ScenarioResult | None, names: NodeNames) -> Violation:
+    shown = shown_finding(finding, [] if run is None else [run], names)
+    _, advice = kind_and_advice(finding)
+    return Violation(kind, replace(shown, statements=()), advice)
 
 
 def _why_not_counted(trial: HuntTrial, fresh: FreshRun, run: ScenarioResult | None, names: NodeNames) -> str:

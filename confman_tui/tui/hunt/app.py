@@ -25,7 +25,7 @@ from confman_tui.settings.setting import HUNT, PROGRAM
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.runner_app import RunnerApp, run_to_end
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.result_dialog import SIDE_BY_SIDE_WIDTH, ResultDialog, text_block
+from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
 from confman_tui.wording import of_hunts as words
 
 _STOPPING = "stopping the cluster and saving the trials (^C quits at once)"
@@ -68,8 +68,7 @@ class LiveHunt(ResultDialog):
         status = _STOPPING if self.is_stopping else words.running_trial_text(progress.trial, progress.activity)
         aim = words.aim_text(progress.trial)
         self.write("verdict", text_block((words.so_far_text(progress.result), tone), (status, "warn"), (aim, "plain")))
-        graphs = trial_graphs(progress.load)
-        self.draw(graphs if self.size.width >= SIDE_BY_SIDE_WIDTH else graphs[:1])
+        self.draw(trial_graphs(progress.load))
         self.write("rest", trials_table(progress.result, latest_first=True))
 
     def action_dismiss_dialog(self) -> None:
