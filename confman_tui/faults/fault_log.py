@@ -54,6 +54,7 @@ class FaultLog:
         """Record a fault or an undo. ``undo_error`` is set if the undo could not even be started."""
         if not undo_error:
             self.requests.append(request)
+            self._restart_recovery_limits(request.at)
         for cycle in self.awaiting_undo(request.node):
             kind = cycle.fault.kind
             new_process = request.kind is FaultKind.RESTART or (request.kind is FaultKind.KILL and not request.command)
@@ -80,9 +81,8 @@ class FaultLog:
         removed = {
             cycle.node for cycle in self.unrecovered() if cycle.ended_at is None and cycle.fault.kind.removes_node
         }
-        if self.limits.counts_from_last_fault and any(cycle.ended_at is None for cycle in self.unrecovered()):
-            for cycle in self._tracked_cycles:
-                cycle.restart_recovery_limit(view.at)
+        if any(cycle.ended_at is None for cycle in self.unrecovered()):
+            self._restart_recovery_limits(view.at)
         for cycle in self._tracked_cycles:
             leaderless = bool(removed) and view.leader is None and cycle.node in view.responding
             cycle.recovery_blocked = cycle.ended_at is not None and (
@@ -95,6 +95,11 @@ class FaultLog:
             lagging = self._log_positions.is_behind(cycle.node, target)
             self._changes.extend((cycle, change) for change in cycle.observe(view, lagging))
         self._tracked_cycles = [cycle for cycle in self._tracked_cycles if cycle.needs_observation(view.at)]
+
+    def _restart_recovery_limits(self, fault_seen_at: float) -> None:
+        if self.limits.counts_from_last_fault:
+            for cycle in self._tracked_cycles:
+                cycle.restart_recovery_limit(fault_seen_at)
 
     def take_transitions(self) -> Iterator[tuple[FaultCycle, FaultTransition]]:
         """Remove and yield the queued life cycle steps, oldest first, each with its fault's cycle."""

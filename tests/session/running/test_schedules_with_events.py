@@ -121,11 +121,14 @@ async def test_the_guard_stays_on_a_cluster_of_the_user_even_on_loopback():
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize(("flags", "exit_code"), [("", 4), ("--no-quorum-guard", 0)])
-async def test_without_the_guard_the_time_to_recover_counts_from_the_last_fault(flags, exit_code):
+@pytest.mark.parametrize(
+    ("flags", "later_fault", "exit_code"),
+    [("", "@1s for 9s", 4), ("--no-quorum-guard", "@1s for 9s", 0), ("--no-quorum-guard", "@9.01s for 1ms", 0)],
+)
+async def test_without_the_guard_the_time_to_recover_counts_from_the_last_fault(flags, later_fault, exit_code):
     async with SimulatedCluster() as cluster:
         cluster.not_ready[C] = 12.0
-        schedule = "kill node:3 @1s for 1s; slow leader by 10ms @1s for 9s"
+        schedule = f"kill node:3 @1s for 1s; slow leader by 10ms {later_fault}"
         ended = await run_schedule(cluster, schedule, f"--duration 16 --wait 8 {flags}")
     assert ended.exit_code == exit_code
 
