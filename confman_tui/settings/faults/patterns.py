@@ -84,6 +84,16 @@ PATTERNS = (
         ),
     ),
     Pattern(
+        "restart-from-snapshot",
+        "a snapshot that a follower receives is on its disk",
+        (
+            "kill follower after 50 writes until step:2",
+            f"kill follower after {_PAST_A_SNAPSHOT} until step:4",
+            f"kill leader after undo + 50 writes until {_REPLACED}",
+            "kill step:1 after effect for 100ms",
+        ),
+    ),
+    Pattern(
         "snapshot-over-old-log",
         "a snapshot replaces a conflicting log, on the disk too",
         (
