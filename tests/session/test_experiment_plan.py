@@ -131,6 +131,7 @@ EXAMPLES = {
     "threshold": "p99<1s",
     "verify": "off",
     "late": "9",
+    "check-values": "all",
     "check-reads": "strict",
     "output-dir": "out",
     "demo-nodes": "5",

@@ -20,6 +20,8 @@ _DERIVED = {
     "clean_tier",
     "user_steps",
     "payload_steps",
+    "pattern_names",
+    "no_quorum_guard",
     "rate_steps",
     "payload_given",
     "host_given",
@@ -147,6 +149,7 @@ _TEXTS = {
     "demo-data": "kept",
     "demo-fsync": "true",
     "lose-unsynced": "true",
+    "shrink-for": "1m",
     "allow-faults": "true",
     "fault-cmd": "ssh {host} kill -s {signal} node",
     "kill-cmd": "kill {port}",
@@ -204,6 +207,8 @@ _AS_THE_DEFAULT = {
     "from_env",
     "overridden",
     "payload_steps",
+    "pattern_names",
+    "no_quorum_guard",
 }
 """Fields of `Settings` that no text in `_TEXTS` changes."""
 
