@@ -33,6 +33,7 @@ def test_the_dashboards_key_starts_a_live_hunt_which_a_key_stops(tmp_path):
         program.wait_shows("start the hunt")
         program.press("\r")
         program.wait_shows("trial 1 (isolated-leader)")
+        program.wait_shows("throughput · req/s")
         program.press("s")
         assert program.wait_end() in (0, 11)  # by whether the first trial has ended
         program.wait_restored()

@@ -69,7 +69,7 @@ class ResultDialog(Dialog[None]):
         """Show the graphs in the ``graphs`` container, skipping None."""
         place, shown = self.query_one("#graphs"), list(filter(None, graphs))
         widgets = list(place.query(ResultGraph))
-        more = [ResultGraph(self._renderer) for _ in shown[len(widgets) :]]
+        more = [ResultGraph(self._renderer, id=f"graph-{index + 1}") for index in range(len(widgets), len(shown))]
         place.mount(*more)
         for widget, graph in zip([*widgets, *more], chain(shown, repeat(None)), strict=False):
             widget.show_graph(graph)
