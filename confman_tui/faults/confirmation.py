@@ -63,7 +63,7 @@ def schedule_commands(
     for at, step in enumerate(schedule):
         if step.kind is not None:
             targets = (ALL, step.target, step.peer, f"{STEP_PREFIX}{at + 1}")
-            revived = [one.at_s for one in schedule[at:] if one.verb == REVIVE and one.target in targets]
+            revived = [entry.at_s for entry in schedule[at:] if entry.verb == REVIVE and entry.target in targets]
             undone_s = min([inf if step.for_s is None else step.ends_s, *revived])
             actions += [
                 (step.at_s, True, step, step.kind),

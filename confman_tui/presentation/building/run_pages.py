@@ -51,9 +51,9 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
         remarks += of_run(label, own) if several else own
     remarks += _passed_checks(results, names) if several else []
     events = [
-        (f"{f'{label}, ' * several}{one.at - _first_start(result):.2f} s", one)
+        (f"{f'{label}, ' * several}{incident.at - _first_start(result):.2f} s", incident)
         for label, result in zip(labels, results, strict=True)
-        for one in _incidents_with_violations(result, names)
+        for incident in _incidents_with_violations(result, names)
     ]
     thresholds = [(label * several, one) for label, run in zip(labels, results, strict=True) for one in run.thresholds]
     sections = [

@@ -55,12 +55,12 @@ def _check_one_node_stays(schedule: Schedule, nodes: int) -> None:
             and (step.node_number is None or _names_another_node(step, active))
         ):
             active.append(step)
-            if step.target != MAJORITY and sum(_node_count_of(one, nodes) for one in active) >= nodes:
+            if step.target != MAJORITY and sum(_node_count_of(other, nodes) for other in active) >= nodes:
                 raise ScheduleError(f"'{step}' would take the last live node, and {POWER_CUT_IS_LOCAL_TEXT}")
 
 
 def _names_another_node(step: FaultStep, earlier: list[FaultStep]) -> bool:
-    return all(one.node_number not in (None, step.node_number) for one in earlier)
+    return all(other.node_number not in (None, step.node_number) for other in earlier)
 
 
 def _node_count_of(step: FaultStep, nodes: int) -> int:
@@ -79,11 +79,11 @@ def _check_quorum(schedule: Schedule, nodes: int) -> None:
         if step.verb == REVIVE:
             lasting = _not_revived_by(step, lasting, schedule)
         elif step.removes_node and not step.has_end and not revivals_of(schedule, number + 1):
-            if step.node_number is None or step.node_number not in [one.node_number for one in lasting]:
+            if step.node_number is None or step.node_number not in [other.node_number for other in lasting]:
                 lasting.append(step)
-            taken = sum(_node_count_of(one, nodes) for one in lasting)
+            taken = sum(_node_count_of(other, nodes) for other in lasting)
             if nodes - taken < quorum_of(nodes):
-                others = " and ".join(f"'{one}'" for one in lasting[:-1])
+                others = " and ".join(f"'{other}'" for other in lasting[:-1])
                 together = f" together with {others}" if others else ""
                 raise ScheduleError(
                     f"'{step}'{together} leaves no majority of {_format_node_count(nodes)} and is "
