@@ -77,7 +77,7 @@ def trials_table(result: HuntResult, *, latest_first: bool = False) -> Table:
     trials = result.hunt.trials[::-1] if latest_first else result.hunt.trials
     rows = [
         (
-            f"{trial.number:>2} {words.trial_title(trial)}",
+            f"{trial.number:>2}: {words.trial_title(trial)}",
             words.outcome_text(trial),
             trial.run_id,
             f"{trial.acknowledged_writes:,}",

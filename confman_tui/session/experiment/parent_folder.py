@@ -45,8 +45,8 @@ class ParentFolder:
     def update(
         self, run_ids: Sequence[str], verdict: Mapping[str, Any], *, ended: float | None, stopped_early: bool
     ) -> None:
-        """Describe the parts' cluster and, with ``ended``, save their totals and the verdict's fields."""
-        runs = self._manifests(run_ids)
+        """Describe the parts' cluster and, with ``ended``, save their totals, which the verdict's fields override."""
+        runs = self.manifests(run_ids)
         cluster = _common_cluster([run.cluster for run in runs])
         if ended is None:
             self._folder.update(cluster=cluster)
@@ -56,7 +56,7 @@ class ParentFolder:
             ended=ended,
             duration_s=ended - self._folder.manifest.started,
             stopped_early=stopped_early,
-            metrics=ManifestMetrics(**verdict, **_totals([run.metrics for run in runs])),
+            metrics=ManifestMetrics(**{**_totals([run.metrics for run in runs]), **verdict}),
             cluster=cluster,
         )
 
@@ -66,7 +66,7 @@ class ParentFolder:
         with contextlib.suppress(ResultsError):
             remove_runs([*self._store.steps(own), own])
 
-    def _manifests(self, run_ids: Sequence[str]) -> list[Manifest]:
+    def manifests(self, run_ids: Sequence[str]) -> list[Manifest]:
         found = []
         for run_id in run_ids:
             with contextlib.suppress(ResultsError):

@@ -39,5 +39,9 @@ class HuntFolder(ParentFolder):
         verdict = verdict_fields(result.verdict)
         if not result.verdict.exit_code:
             verdict["verdict"] = NO_VIOLATION
+        if result.shown_trial is not None:
+            # A sum would count the same loss again for each repetition.
+            for shown in self.manifests([result.shown_trial.run_id]):
+                verdict["lost"] = shown.metrics.lost
         run_ids = [trial.run_id for trial in result.hunt.trials if trial.run_id]
         self.update(run_ids, verdict, ended=ended, stopped_early=result.hunt.was_stopped)

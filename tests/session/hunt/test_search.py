@@ -64,7 +64,9 @@ async def test_a_violation_ends_the_search_and_is_shrunk_to_its_cause():
     assert (result.kind, result.verdict.exit_code) == (ViolationKind.LOST, 5)
     assert hunt.smallest.faults.startswith("kill all after 100 writes for 100ms; end")
     assert (hunt.smallest.operations, hunt.shrinking_end) == (("put",), ShrinkingEnd.COMPLETE)
-    document = RunStore(Path("results")).find("latest").document("hunt.json")
+    store = RunStore(Path("results"))
+    assert store.find("latest").manifest.metrics.lost == store.find(result.shown_trial.run_id).manifest.metrics.lost
+    document = store.find("latest").document("hunt.json")
     assert (document["reproduce_failures"], document["reproduce_runs"]) == (3, 3)
     assert hunt.smallest.faults in document["reproduce"]
 
