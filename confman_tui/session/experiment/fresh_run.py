@@ -72,7 +72,8 @@ class FreshRun:
             self.error = None
 
     async def _measure(self) -> None:
-        session, settings = self.session, self.session.settings
+        session = self.session
+        settings = session.settings
         if session.stopping():
             return
         if settings.command == DRILL:

@@ -20,7 +20,8 @@ FILE_NAME = "hunt.json"
 
 
 def hunt_document(result: HuntResult) -> dict[str, Any]:
-    verdict, found = result.verdict, result.hunt.finding_trial
+    verdict = result.verdict
+    found = result.hunt.finding_trial
     return {
         "version": __version__,
         "answer": answer_text(result),

@@ -97,7 +97,8 @@ class Waiting:
         return self._log.view.leader is not None and (self._writes.last_ack or 0.0) > self._latest_request_at()
 
     def _has_new_leader(self) -> bool:
-        view, before = self._log.view, self._view_before
+        view = self._log.view
+        before = self._view_before
         if view.leader is None:
             self._was_leaderless = True
             return False
