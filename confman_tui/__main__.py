@@ -4,13 +4,15 @@ from typing import NoReturn
 
 from confman_tui.core import signals
 from confman_tui.core.environment import clean_environment
+from confman_tui.core.importing import collector_paused
 
 
 def main() -> NoReturn:
     """Run the program and end it. Signal handlers are installed before the slow imports."""
     signals.install_exit_handlers()
     clean_environment()
-    from confman_tui.cli import main as run
+    with collector_paused():
+        from confman_tui.cli import main as run
 
     try:
         code = run()

@@ -10,6 +10,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Literal
 
 from confman_tui.core import errors
+from confman_tui.core.importing import collector_paused
 from confman_tui.core.machine.local_limits import check_can_start_threads, exit_reason_of
 from confman_tui.core.paths import config_file, ensure_home
 from confman_tui.core.secret import remember
@@ -196,12 +197,18 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
         from confman_tui.tui.live_command import run_live_command
 
         return run_live_command(resolved, make_demo)
+    if settings.command == STATUS:
+        with collector_paused():
+            from confman_tui.headless_status import run_status
+
+        return run_status(settings, make_demo)
     if (
         settings.headless
-        or settings.command in (CAPACITY, CLEAN, DRILL, STATUS, SWEEP)
+        or settings.command in (CAPACITY, CLEAN, DRILL, SWEEP)
         or (settings.command == WATCH and settings.json)
     ):
-        from confman_tui import headless
+        with collector_paused():
+            from confman_tui import headless
 
         return headless.run_command(settings, make_demo)
     if not all(stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr)):
@@ -211,7 +218,8 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
         from confman_tui.tui.replay.run import run_replay
 
         return run_replay(resolved)
-    from confman_tui.tui.interactive import run_interactive
+    with collector_paused():
+        from confman_tui.tui.interactive import run_interactive
 
     return run_interactive(
         resolved, make_demo, partial(_plan_experiment_of_form, flags), partial(_plan_hunt_of_form, flags)

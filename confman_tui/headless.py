@@ -9,7 +9,6 @@ import sys
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from functools import partial
 from typing import Any, TypeVar
 
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
@@ -17,6 +16,7 @@ from confman_tui.core import errors, event_loop, signals
 from confman_tui.core.errors import Reason
 from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.streams import progress_without_blocking, write_result
+from confman_tui.headless_status import run_status as run_status
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
 from confman_tui.presentation.building.comparisons import experiment_page
@@ -29,23 +29,19 @@ from confman_tui.results.comparison.experiment_text import sample_text
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.session.cleanup import leftover_data_text
-from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.event_printer import PLAIN_PROGRESS_INTERVAL_S as PLAIN_PROGRESS_INTERVAL_S
 from confman_tui.session.event_printer import PROGRESS_UNITS as PROGRESS_UNITS
 from confman_tui.session.event_printer import QUIET_PHASES as QUIET_PHASES
 from confman_tui.session.event_printer import TOPIC_PREFIXES as TOPIC_PREFIXES
 from confman_tui.session.event_printer import WARMUP_LABEL as WARMUP_LABEL
 from confman_tui.session.event_printer import Printer as Printer
-from confman_tui.session.events import (
-    Event,
-    Level,
-    NoticeGiven,
-)
 from confman_tui.session.experiment.fresh_run import StoppableRunner
 from confman_tui.session.experiment.plan import ExperimentPlan, time_text
 from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
 from confman_tui.session.hunt.plan import HuntPlan
 from confman_tui.session.hunt.runner import HuntProgress, HuntRunner
+from confman_tui.session.line_printer import WarningsOnlyPrinter as WarningsOnlyPrinter
 from confman_tui.session.progress_bar import ProgressBar
 from confman_tui.session.running import changes
 from confman_tui.session.running.capacity_search import run_capacity_search as search_capacity
@@ -54,7 +50,6 @@ from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.running.series import run_sweep as run_session_sweep
 from confman_tui.session.session import Session
 from confman_tui.session.watch.json_lines_printer import JsonLinesPrinter as JsonLinesPrinter
-from confman_tui.session.watch.status import print_status
 from confman_tui.session.watch.watch_lines import summary_json_line
 from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
@@ -385,20 +380,6 @@ def run_watch(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
     return run_task(settings, make_demo, SessionTask(work, output), lines or Printer(sys.stderr))
 
 
-class WarningsOnlyPrinter(Printer):
-    def __call__(self, event: Event) -> None:
-        if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
-            super().__call__(event)
-
-
-def run_status(
-    settings: Settings, make_demo: MakeDemo, printer: Printer | None = None, run_task: TaskRunner = _run_task
-) -> int:
-    output = printer or WarningsOnlyPrinter(sys.stderr)
-    show = partial(output.print_result, as_json=settings.json)
-    return run_task(settings, make_demo, SessionTask(lambda session: print_status(session, show)), output)
-
-
 def run_clean(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _run_task) -> int:
     """List this program's namespaces on the cluster and, with ``--yes``, remove them."""
 
@@ -425,12 +406,13 @@ def run_clean(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
 
 def run_command(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _run_task) -> int:
     """Run the command that the settings name; without one, the selected scenarios."""
+    if settings.command == STATUS:
+        return run_status(settings, make_demo)
     commands: dict[str, Callable[..., int]] = {
         CAPACITY: run_capacity,
         CLEAN: run_clean,
         DRILL: run_drill,
         SWEEP: run_sweep,
-        STATUS: run_status,
         WATCH: run_watch,
     }
     return commands.get(settings.command, run_headless)(settings, make_demo, run_task=run_task)

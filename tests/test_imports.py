@@ -27,6 +27,15 @@ def test_a_headless_run_loads_no_screen():
     assert out.stdout.strip() == "[]"
 
 
+def test_status_imports_nothing_about_load_and_saved_runs():
+    code = "import sys, confman_tui.cli, confman_tui.headless_status; print(*sys.modules)"
+    modules = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
+    assert "confman_tui.cluster.health.tracker" in modules
+    ours = ("load", "results.model", "storage.runs", "wording", "session.events", "presentation.page")
+    unneeded = {"gevent", "httpcore", *(f"confman_tui.{name}" for name in ours)}
+    assert unneeded.intersection(modules) == set()
+
+
 def imported(path):
     """The modules of the tests that this file imports, inside functions and in the texts of programs too."""
     for module, names in IMPORT.findall(path.read_text(encoding="utf-8")):

@@ -6,6 +6,7 @@ import io
 import math
 import os
 import shlex
+from collections.abc import Callable
 from dataclasses import replace
 from typing import Any, cast
 
@@ -19,6 +20,7 @@ from confman_tui.faults.control import DemoControl
 from confman_tui.launch.node_processes import ProcessCluster
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.results.verdict import Verdict
+from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.settings import Settings, resolve
 from confman_tui.settings.command_line import parse
@@ -29,7 +31,7 @@ from confman_tui.settings.setting import AB, BENCH, CAPACITY, DEMO, DRILL, HUNT,
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.wording.verdicts import reason_text
 
-_FRONT_ENDS = {
+_FRONT_ENDS: dict[str, Callable[[Settings, MakeDemo, headless.Printer], int]] = {
     STATUS: headless.run_status,
     BENCH: headless.run_headless,
     DRILL: headless.run_drill,

@@ -15,7 +15,8 @@ from confman_tui.faults import report
 from confman_tui.faults.confirmation import confirmation_required_error
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.lifecycle import FaultCycle
-from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo
+from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S
 from confman_tui.session.watch.watching import WatchSession
 from confman_tui.settings import Settings

@@ -358,7 +358,7 @@ results.account > results.timeline.run_timeline: Account>RunTimeline led_at>elec
   outage_words>outage_text return_words>recovery_text steps_words>recovery_steps_text cost_words>recovery_impact_text
   Name>NodeNamer outages_by_elections>outages_from_elections
 results.capacity: BACK_OFF>MAX_SHARE_OF_ELECTION_RATE
-results.cluster_events > results.timeline.cluster_events
+results.cluster_events > results.timeline.cluster_events: SlicedSecond>results.seconds_bucket.SlicedSecond
 results.comparison.commands > presentation.commands.compare:
   comparison_document>results.comparison.documents.comparison_document
 results.comparison.comparability: remarks>minor_differences differences>blocking_differences
@@ -386,6 +386,7 @@ results.files.event_lines > storage.files.event_lines: EventLine>RawEventLine He
   MOST_LINE_BYTES>MAX_LINE_BYTES LATEST>MAX_EVENT_TIME
 results.files.experiment_file > results.comparison.experiment_model
 results.files.formats > storage.files.formats: is_other_document>is_wrong_schema_error DAMAGE>INVALID_DOCUMENT_ERRORS
+  copied_fields>storage.files.json_fields.copied_fields
 results.files.history_file > storage.files.history_file: truncation>truncation_finding HISTORY>HISTORY_FILE_NAME
   CHECK>HISTORY_CHECK
 results.files.locust_stats > storage.files.locust_stats: SUFFIX>STATS_FILE_SUFFIX
@@ -565,7 +566,9 @@ session.monitors.cpu_monitor: GeneratorWatch>GeneratorMonitor LEAD_S>READ_AHEAD_
   MOST_SEARCH_S>MAX_NODE_SEARCH_INTERVAL_S PREPARE_S>SEARCH_TIMEOUT_S SCREEN_LAG_EVERY_S>MAX_TUI_SILENCE_S
 session.monitors.election_strain: GIVEN_UP_S>METRICS_TIMEOUT_S ElectionStrain>ElectionOverloadExplainer
 session.monitors.health_monitor: EVERY_S>EMIT_INTERVAL_S UNDER_LOAD_EVERY_S>UNDER_LOAD_EMIT_INTERVAL_S
-session.monitors.read_check: pace_of>request_rates_for_registers SLOTS_PER_SECOND>READ_COUNT_SLOTS_PER_SECOND
+session.monitors.read_check: SLOTS_PER_SECOND>READ_COUNT_SLOTS_PER_SECOND
+  pace_of>session.cluster_access.monitored_cluster.request_rates_for_registers
+  request_rates_for_registers>session.cluster_access.monitored_cluster.request_rates_for_registers
   EMIT_S>EMIT_INTERVAL_S QUIET_S>STALE_PERIOD_GAP_S
 session.monitors.streams: planned_streams>planned_watchers_and_leases
 session.monitors.threshold_watch > session.monitors.threshold_monitor: ThresholdWatch>ThresholdMonitor
@@ -607,8 +610,12 @@ session.target > session.cluster_access
 session.target.connect_errors > session.cluster_access.connect_errors: ignored_variables>ignored_variables_hint
   LOGIN_WITHIN_S>LOGIN_TIMEOUT_S refuse_unusable>reject_unusable_endpoints
 session.target.connection > session.cluster_access.connection: Connection>ClusterConnection
-  DEMO_READY_S>DEMO_READY_TIMEOUT_S DEMO_LOOK_S>DEMO_STOP_CHECK_INTERVAL_S ASK_TIMEOUT_S>CONTROL_TIMEOUT_S
-  MOST_PROBE_TIMEOUT_S>MAX_PROBE_TIMEOUT_S FIRST_POLLS_S>FIRST_POLLS_TIMEOUT_S
+  DEMO_READY_S>session.cluster_access.demo_start.DEMO_READY_TIMEOUT_S
+  start_demo>session.cluster_access.demo_start.start_demo
+  DEMO_LOOK_S>session.cluster_access.demo_start.DEMO_STOP_CHECK_INTERVAL_S
+  MakeDemo>session.cluster_access.demo_start.MakeDemo
+  ASK_TIMEOUT_S>session.cluster_access.monitored_cluster.CONTROL_TIMEOUT_S FIRST_POLLS_S>FIRST_POLLS_TIMEOUT_S
+  MOST_PROBE_TIMEOUT_S>session.cluster_access.monitored_cluster.MAX_PROBE_TIMEOUT_S
 session.target.connection_limit > session.cluster_access.connection_limit: RESERVED>RESERVED_CONNECTIONS
   STALL_S>LEADER_STALL_DURATION_S ASK_WITHIN_S>STATUS_TIMEOUT_S
 session.target.dataset > session.cluster_access.dataset: SURE_S>MIN_ELAPSED_FOR_ESTIMATE_S Progress>ProgressReporter

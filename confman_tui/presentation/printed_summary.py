@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
-from confman_tui.presentation.page import ResultPage
-from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import Terminal
-from confman_tui.results.model import ScenarioResult
+
+if TYPE_CHECKING:
+    from confman_tui.presentation.page import ResultPage
+    from confman_tui.results.model import ScenarioResult
 
 MAX_LINES = 24
 """The height of a terminal, which the default summary of a result without a warning fits."""
@@ -33,7 +34,7 @@ class CommandOutput(NamedTuple):
         verbose: bool = False,
     ) -> CommandOutput:
         def text(terminal: Terminal | None = None) -> str:
-            return render_text(pages(), terminal) if verbose else brief_text(pages(), "--verbose", terminal)
+            return _render(pages(), terminal) if verbose else brief_text(pages(), "--verbose", terminal)
 
         return cls(document, text, runs, text)
 
@@ -42,8 +43,14 @@ def brief_text(pages: Sequence[ResultPage], details_in: str, terminal: Terminal 
     """Render the pages without details, which are in ``details_in``, and with fewer rows where that makes one fit."""
     texts = []
     for page in (one.brief(details_in) for one in pages):
-        text = render_text([page], terminal)
+        text = _render([page], terminal)
         while len(text.splitlines()) > MAX_LINES and not page.warnings and (shorter := page.shortened(details_in)):
-            page, text = shorter, render_text([shorter], terminal)
+            page, text = shorter, _render([shorter], terminal)
         texts.append(text)
     return "\n\n".join(texts)
+
+
+def _render(pages: Sequence[ResultPage], terminal: Terminal | None) -> str:
+    from confman_tui.presentation.renderers.plain_text import render_text  # slow to import, and `status` has no page
+
+    return render_text(pages, terminal)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Self
 
 from confman_tui.core.percentiles import ShownPercentiles
@@ -81,3 +81,20 @@ class SecondsBucket(ShownPercentiles):
 
 def _step(start: float, end: float, part: Slice | SecondsBucket) -> RequestStep:
     return RequestStep(start, end, part.reads_ok, part.writes_ok, part.failed, **ShownPercentiles.percentiles_in(part))
+
+
+@dataclass(frozen=True, slots=True)
+class SlicedSecond:
+    """The part of a `SecondSample` that a report's graphs need besides the timeline's CSV file."""
+
+    start: float
+    slices: tuple[Slice, ...] = ()
+    end: float = 0.0
+    users: int = 0
+    max_us: int | None = None
+    oldest_in_flight_s: float = 0.0
+    client_stall_s: float | None = None
+    still_stalled: int = 0
+    stalled_count: int = 0
+    hub_lag_s: float = 0.0
+    worker_cpu: Mapping[str, float] = field(default_factory=dict)

@@ -4,19 +4,14 @@ pipe gets plain lines, so that a CI log stays readable."""
 from __future__ import annotations
 
 import asyncio
-import contextlib
-import json
-import sys
 from dataclasses import replace
 from typing import TextIO
 
 from confman_tui.cluster.states import FactKind
 from confman_tui.core.clock import now
-from confman_tui.core.streams import print_last_line, write_result
 from confman_tui.presentation.printed_summary import CommandOutput
-from confman_tui.presentation.tables.terminal import PLAIN, Tone, terminal_of
+from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.shown_names import NO_NAMES, NodeNames, display_names
-from confman_tui.results.verdict import Verdict
 from confman_tui.session.event_text import EventLine, Topic, log_line_of
 from confman_tui.session.events import (
     CheckEnded,
@@ -26,7 +21,6 @@ from confman_tui.session.events import (
     FactObserved,
     HealthChanged,
     LeftoversFound,
-    Level,
     NoticeGiven,
     Phase,
     PhaseChanged,
@@ -35,8 +29,8 @@ from confman_tui.session.events import (
     ScenarioEnded,
     ScenarioStarted,
 )
+from confman_tui.session.line_printer import WarningsOnlyPrinter
 from confman_tui.session.progress_bar import ProgressBar
-from confman_tui.wording.verdicts import exit_code_lines
 
 PLAIN_PROGRESS_INTERVAL_S = 5.0
 """Seconds between two progress lines of the same phase or scenario when stderr is not a terminal."""
@@ -55,7 +49,6 @@ PROGRESS_UNITS = {
 
 WARMUP_LABEL = "warming up"
 _ERASE_LINE = "\r\x1b[K"
-_LEVEL_TONES: dict[Level, Tone] = {Level.INFO: "plain", Level.WARNING: "warn", Level.ERROR: "bad"}
 
 
 def _format_mm_ss(seconds: float) -> str:
@@ -68,12 +61,12 @@ def _count_text(event: ProgressMade) -> str:
     return text + (f", {event.left_s:.0f} s left" if event.left_s is not None else "")
 
 
-class Printer:
-    """Turns events into lines on a stream that may be closed at any time."""
+class Printer(WarningsOnlyPrinter):
+    """Turns all events into lines, or into a progress bar."""
 
     def __init__(self, stream: TextIO, bar: ProgressBar | None = None, *, with_log: bool = True) -> None:
         """On a terminal, ``with_log`` keeps the lines that the progress bar and the summary otherwise stand in for."""
-        self._stream = stream
+        super().__init__(stream)
         self._bar = (bar or ProgressBar()) if terminal_of(stream) else None
         self._with_log = with_log or self._bar is None
         self._names = NO_NAMES
@@ -83,39 +76,21 @@ class Printer:
         self._printed_election_start_times: set[float] = set()
 
     def print_line(self, text: str) -> None:
-        """Print one line. A closed stream (terminal closed, pipe without a reader) is ignored."""
         self.end_progress_bar()
-        self._write(text + "\n")
+        super().print_line(text)
 
     def print_last_line(self, text: str) -> None:
-        """Print the line before a forced exit, without waiting for a stream that nobody reads."""
-        print_last_line(f"{_ERASE_LINE}{text}" if self._bar_shown else text)
+        super().print_last_line(f"{_ERASE_LINE}{text}" if self._bar_shown else text)
+
+    def print_result(self, output: CommandOutput, *, as_json: bool) -> None:
+        self.end_progress_bar()
+        super().print_result(output, as_json=as_json)
 
     def end_progress_bar(self) -> None:
         """Erase the progress bar, so that the next output takes its line."""
         if self._bar_shown:
             self._write(_ERASE_LINE)
             self._bar_shown = False
-
-    def print_result(self, output: CommandOutput, *, as_json: bool) -> None:
-        self.end_progress_bar()
-        if as_json:
-            text = json.dumps(output.document(), indent=2)
-        elif output.on_terminal is not None and (terminal := terminal_of(sys.stdout)) is not None:
-            text = output.on_terminal(terminal)
-        else:
-            text = output.summary()
-        if text:
-            write_result(text)
-
-    def print_exit_reasons(self, verdict: Verdict) -> None:
-        for line in exit_code_lines(verdict):
-            self.print_line(f"confman-tui: {line}")
-
-    def _write(self, text: str) -> None:
-        with contextlib.suppress(OSError, ValueError):
-            self._stream.write(text)
-            self._stream.flush()
 
     def __call__(self, event: Event) -> None:
         if isinstance(event, HealthChanged):
@@ -152,7 +127,7 @@ class Printer:
     def _print_log_line(self, event: Event, line: EventLine) -> None:
         is_problem = isinstance(event, NoticeGiven) or line.topic is Topic.PROBLEMS
         text = (f"{line.level}: " if is_problem else TOPIC_PREFIXES[line.topic]) + line.text
-        self.print_line((terminal_of(self._stream) or PLAIN).paint(text, _LEVEL_TONES[line.level]))
+        self._print_in_colour(text, line.level)
 
     def _update_bar(self, bar: ProgressBar, event: Event, line: EventLine | None) -> None:
         bar.follow(event, line, _count_text(event) if isinstance(event, ProgressMade) else "")

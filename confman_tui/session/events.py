@@ -8,13 +8,10 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
-from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
-from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.history.finding import Finding
-from confman_tui.history.statement import Statement
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import SecondSample
@@ -32,6 +29,10 @@ from confman_tui.results.timeline.cluster_events import TimeNotObserved as TimeN
 from confman_tui.results.timeline.cluster_events import WindowClosed as WindowClosed
 from confman_tui.results.timeline.cluster_events import WindowRevised as WindowRevised
 from confman_tui.results.timeline.cluster_events import WritesAcknowledged as WritesAcknowledged
+from confman_tui.session.monitor_events import Level as Level
+from confman_tui.session.monitor_events import MetricsScraped as MetricsScraped
+from confman_tui.session.monitor_events import NoticeGiven as NoticeGiven
+from confman_tui.session.monitor_events import WatchModeChanged as WatchModeChanged
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.scenarios import ReadRouting
@@ -60,12 +61,6 @@ class Phase(StrEnum):
     CLOSED = "closed"
 
 
-class Level(StrEnum):
-    INFO = "info"
-    WARNING = "warning"
-    ERROR = "error"
-
-
 @dataclass(frozen=True, slots=True)
 class PhaseChanged:
     phase: Phase
@@ -74,25 +69,6 @@ class PhaseChanged:
     """One plain-text sentence: the reason for the phase, or what the session is waiting for."""
     nodes: tuple[str, ...] = ()
     """The endpoints that `Phase.FINDING` connects to; empty in other phases."""
-
-
-@dataclass(frozen=True, slots=True)
-class WatchModeChanged:
-    """Fast polling of the nodes began (``alert`` is true) or ended."""
-
-    alert: bool
-    at: float
-    reason: str
-    """Why fast polling began, such as a failed poll or a late write."""
-    pace: MonitoringIntervals
-    """The configured intervals of polls and probe writes."""
-
-
-@dataclass(frozen=True, slots=True)
-class MetricsScraped:
-    """A node's metrics were scraped. Never dropped: each scrape covers the time since the previous one."""
-
-    scrape: NodeScrape
 
 
 @dataclass(frozen=True, slots=True)
@@ -358,23 +334,6 @@ class ConfigurationChanged(NextRuns):
     """The built-in scenarios and presets for which this system's API lacks an operation."""
     launch: str = ""
     """The short name of ``--launch``, which also sets ``demo``; empty on any other cluster."""
-
-
-@dataclass(frozen=True, slots=True)
-class NoticeGiven:
-    """A message for the user. Plain text, never markup."""
-
-    level: Level
-    text: str
-    at: float
-    calls_for: int = 0
-    """If the notice tells of a finding, that finding's exit code."""
-    node: str = ""
-    """If the notice is about a demo node that exited by itself, the node's base URL; else empty."""
-    word: str = ""
-    """A short reason for the exit of ``node``."""
-    statement: Statement | None = None
-    """What ``text`` says, as data, for a front end that shows nodes by their names."""
 
 
 Event = (

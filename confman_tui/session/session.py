@@ -9,13 +9,11 @@ import contextlib
 from dataclasses import replace
 from typing import Any
 
-from confman_tui.clients.addresses import port_of
 from confman_tui.clients.errors import UnknownSystemError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import threadsafe
-from confman_tui.core.secret import Secret
 from confman_tui.history.finding import Finding
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
@@ -23,8 +21,9 @@ from confman_tui.results.command import CommandResult
 from confman_tui.results.thresholds.selection import planned_scenarios, runnable_scenario_names, workload_of
 from confman_tui.session.cleanup import clean_up, impaired_nodes_text
 from confman_tui.session.cluster_access.connect_errors import environment_hint
-from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo, start_demo
+from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import compare_and_describe, with_data_compared
+from confman_tui.session.cluster_access.demo_start import MakeDemo, start_and_identify_demo
 from confman_tui.session.cluster_access.identify import find_cluster
 from confman_tui.session.cluster_access.one_cluster import refuse_inconsistent_members
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
@@ -40,7 +39,7 @@ from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
 from confman_tui.settings.workload import Workload
 from confman_tui.storage.files.output_folder import check_writable
-from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, SYSTEMS
+from confman_tui.systems import CONFMAN, SYSTEMS
 from confman_tui.systems.signs import signs_of
 from confman_tui.wording.finding_text import finding_text
 from confman_tui.workloads.compatibility import check_workload
@@ -277,23 +276,16 @@ class Session:
 
     async def _connect(self, *, demo: bool) -> ClusterConnection:
         await self._close_connection()
-        settings, processes = self.settings, None
+        processes = None
         if demo:
-            self.report_phase(Phase.STARTING, settings.local_cluster_text)
-            processes = await start_demo(self._make_demo, settings, self.stop_requested)
-            if processes.issued_api_key:
-                settings = self.settings = replace(settings, api_key=Secret(processes.issued_api_key))
-            try:
-                found = await find_cluster(settings, processes.urls)
-            except BaseException:
-                processes.stop()
-                raise
-            elsewhere = found.access == CONFMANS_ACCESS and port_of(found.nodes[0]) != CONFMAN.facts.ports[0]
-            if settings.demo_ports is None and elsewhere:
-                ports = ", ".join(str(port_of(node)) for node in found.nodes)
-                self.notice(f"the usual ports are taken, so the demo cluster listens on {ports}")
+            self.report_phase(Phase.STARTING, self.settings.local_cluster_text)
+            started = await start_and_identify_demo(self._make_demo, self.settings, self.stop_requested)
+            processes, found, self.settings = started
+            if started.other_ports_text:
+                self.notice(started.other_ports_text)
         else:
-            found = await unless_stopped(find_cluster(settings), self.stop_requested, 0.0)
+            found = await unless_stopped(find_cluster(self.settings), self.stop_requested, 0.0)
+        settings = self.settings
         facts = SYSTEMS[found.access.system].facts
         if facts.is_plugin and facts.stale_reads and settings.check_reads != "off":  # it promises linearizable reads
             settings = self.settings = replace(settings, check_reads="strict")

@@ -21,8 +21,9 @@ from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.history.finding import Finding
 from confman_tui.results.command import CommandResult
 from confman_tui.session.cleanup import leftover_data_text
-from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo
+from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import compare_and_publish_result
+from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.events import Event, Phase, PhaseChanged, Sink
 from confman_tui.session.running import changes
 from confman_tui.session.running.activities import Activity, ActivityRunner

@@ -12,7 +12,7 @@ from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.streams import print_last_line
 from confman_tui.history.finding import Finding
 from confman_tui.load.locust_support.locust_setup import prepare_locust
-from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import ResolvedSettings, check_key_bindings, themes
 from confman_tui.settings.options.load import CAPACITY_TRIAL_S

@@ -9,7 +9,7 @@ from functools import partial
 
 from confman_tui import headless
 from confman_tui.presentation.printed_summary import CommandOutput
-from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.event_printer import Printer
 from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.session.session_thread import SessionCommand, SessionThread

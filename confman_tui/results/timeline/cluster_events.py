@@ -3,8 +3,7 @@ the program's steady clock (`confman_tui.core.clock`)."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding
@@ -12,7 +11,6 @@ from confman_tui.cluster.states import ClusterView, Fact
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample
-from confman_tui.load.run_model import Slice
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,23 +116,6 @@ class StreamsSampled:
     """One second's metrics of the watch streams and leases in a run."""
 
     sample: StreamSample
-
-
-@dataclass(frozen=True, slots=True)
-class SlicedSecond:
-    """The part of a `SecondSample` that a report's graphs need besides the timeline's CSV file."""
-
-    start: float
-    slices: tuple[Slice, ...] = ()
-    end: float = 0.0
-    users: int = 0
-    max_us: int | None = None
-    oldest_in_flight_s: float = 0.0
-    client_stall_s: float | None = None
-    still_stalled: int = 0
-    stalled_count: int = 0
-    hub_lag_s: float = 0.0
-    worker_cpu: Mapping[str, float] = field(default_factory=dict)
 
 
 ClusterEvent = (

@@ -24,6 +24,7 @@ from confman_tui.results.disruptions import Outage, downtime_events
 from confman_tui.results.formatting import name_list, node_display_name
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.number import duration, format_number
+from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.timeline.cluster_events import (
     ClusterChanged,
@@ -32,7 +33,6 @@ from confman_tui.results.timeline.cluster_events import (
     FaultCaused,
     HealthChanged,
     ReturnMeasured,
-    SlicedSecond,
     StreamsSampled,
     TimeNotObserved,
     WindowClosed,

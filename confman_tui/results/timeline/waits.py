@@ -12,7 +12,7 @@ from typing import NamedTuple
 from confman_tui.core.text.plural import plural_s
 from confman_tui.load.metrics.stalls import STALL_THRESHOLD_S
 from confman_tui.load.run_model import SLICES_PER_S, Cause, SecondSample
-from confman_tui.results.timeline.cluster_events import SlicedSecond
+from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.timeline.roles import MAX_RECORDS
 
 Period = tuple[float, float]

@@ -4,26 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import math
 from collections.abc import Callable
-from dataclasses import replace
 from functools import partial
 
 from confman_tui.clients.addresses import is_loopback, parse_node
-from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.discovery.certificates import CLIENT_CERTIFICATE
-from confman_tui.clients.key_by_key import KeyByKeyClient, WrittenKeys
-from confman_tui.clients.leader_requests import LeaderRequests, StoppedError, unless_stopped
-from confman_tui.clients.tls import TlsOptions, context_for, needs_tls
-from confman_tui.cluster.member_changes import limitations
-from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, MonitoringIntervals
-from confman_tui.cluster.states import ClusterView, NodeState
+from confman_tui.clients.key_by_key import WrittenKeys
+from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
+from confman_tui.cluster.states import ClusterView
 from confman_tui.core import paths
 from confman_tui.core.child_process.start import start
 from confman_tui.core.clock import Clock
-from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, Reason, UsageError
+from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, Reason
 from confman_tui.core.machine.file_systems import FileSystem, file_system_of
-from confman_tui.core.secret import Secret
 from confman_tui.faults.control import DemoControl
 from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
@@ -31,82 +23,40 @@ from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultTimeLimits
 from confman_tui.history.finding import Finding
 from confman_tui.load.engine import Engine
-from confman_tui.observer.messages import ObserverOptions
-from confman_tui.session.cluster_access.certificate_expiries import ExpiryReader
-from confman_tui.session.cluster_access.connect_errors import check_access, reject_unusable_endpoints, why_no_leader
+from confman_tui.session.cluster_access.connect_errors import why_no_leader
 from confman_tui.session.cluster_access.connection_limit import ConnectionLimit
 from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.cluster_access.existing_data import ExistingData
-from confman_tui.session.cluster_access.identify import IdentifiedCluster, api_key_for
-from confman_tui.session.cluster_access.one_cluster import require_one_cluster
+from confman_tui.session.cluster_access.identify import IdentifiedCluster
+from confman_tui.session.cluster_access.monitored_cluster import FIRST_POLLS_TIMEOUT_S, MonitoredCluster
 from confman_tui.session.events import ConfigurationChanged, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
-from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.monitors.cpu_monitor import CpuMeter, GeneratorMonitor
 from confman_tui.session.monitors.incidents import IncidentTracker
 from confman_tui.session.monitors.node_monitor import NodeMonitor
-from confman_tui.session.monitors.read_check import ReadCheck, request_rates_for_registers
+from confman_tui.session.monitors.read_check import ReadCheck
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
 from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.settings.workload import Workload
-from confman_tui.systems import CONFMAN, SYSTEMS
-from confman_tui.systems.interface import System
+from confman_tui.systems import CONFMAN
 from confman_tui.systems.members import NamesResponder
 from confman_tui.systems.signs import UNUSED_KEY, signs_of
 from confman_tui.workloads.compatibility import unsupported_scenarios
 
-MakeDemo = Callable[[Settings], DemoControl]
-"""Creates the demo cluster without starting it; raises UsageError. Passed in, so that only `cli` imports the demo."""
-
-DEMO_READY_TIMEOUT_S, DEMO_STOP_CHECK_INTERVAL_S = 6.0, 0.3
-"""How long to wait for the demo cluster before polling anyway, and how often to check for a stop meanwhile."""
-CONTROL_TIMEOUT_S = 5.0
-"""Time limit of requests that are not part of the load; ``--request-timeout`` if that is longer."""
 _FIRST_READ_RETRY_S = 8.0
 """How long the read that checks the credentials is repeated: through an election, or once after a timeout."""
-DATA_TIMEOUT_S = 60.0
-"""Timeout of seeding and removal requests, which may queue. A leader change ends the wait earlier."""
-MAX_PROBE_TIMEOUT_S = 10.0
-"""The longest timeout of a probe: a periodic test write that shows whether the cluster accepts writes."""
-FIRST_POLLS_TIMEOUT_S = 2.0
 PROGRESS_EVERY_S = 0.5
 MAX_REFUSED_WRITES_READ_BACK = 10
 """Per run, on a system that is read back key by key."""
 
 
-async def start_demo(make_demo: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
-    """Start the demo cluster; wait until it is ready or stopped. Raises UsageError for an unusable port or folder."""
-    try:
-        return await _start_demo(make_demo, settings, stop)
-    except UsageError:
-        if settings.demo_ports:
-            raise
-        # Another program may have taken a port just after it was seen free. Choosing anew avoids it.
-        return await _start_demo(make_demo, settings, stop)
-
-
-async def _start_demo(make_demo: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
-    demo = await asyncio.to_thread(make_demo, settings)
-    try:
-        await asyncio.to_thread(demo.start)
-        # Polls begin once its nodes respond, since refused connections during their start are expected.
-        # A launch has a time limit of its own, after which `wait_ready` raises.
-        ends = asyncio.get_running_loop().time() + (math.inf if settings.launch_spec else DEMO_READY_TIMEOUT_S)
-        while not stop.is_set() and (left := ends - asyncio.get_running_loop().time()) > 0:
-            if await asyncio.to_thread(demo.wait_ready, min(left, DEMO_STOP_CHECK_INTERVAL_S)):
-                break
-    except BaseException:
-        demo.stop()
-        raise
-    return demo
-
-
-class ClusterConnection:
-    """Owns the clients, monitors, fault injector, data and demo processes of one cluster. Used on one event loop."""
+class ClusterConnection(MonitoredCluster):
+    """Adds the fault injector, the data and the monitors of runs to a polled cluster. Used on one event loop."""
 
     start_child = staticmethod(start)
     """Starts the processes that poll the nodes, and that read their memory, disk and logs."""
+    reads_data = True
 
     def __init__(
         self,
@@ -120,61 +70,19 @@ class ClusterConnection:
         exiting: asyncio.Event | None = None,
     ) -> None:
         """``stop`` is set when the current activity must end, ``exiting`` when the program is exiting."""
-        nodes = found.nodes
-        self.found = found
-        """The nodes, system and credentials with which the cluster was identified."""
-        self.demo = demo
+        super().__init__(settings, found, demo, emit, stop, clock)
         folder = next(iter(demo.node_folders.values()), None) if demo is not None else None
         self.file_system = FileSystem() if folder is None else file_system_of(folder)
         """Where the nodes' data is; unknown unless this program runs them."""
-        self._settings = settings
         self._engine = engine
-        self._emit = emit
-        self._stop = stop
-        self._clock = clock
         self._external_nodes: ExternalNodes | None = None
         self._pause_probe_task: asyncio.Task[None] | None = None
         self.connection_limit: ConnectionLimit | None = None
         host = parse_node(settings.host)
-        self.first_endpoint = host if host in nodes else nodes[0]
+        self.first_endpoint = host if host in found.nodes else found.nodes[0]
         """The endpoint that gets the first user: ``--host`` if it is a node, else the first node."""
-        timeout_s = self.request_timeout_s
-        options = TlsOptions.of(settings)
-        self.insecure = options.insecure and needs_tls(nodes)
-        # --consistency applies only to the measured reads.
-        access = replace(found.access, consistency="")
-        written = WrittenKeys() if self.system.facts.is_plugin else None
-        make_client = partial(KeyByKeyClient, written) if written else partial(ClusterClient)
-        new_client = partial(make_client, self.api_key, nodes=nodes, tls=context_for(nodes, options), access=access)
-        self.client = new_client(timeout_s=max(CONTROL_TIMEOUT_S, timeout_s))
-        self.data_client = new_client(timeout_s=max(DATA_TIMEOUT_S, timeout_s))
-        """The client for seeding, removal and hashing, with a longer timeout than `client`."""
-        polling = ObserverOptions(
-            nodes,
-            self.api_key,
-            MonitoringIntervals(settings.poll_s, settings.poll_alert_s, settings.probe_s, settings.poll_timeout_s),
-            probe_timeout_s=min(max(PROBE_TIMEOUT_S, settings.request_timeout_s or 0.0), MAX_PROBE_TIMEOUT_S),
-            tls=options,
-            registers=request_rates_for_registers(settings),
-            metrics=not settings.no_metrics,
-            access=found.access,
-            membership=found.membership,
-            discover=settings.discover,
-        )
-        self.monitor = Monitor(polling, emit, self.on_view, clock, self.start_child)
-        self._expiry_reader = ExpiryReader(self.monitor, options, clock)
-        if demo is not None and settings.sets_raft_timing:
-            longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)
-            self.monitor.facts = replace(self.monitor.facts, longest_election_timeout_s=longest_s)
-        if written is not None:
-            self.monitor.recorder.max_logged_refusals = MAX_REFUSED_WRITES_READ_BACK
-            self.monitor.recorder.on_writes, written.flush = (
-                written.add_all,
-                partial(self.monitor.recorder.settle, wait=True),
-            )
-            self.monitor.register_listeners.append(lambda operation: written.add_all([operation]))
-        for client in (self.client, self.data_client):
-            client.set_aliases(self.monitor.view_machine.names.aliases)
+        if self._written_keys is not None:
+            self._remember_written_keys(self._written_keys)
         self.generator_monitor = GeneratorMonitor(
             self.make_cpu_meter(), self.monitor.pop_max_loop_lag_s, emit, clock=clock
         )
@@ -188,27 +96,19 @@ class ClusterConnection:
         )
         self.dataset.permanent_space.matters = demo is None
 
-    @property
-    def nodes(self) -> tuple[str, ...]:
-        return self.monitor.nodes
-
-    @property
-    def system(self) -> System:
-        return SYSTEMS[self.found.access.system]
-
-    @property
-    def request_timeout_s(self) -> float:
-        return self._settings.request_timeout_s or self.system.facts.request_timeout_s
+    def _remember_written_keys(self, written: WrittenKeys) -> None:
+        """Note each key that is written, for a system that is read back and cleaned up key by key."""
+        recorder = self.monitor.recorder
+        recorder.max_logged_refusals = MAX_REFUSED_WRITES_READ_BACK
+        recorder.on_writes = written.add_all
+        written.flush = partial(recorder.settle, wait=True)
+        self.monitor.register_listeners.append(lambda operation: written.add_all([operation]))
 
     @property
     def fsync(self) -> bool | None:
         """Whether the nodes of the Confman demo cluster fsync their writes; None for any other cluster."""
         is_demo = self.demo is not None and self._settings.launch_spec is None
         return self._settings.demo_fsync if is_demo and self.system is CONFMAN else None
-
-    @property
-    def api_key(self) -> Secret:
-        return api_key_for(self.system, self._settings)
 
     def make_cpu_meter(self) -> CpuMeter:
         demo, engine = self.demo, self._engine
@@ -273,28 +173,12 @@ class ClusterConnection:
 
     # -- start and end
 
-    async def start(self) -> None:
-        """Start the monitors, wait for a leader and check the credentials; returns early on a stop. Raises ClusterError
-        for a wrong system, an untrusted certificate, no leader within ``--wait``, or a rejected API key."""
-        if self.insecure:
-            text = "--insecure: certificates of nodes are not checked, so a man in the middle can read the API key"
-            self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
-        with contextlib.suppress(StoppedError):
-            await unless_stopped(self._start_monitors_and_check_cluster(), self._stop)
-
-    async def _start_monitors_and_check_cluster(self) -> None:
+    async def _start_monitors(self) -> None:
         await asyncio.gather(self.monitor.start(), *([self.node_monitor.start()] if self.node_monitor else []))
         self.generator_monitor.start()
-        await asyncio.gather(self.monitor.wait_all_polled(FIRST_POLLS_TIMEOUT_S), self._expiry_reader.read_regularly())
-        await require_one_cluster(
-            self.monitor,
-            writing=self._settings.command not in MONITORING_COMMANDS,
-            wait_s=self._settings.election_wait_s,
-        )
-        await self._refuse_wrong_endpoints()
-        if self.monitor.responding_nodes():
-            for text in limitations(self.monitor.membership, discover=self._settings.discover):
-                self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+
+    async def _start_monitors_and_check_cluster(self) -> None:
+        await super()._start_monitors_and_check_cluster()
         if self._settings.command in MONITORING_COMMANDS:
             return
         if await self.wait_for_leader(Phase.FINDING) is not None:
@@ -311,24 +195,6 @@ class ClusterConnection:
                 await self.monitor.wait_for(lambda view: tracker.assess(view).settled, FIRST_POLLS_TIMEOUT_S)
             given = self._settings.max_connections
             self.connection_limit = await ConnectionLimit.read(self.client, self.monitor.view.responding, given)
-
-    async def _refuse_wrong_endpoints(self) -> None:
-        """Raise ClusterError for a wrong system or rejected credentials. Commands that only monitor get a warning about
-        a wrong system instead, as long as one endpoint responds."""
-        view, now = self.monitor.view, self._clock()
-        try:
-            if self.demo is None and not self.found.assumed:
-                odd = [one.node for one in view.nodes if one.state is NodeState.NOT_CONFMAN]
-                await reject_unusable_endpoints(self._settings, odd, self.system)
-            self.monitor.reject_wrong_nodes()
-        except ClusterError as error:
-            for one in self.monitor.health.tracker.certificate_expiries:
-                if one.certificate == CLIENT_CERTIFICATE and one.at <= now and not view.responding:
-                    raise ClusterError(f"--cert: {one.describe(now)}") from None
-            if self._settings.command not in MONITORING_COMMANDS or not view.responding:
-                raise
-            self._emit(NoticeGiven(Level.WARNING, str(error), now))
-        await check_access(self._settings, self.client, view)
 
     async def wait_for_leader(self, phase: Phase = Phase.WAITING) -> str | None:
         """Return the write endpoint, waiting up to ``--wait`` with progress in ``phase``; None after a stop. Raises
@@ -432,21 +298,14 @@ class ClusterConnection:
             # while the nodes are still polled, which shows what a command did
             for left in await asyncio.to_thread(self._external_nodes.close):
                 report(Finding.of_reason(EXIT_UNAVAILABLE, Reason.FAULT_NOT_UNDONE, left.warning_text))
-        self._expiry_reader.stop()
         if self.node_monitor is not None:
             await self.node_monitor.stop()
         await self.generator_monitor.stop()
-        await self.monitor.stop()
         self.dataset.close()
-        await self.client.aclose()
-        await self.data_client.aclose()
-        if self.demo is not None:
-            await asyncio.to_thread(self.demo.stop)
+        await self.disconnect()
 
     def abandon(self) -> None:
         """Resume paused nodes and end the demo cluster at once, without waiting for anything else. Thread-safe."""
         with contextlib.suppress(Exception):
             self.incidents.injector.resume_all()
-        with contextlib.suppress(Exception):
-            if self.demo is not None:
-                self.demo.stop(0.5)
+        super().abandon()

@@ -11,7 +11,7 @@ from confman_tui.clients.bounds import MAX_HEALTH_BYTES
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.core.errors import ClusterError
 from confman_tui.results.formatting import clock_time
-from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.cluster_access.monitored_cluster import MonitoredCluster
 from confman_tui.systems.interface import Meaning
 from confman_tui.systems.signs import DataHash, HashResponse, signs_of
 
@@ -21,7 +21,7 @@ _LATEST_REVISION: Final = 0
 
 
 async def with_data_compared(
-    cluster: ClusterConnection, health: ClusterHealth, *, user_requested: bool
+    cluster: MonitoredCluster, health: ClusterHealth, *, user_requested: bool
 ) -> ClusterHealth:
     """Compare the members' data hashes and return the new health, with the reason for anything not compared."""
     signs, tracker = signs_of(cluster.system), cluster.monitor.health.tracker
@@ -51,7 +51,7 @@ def _comparable_hashes(responses: Mapping[str, HashResponse | str]) -> dict[str,
     return {name: one.value for name, one in hashes.items() if one.compacted == usual and compacted.count(usual) > 1}
 
 
-async def compare_and_publish_result(cluster: ClusterConnection) -> None:
+async def compare_and_publish_result(cluster: MonitoredCluster) -> None:
     """Compare the hashes, and put the progress and then the result as text into the cluster's health report."""
     monitor, tracker = cluster.monitor, cluster.monitor.health.tracker
     signs = signs_of(cluster.system)
@@ -67,7 +67,7 @@ async def compare_and_publish_result(cluster: ClusterConnection) -> None:
     monitor.health.refresh(monitor.view)
 
 
-async def compare_and_describe(cluster: ClusterConnection) -> str:
+async def compare_and_describe(cluster: MonitoredCluster) -> str:
     """Compare the hashes and describe the result. A difference found earlier stays recorded until the members concerned
     agree or leave the cluster."""
     tracker = cluster.monitor.health.tracker
@@ -89,7 +89,7 @@ async def compare_and_describe(cluster: ClusterConnection) -> str:
 
 
 async def _hashes_at_one_revision(
-    cluster: ClusterConnection, data_hash: DataHash, urls: Sequence[str]
+    cluster: MonitoredCluster, data_hash: DataHash, urls: Sequence[str]
 ) -> list[HashResponse | str]:
     """Return each member's newly computed hash, or an error message. Only a hash of the latest revision is certain to
     be new: for the revision of its last compaction, etcd returns the hash that it stored then. So a revision is named
@@ -108,7 +108,7 @@ async def _hashes_at_one_revision(
 
 
 async def _request_data_hash(
-    cluster: ClusterConnection, data_hash: DataHash, url: str, revision: int
+    cluster: MonitoredCluster, data_hash: DataHash, url: str, revision: int
 ) -> HashResponse | str:
     """Return a member's hash, or an error message."""
     try:

@@ -90,8 +90,10 @@ async def _with_members(cluster: IdentifiedCluster, settings: Settings) -> Ident
     options = TlsOptions.of(settings)
     tls = make_context(options) if settings.discover else context_for(cluster.nodes, options)
     timeout_s = max(TIMEOUT_S, 4 * settings.poll_timeout_s)
+    # A member list is small, but a plug-in's setup may read anything.
+    light = not system.facts.is_plugin
     new_client = partial(
-        ClusterClient, api_key_for(system, settings), nodes=cluster.nodes, tls=tls, timeout_s=timeout_s
+        ClusterClient, api_key_for(system, settings), nodes=cluster.nodes, tls=tls, timeout_s=timeout_s, light=light
     )
     async with new_client(access=cluster.access) as client:
         detected = await run_setup(client, cluster.nodes, settings)

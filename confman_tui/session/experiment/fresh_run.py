@@ -10,7 +10,7 @@ from typing import Protocol, TypeVar
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.core.errors import ConfmanTuiError
 from confman_tui.faults.control import DemoControl, EndedNode
-from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.events import Event, Sink
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_scenarios_in_turn

@@ -22,7 +22,7 @@ from confman_tui.results.comparison import experiment_text as words
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import SIDES, ExperimentSample, LogMention, RetakenPair, SideName
 from confman_tui.results.formatting import rate
-from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, SampleRecorded, ScenarioStarted
 from confman_tui.session.experiment.pause_watch import PauseWatch
 from confman_tui.session.experiment.plan import ExperimentPlan

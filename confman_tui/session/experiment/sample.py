@@ -16,7 +16,7 @@ from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.reasons.own_findings import troubles_of
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.tree import saved_id_of
-from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.events import Sink
 from confman_tui.session.experiment.fresh_run import FreshRun
 from confman_tui.session.experiment.log_mentions import line_that_names

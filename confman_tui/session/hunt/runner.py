@@ -14,7 +14,7 @@ from confman_tui.core.event_loop import threadsafe
 from confman_tui.presentation.graphs.of_trial import TrialLoad
 from confman_tui.results.hunt.model import Hunt, HuntTrial, ShrinkingEnd, TrialSetup
 from confman_tui.results.hunt.result import HuntResult
-from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.events import Event
 from confman_tui.session.experiment.fresh_run import FreshRun, MakeSession
 from confman_tui.session.experiment.pause_watch import PauseWatch

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from typing import Protocol
+from typing import TYPE_CHECKING
 
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.errors import UnknownSystemError
@@ -30,21 +30,17 @@ from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Operation
 from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import MembersRead, ObserverOptions
-from confman_tui.session.events import (
-    ClusterChanged,
-    FactObserved,
-    Level,
-    MetricsScraped,
-    NoticeGiven,
-    Sink,
-    TimeNotObserved,
-    WatchModeChanged,
-)
+from confman_tui.results.timeline.cluster_events import ClusterChanged, FactObserved, TimeNotObserved
+from confman_tui.session.monitor_events import Level, MetricsScraped, NoticeGiven, WatchModeChanged
 from confman_tui.session.monitors.downtime_reporter import DowntimeReporter
 from confman_tui.session.monitors.health_monitor import HealthMonitor
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.plugins.adapter import reports_contacts
 from confman_tui.systems.signs import signs_of
+
+if TYPE_CHECKING:
+    from confman_tui.session.events import Sink
+
 
 DRAIN_INTERVAL_S = 0.2
 """How often finished writes are collected (drained) during fast polling and outside runs."""
@@ -58,15 +54,18 @@ HEALTH_CONCLUSIVE_TIMEOUT_S = 8.0
 LOOP_LAG_CHECK_INTERVAL_S, QUIET_RUN_LOOP_LAG_CHECK_INTERVAL_S = 0.25, 0.5
 
 
-class ChangeListener(Protocol):
+class ChangeListener:
     """Receives each new view of the cluster and each single change (`Fact`) before the front ends do. Called on the
-    monitor's loop; must return at once."""
+    monitor's loop; must return at once. This base class ignores them."""
 
-    def on_view(self, view: ClusterView) -> None: ...
+    def on_view(self, view: ClusterView) -> None:
+        pass
 
-    def on_fact(self, fact: Fact) -> None: ...
+    def on_fact(self, fact: Fact) -> None:
+        pass
 
-    def on_unobserved(self, interval: Unobserved) -> None: ...
+    def on_unobserved(self, interval: Unobserved) -> None:
+        pass
 
     def on_poll(self, poll: Poll) -> None:
         """Handle a poll, after all its changes were reported."""
@@ -78,8 +77,8 @@ class ChangeListener(Protocol):
 class Monitor:
     """Polls the nodes and probes writes from `start` to `stop`, and emits what it observes."""
 
-    listener: ChangeListener
-    """Receives the observations; must be set before `start`."""
+    listener: ChangeListener = ChangeListener()
+    """Receives the observations; set it before `start`."""
     recording_writes = False
     """Whether each probe write (a small write that detects downtime) gets a unique key and is recorded."""
     loop_lag_s = 0.0

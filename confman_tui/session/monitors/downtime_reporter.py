@@ -4,13 +4,17 @@ from __future__ import annotations
 
 from collections import deque
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.cluster.downtime.gaps import WriteActivity
 from confman_tui.cluster.elections import WriteWindow
 from confman_tui.core.clock import Clock
+from confman_tui.results.timeline.cluster_events import WindowClosed, WindowRevised, WritesAcknowledged
 from confman_tui.results.timeline.roles import MAX_RECORDS
-from confman_tui.session.events import Sink, WindowClosed, WindowRevised, WritesAcknowledged
+
+if TYPE_CHECKING:
+    from confman_tui.session.events import Sink
 
 
 class DowntimeReporter:

@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 from math import inf
+from typing import TYPE_CHECKING
 
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.states import ClusterView, NodeState, Poll
-from confman_tui.session.events import HealthChanged, Sink
+from confman_tui.results.timeline.cluster_events import HealthChanged
 from confman_tui.systems.vitals import HealthLimits
+
+if TYPE_CHECKING:
+    from confman_tui.session.events import Sink
+
 
 EMIT_INTERVAL_S = 1.0
 INCONCLUSIVE_HEALTH_EMIT_INTERVAL_S = 0.25

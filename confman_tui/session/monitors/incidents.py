@@ -23,14 +23,14 @@ from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.run_model import SecondSample
 from confman_tui.results.timeline.run_timeline import elected_at
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, Level, NoticeGiven, ReturnMeasured, Sink
-from confman_tui.session.monitors.cluster_monitor import Monitor
+from confman_tui.session.monitors.cluster_monitor import ChangeListener, Monitor
 from confman_tui.session.monitors.election_strain import ElectionOverloadExplainer
 from confman_tui.session.monitors.fault_tracker import FaultTracker
 from confman_tui.session.monitors.stall_log import StallLog
 from confman_tui.wording.finding_text import statement_text
 
 
-class IncidentTracker:
+class IncidentTracker(ChangeListener):
     """Receives the monitor's observations and measures the faults, elections and recoveries in them. Used on the
     session's loop, except for the thread-safe ``injector``."""
 

@@ -16,7 +16,7 @@ from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.clock import Clock
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.register import NOT_READY, RegisterPace
+from confman_tui.history.register import NOT_READY
 from confman_tui.session.events import RegistersRead, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings import Settings
@@ -27,10 +27,6 @@ READ_COUNT_SLOTS_PER_SECOND = 20
 EMIT_INTERVAL_S = 0.5
 STALE_PERIOD_GAP_S = 5.0
 """A stale read after this many seconds without any is reported as the start of a new period of stale reads."""
-
-
-def request_rates_for_registers(settings: Settings) -> RegisterPace:
-    return RegisterPace(reads_per_s=settings.register_reads, writes_per_s=settings.register_writes)
 
 
 class ReadCheck:

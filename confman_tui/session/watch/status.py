@@ -20,10 +20,10 @@ from confman_tui.presentation.tables.health_tables import (
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal
 from confman_tui.results.formatting import iso, wrap_for_terminal
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint, why_no_leader
-from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import with_data_compared
+from confman_tui.session.cluster_access.monitored_cluster import MonitoredCluster
 from confman_tui.session.cluster_access.plugin_ids import require_matching_ids
-from confman_tui.session.session import Session
+from confman_tui.session.watch.status_session import StatusSession
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.storage.files.health_json import health_document
 
@@ -33,13 +33,13 @@ SLOW_MEMBER_WAIT_S = 2.0
 """A member gets this long to respond, so that one slow health check does not count as a failure."""
 
 
-async def print_status(session: Session, print_output: Callable[[CommandOutput], None]) -> None:
-    """Print the health and set the exit code. Raises ClusterError if no endpoint responds, and UsageError if a
-    plug-in's IDs don't match."""
+async def print_status(session: StatusSession, print_output: Callable[[CommandOutput], None]) -> None:
+    """Print the health, and add a finding unless it is good. Raises ClusterError if no endpoint responds, and
+    UsageError if a plug-in's IDs don't match."""
     settings = session.settings
-    cluster = await session.connect(demo=settings.demo)
+    cluster = await session.connect()
     health = await _poll_until_health_known(session, cluster)
-    if session.interrupted:
+    if session.stop_requested.is_set():
         return
     view = cluster.monitor.view
     if cluster.system.facts.is_plugin:
@@ -57,14 +57,16 @@ async def print_status(session: Session, print_output: Callable[[CommandOutput],
         more = await why_no_leader(settings, cluster.system, view) + ignored_variables_hint(settings)
         raise ClusterError(f"no endpoint reports its status: {cluster.monitor.describe_cluster_state()}{more}")
     if health.state is not Health.HEALTHY:
-        session.tree.add_finding(Finding.of_reason(EXIT_UNHEALTHY, Reason.UNHEALTHY, health_headline(health)))
+        session.findings.append(Finding.of_reason(EXIT_UNHEALTHY, Reason.UNHEALTHY, health_headline(health)))
 
 
-async def _poll_until_health_known(session: Session, cluster: ClusterConnection) -> ClusterHealth:
-    monitor, settings, began = cluster.monitor, session.settings, session.clock()
+async def _poll_until_health_known(session: StatusSession, cluster: MonitoredCluster) -> ClusterHealth:
+    monitor = cluster.monitor
+    settings = session.settings
+    began = session.clock()
 
     def complete(view: ClusterView) -> bool:
-        if session.interrupted:
+        if session.stop_requested.is_set():
             return True
         responding = [node.node for node in view.nodes if node.state not in NO_RESPONSE_STATES | REFUSAL_STATES]
         scraped = settings.no_metrics or all(monitor.metrics.latest(url) for url in responding)
@@ -76,12 +78,10 @@ async def _poll_until_health_known(session: Session, cluster: ClusterConnection)
 
     await monitor.wait_for(complete, 2 * SLOW_MEMBER_WAIT_S + 4 * settings.poll_timeout_s)
     await UnlistedMembers().check(cluster)
-    health = await monitor.wait_for_conclusive_health(lambda: session.interrupted)
-    return (
-        health
-        if session.interrupted
-        else await with_data_compared(cluster, health, user_requested=settings.compare_data)
-    )
+    health = await monitor.wait_for_conclusive_health(session.stop_requested.is_set)
+    if session.stop_requested.is_set():
+        return health
+    return await with_data_compared(cluster, health, user_requested=settings.compare_data)
 
 
 def status_text(health: ClusterHealth, width: int, terminal: Terminal = PLAIN) -> str:

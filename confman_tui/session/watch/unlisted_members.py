@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from confman_tui.clients.bounds import MAX_HEALTH_BYTES
 from confman_tui.core.errors import ClusterError
-from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.cluster_access.monitored_cluster import MonitoredCluster
 from confman_tui.systems.members import ReportsLiveness
 
 LIVENESS_CHECK_INTERVAL_S = 5.0
@@ -19,7 +19,7 @@ class UnlistedMembers:
     def __init__(self) -> None:
         self.requests_sent = 0
 
-    async def check(self, cluster: ClusterConnection) -> None:
+    async def check(self, cluster: MonitoredCluster) -> None:
         """Request the unlisted members' liveness once. If the request fails, their state stays unknown."""
         system, monitor = cluster.system, cluster.monitor
         view = monitor.view
@@ -32,7 +32,7 @@ class UnlistedMembers:
             live = tuple(member.id for member in view.membership.members if member.id not in failed)
             monitor.health.tracker.record_live_peers(view.ready[0], live, view.at)
 
-    async def check_forever(self, cluster: ClusterConnection) -> None:
+    async def check_forever(self, cluster: MonitoredCluster) -> None:
         while True:
             await self.check(cluster)
             await asyncio.sleep(LIVENESS_CHECK_INTERVAL_S)

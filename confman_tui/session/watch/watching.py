@@ -30,7 +30,7 @@ from confman_tui.results.thresholds.evaluation import check_value, election_valu
 from confman_tui.results.thresholds.selection import thresholds_for_watch
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint
-from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import (
     ClusterChanged,

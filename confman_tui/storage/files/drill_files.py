@@ -29,13 +29,13 @@ from confman_tui.storage.files.election_files import (
 from confman_tui.storage.files.environment import cluster_document
 from confman_tui.storage.files.formats import (
     INVALID_DOCUMENT_ERRORS,
-    copied_fields,
     from_json,
     read_json,
     to_json,
     write_json,
     write_rows,
 )
+from confman_tui.storage.files.json_fields import copied_fields
 from confman_tui.storage.files.output_folder import SkippedFileError
 from confman_tui.storage.files.scenario_json import findings_document, verdict_and_findings_document
 from confman_tui.wording.verdicts import drill_sentence

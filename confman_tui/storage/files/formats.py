@@ -15,7 +15,7 @@ import msgspec
 from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.text.encoding import decode_text
 from confman_tui.results.comparison.experiment_model import Experiment, ExperimentSample
-from confman_tui.results.formatting import one_line, round_floats
+from confman_tui.results.formatting import one_line
 from confman_tui.results.formatting import to_json as to_json
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, SeriesPoint
 from confman_tui.settings.scenarios import DRILL_NAME
@@ -41,12 +41,6 @@ _SHORT_REASONS_BY_OLD_TEXT = {
 }
 """The short label of an exit reason, by a phrase in the text that old releases saved for the reason."""
 _T = TypeVar("_T")
-
-
-def copied_fields(model: object, *names: str) -> dict[str, Any]:
-    """Convert the named fields of a model value to JSON types, without rounding."""
-    document: dict[str, Any] = round_floats(msgspec.to_builtins({name: getattr(model, name) for name in names}), None)
-    return document
 
 
 def write_json(path: Path, document: Mapping[str, Any]) -> Path:

@@ -6,7 +6,7 @@ from typing import Any
 
 from confman_tui.cluster.health.model import HEALTH_SIGNALS, ClusterHealth, HealthFinding, MemberHealth
 from confman_tui.results.formatting import rounded
-from confman_tui.storage.files.formats import copied_fields
+from confman_tui.storage.files.json_fields import copied_fields
 
 
 def health_document(health: ClusterHealth) -> dict[str, Any]:

@@ -36,7 +36,8 @@ from confman_tui.storage.files.election_files import (
     verification_document,
     verification_fields,
 )
-from confman_tui.storage.files.formats import copied_fields, from_json, to_json
+from confman_tui.storage.files.formats import from_json, to_json
+from confman_tui.storage.files.json_fields import copied_fields
 from confman_tui.wording.finding_text import worded
 from confman_tui.wording.verdicts import run_note, saved_reason_of, saved_reasons
 

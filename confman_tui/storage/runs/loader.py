@@ -9,7 +9,8 @@ from typing import TypeVar, get_args
 from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.hunt.model import Hunt
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.timeline.cluster_events import ClusterEvent, SlicedSecond
+from confman_tui.results.seconds_bucket import SlicedSecond
+from confman_tui.results.timeline.cluster_events import ClusterEvent
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.storage.files.event_lines import EventLines, LineDecoder
 from confman_tui.storage.files.output_folder import ResultsError

@@ -14,7 +14,7 @@ from confman_tui.headless import Printer, finish_experiment
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.presentation.page import Headline, Remark, ResultPage
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.experiment.plan import ExperimentPlan, time_text
 from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
 from confman_tui.settings.setting import AB, PROGRAM

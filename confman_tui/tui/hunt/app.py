@@ -18,7 +18,7 @@ from confman_tui.presentation.building.hunt_page import trials_table
 from confman_tui.presentation.graphs.of_trial import trial_graphs
 from confman_tui.presentation.page import Tone
 from confman_tui.results.hunt.result import HuntResult
-from confman_tui.session.cluster_access.connection import MakeDemo
+from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.hunt.plan import HuntPlan
 from confman_tui.session.hunt.runner import HuntProgress, HuntRunner
 from confman_tui.settings.setting import HUNT, PROGRAM

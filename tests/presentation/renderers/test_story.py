@@ -13,7 +13,8 @@ from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.graphs.chart_data import MAX_ROWS_DRAWN, time_chart_data
 from confman_tui.presentation.graphs.time_charts import throughput_graph, time_charts
 from confman_tui.presentation.html.drawing import draw_graph
-from confman_tui.results.timeline.cluster_events import ClusterChanged, ElectionMeasured, SlicedSecond, WindowClosed
+from confman_tui.results.seconds_bucket import SlicedSecond
+from confman_tui.results.timeline.cluster_events import ClusterChanged, ElectionMeasured, WindowClosed
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.storage.files.timeline_rows import Timeline, read_timeline
 from confman_tui.storage.runs.run_data import load_run_data

@@ -7,14 +7,17 @@ from contextlib import asynccontextmanager, redirect_stderr, redirect_stdout
 from dataclasses import dataclass
 
 from confman_tui import cli, headless
+from confman_tui.headless_status import run_status_session
+from confman_tui.session.line_printer import WarningsOnlyPrinter
 from confman_tui.session.session import Session
+from confman_tui.session.watch.status_session import StatusSession
 from confman_tui.session.watch.watching import session_for
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
-from confman_tui.settings.setting import BENCH
+from confman_tui.settings.setting import BENCH, STATUS
 from tests.support.session_events import RecordedEvents
 from tests.support.simulation.cluster import SimulatedCluster
-from tests.support.simulation.connection import SimulatedConnection
+from tests.support.simulation.connection import SimulatedConnection, SimulatedMonitoring
 from tests.support.simulation.engine import SimulatedEngine
 from tests.support.simulation.loop import simulated_now
 
@@ -88,6 +91,14 @@ async def run_command(line, cluster, recorded=None):
         return session, await headless.run_in_session(session, task, printer)
 
     with redirect_stdout(io.StringIO()) as stdout, redirect_stderr(io.StringIO()) as stderr:
-        # A command returns whatever `run_task` does.
-        session, exit_code = await headless.run_command(settings_of(line, cluster), None, run_task)
+        settings = settings_of(line, cluster)
+        if settings.command == STATUS:
+            printer = WarningsOnlyPrinter(stderr)
+            session = StatusSession(
+                settings, printer, lambda settings: cluster, clock=simulated_now, cluster_class=SimulatedMonitoring
+            )
+            exit_code = await run_status_session(session, printer)
+        else:
+            # A command returns whatever `run_task` does.
+            session, exit_code = await headless.run_command(settings, None, run_task)
     return EndedCommand(exit_code, stdout.getvalue(), stderr.getvalue(), session, recorded)

@@ -1,0 +1,79 @@
+"""Starts the demo cluster or a launched one, and identifies its nodes."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from collections.abc import Callable
+from dataclasses import replace
+from typing import NamedTuple
+
+from confman_tui.clients.addresses import port_of
+from confman_tui.core.errors import UsageError
+from confman_tui.core.secret import Secret
+from confman_tui.faults.control import DemoControl
+from confman_tui.session.cluster_access.identify import IdentifiedCluster, find_cluster
+from confman_tui.settings import Settings
+from confman_tui.systems import CONFMAN, CONFMANS_ACCESS
+
+MakeDemo = Callable[[Settings], DemoControl]
+"""Creates the demo cluster without starting it; raises UsageError. Passed in, so that only `cli` imports the demo."""
+
+DEMO_READY_TIMEOUT_S = 6.0
+"""How long to wait for the demo cluster before polling anyway."""
+DEMO_STOP_CHECK_INTERVAL_S = 0.3
+
+
+class StartedDemo(NamedTuple):
+    processes: DemoControl
+    found: IdentifiedCluster
+    settings: Settings
+    """With the API key that the cluster has issued, if any."""
+
+    @property
+    def other_ports_text(self) -> str:
+        """A sentence if Confman's usual ports were wanted but taken, else ""."""
+        is_elsewhere = self.found.access == CONFMANS_ACCESS and port_of(self.found.nodes[0]) != CONFMAN.facts.ports[0]
+        if self.settings.demo_ports is not None or not is_elsewhere:
+            return ""
+        ports = ", ".join(str(port_of(node)) for node in self.found.nodes)
+        return f"the usual ports are taken, so the demo cluster listens on {ports}"
+
+
+async def start_and_identify_demo(make_demo: MakeDemo, settings: Settings, stop: asyncio.Event) -> StartedDemo:
+    """Raises as `start_demo` and `find_cluster` do, and then leaves no process running."""
+    processes = await start_demo(make_demo, settings, stop)
+    if processes.issued_api_key:
+        settings = replace(settings, api_key=Secret(processes.issued_api_key))
+    try:
+        return StartedDemo(processes, await find_cluster(settings, processes.urls), settings)
+    except BaseException:
+        processes.stop()
+        raise
+
+
+async def start_demo(make_demo: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
+    """Start the demo cluster; wait until it is ready or stopped. Raises UsageError for an unusable port or folder."""
+    try:
+        return await _start_demo(make_demo, settings, stop)
+    except UsageError:
+        if settings.demo_ports:
+            raise
+        # Another program may have taken a port just after it was seen free. Choosing anew avoids it.
+        return await _start_demo(make_demo, settings, stop)
+
+
+async def _start_demo(make_demo: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
+    demo = await asyncio.to_thread(make_demo, settings)
+    try:
+        await asyncio.to_thread(demo.start)
+        # Polls begin once its nodes respond, since refused connections during their start are expected.
+        # A launch has a time limit of its own, after which `wait_ready` raises.
+        ends = asyncio.get_running_loop().time() + (math.inf if settings.launch_spec else DEMO_READY_TIMEOUT_S)
+        while not stop.is_set() and (left := ends - asyncio.get_running_loop().time()) > 0:
+            if await asyncio.to_thread(demo.wait_ready, min(left, DEMO_STOP_CHECK_INTERVAL_S)):
+                break
+    except BaseException:
+        demo.stop()
+        raise
+    return demo

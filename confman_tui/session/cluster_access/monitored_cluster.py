@@ -1,0 +1,192 @@
+"""A cluster that is polled: all that `status` needs, and the base of the connection that runs and watches use."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING
+
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.discovery.certificates import CLIENT_CERTIFICATE
+from confman_tui.clients.key_by_key import KeyByKeyClient, WrittenKeys
+from confman_tui.clients.leader_requests import StoppedError, unless_stopped
+from confman_tui.clients.tls import TlsOptions, context_for, needs_tls
+from confman_tui.cluster.member_changes import limitations
+from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, MonitoringIntervals
+from confman_tui.cluster.states import ClusterView, NodeState
+from confman_tui.core.child_process.start import StartChild
+from confman_tui.core.clock import Clock
+from confman_tui.core.errors import ClusterError
+from confman_tui.core.secret import Secret
+from confman_tui.faults.control import DemoControl
+from confman_tui.history.register import RegisterPace
+from confman_tui.observer.messages import ObserverOptions
+from confman_tui.observer.on_loop import observe_on_loop
+from confman_tui.session.cluster_access.certificate_expiries import ExpiryReader
+from confman_tui.session.cluster_access.connect_errors import check_access, reject_unusable_endpoints
+from confman_tui.session.cluster_access.identify import IdentifiedCluster, api_key_for
+from confman_tui.session.cluster_access.one_cluster import require_one_cluster
+from confman_tui.session.monitor_events import Level, NoticeGiven
+from confman_tui.session.monitors.cluster_monitor import Monitor
+from confman_tui.settings import Settings
+from confman_tui.settings.setting import MONITORING_COMMANDS
+from confman_tui.systems import SYSTEMS
+from confman_tui.systems.interface import System
+
+if TYPE_CHECKING:
+    from confman_tui.session.events import Sink
+
+CONTROL_TIMEOUT_S = 5.0
+"""Time limit of requests that are not part of the load; ``--request-timeout`` if that is longer."""
+DATA_TIMEOUT_S = 60.0
+"""Timeout of seeding and removal requests, which may queue. A leader change ends the wait earlier."""
+MAX_PROBE_TIMEOUT_S = 10.0
+"""The longest timeout of a probe: a periodic test write that shows whether the cluster accepts writes."""
+FIRST_POLLS_TIMEOUT_S = 2.0
+
+
+def request_rates_for_registers(settings: Settings) -> RegisterPace:
+    return RegisterPace(reads_per_s=settings.register_reads, writes_per_s=settings.register_writes)
+
+
+class MonitoredCluster:
+    """Owns the clients, the monitor and the demo processes of one cluster. Used on one event loop."""
+
+    start_child: StartChild = staticmethod(observe_on_loop)
+    """Starts the observer. Without load, it needs no process of its own."""
+    reads_data = False
+    """Whether the clients read keys, and not only the small responses for which the light transport is enough."""
+
+    def __init__(
+        self,
+        settings: Settings,
+        found: IdentifiedCluster,
+        demo: DemoControl | None,
+        emit: Sink,
+        stop: asyncio.Event,
+        clock: Clock,
+    ) -> None:
+        """``stop`` is set when the current activity must end."""
+        self.found = found
+        """The nodes, system and credentials with which the cluster was identified."""
+        self.demo = demo
+        self._settings = settings
+        self._emit = emit
+        self._stop = stop
+        self._clock = clock
+        tls_options = TlsOptions.of(settings)
+        self.insecure = tls_options.insecure and needs_tls(found.nodes)
+        self._written_keys = WrittenKeys() if self.system.facts.is_plugin else None
+        new_client = partial(
+            partial(KeyByKeyClient, self._written_keys) if self._written_keys else partial(ClusterClient),
+            self.api_key,
+            nodes=found.nodes,
+            tls=context_for(found.nodes, tls_options),
+            light=not self.reads_data,
+            access=replace(found.access, consistency=""),  # --consistency applies only to the measured reads
+        )
+        self.client = new_client(timeout_s=max(CONTROL_TIMEOUT_S, self.request_timeout_s))
+        self.data_client = new_client(timeout_s=max(DATA_TIMEOUT_S, self.request_timeout_s))
+        """The client for seeding, removal and hashing, with a longer timeout than `client`."""
+        self.monitor = Monitor(self._observer_options(), emit, self.on_view, clock, self.start_child)
+        self._expiry_reader = ExpiryReader(self.monitor, tls_options, clock)
+        if demo is not None and settings.sets_raft_timing:
+            longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)
+            self.monitor.facts = replace(self.monitor.facts, longest_election_timeout_s=longest_s)
+        for client in (self.client, self.data_client):
+            client.set_aliases(self.monitor.view_machine.names.aliases)
+
+    def _observer_options(self) -> ObserverOptions:
+        settings = self._settings
+        return ObserverOptions(
+            self.found.nodes,
+            self.api_key,
+            MonitoringIntervals(settings.poll_s, settings.poll_alert_s, settings.probe_s, settings.poll_timeout_s),
+            probe_timeout_s=min(max(PROBE_TIMEOUT_S, settings.request_timeout_s or 0.0), MAX_PROBE_TIMEOUT_S),
+            tls=TlsOptions.of(settings),
+            registers=request_rates_for_registers(settings),
+            metrics=not settings.no_metrics,
+            access=self.found.access,
+            membership=self.found.membership,
+            discover=settings.discover,
+        )
+
+    @property
+    def nodes(self) -> tuple[str, ...]:
+        return self.monitor.nodes
+
+    @property
+    def system(self) -> System:
+        return SYSTEMS[self.found.access.system]
+
+    @property
+    def request_timeout_s(self) -> float:
+        return self._settings.request_timeout_s or self.system.facts.request_timeout_s
+
+    @property
+    def api_key(self) -> Secret:
+        return api_key_for(self.system, self._settings)
+
+    def on_view(self, view: ClusterView) -> None:
+        """Called by the monitor after each poll, before any listener."""
+
+    async def start(self) -> None:
+        """Start the monitors and check the cluster; returns early on a stop. Raises ClusterError for a wrong system, an
+        untrusted certificate or rejected credentials; before load also for no leader within ``--wait``."""
+        if self.insecure:
+            text = "--insecure: certificates of nodes are not checked, so a man in the middle can read the API key"
+            self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+        with contextlib.suppress(StoppedError):
+            await unless_stopped(self._start_monitors_and_check_cluster(), self._stop)
+
+    async def _start_monitors(self) -> None:
+        await self.monitor.start()
+
+    async def _start_monitors_and_check_cluster(self) -> None:
+        await self._start_monitors()
+        await asyncio.gather(self.monitor.wait_all_polled(FIRST_POLLS_TIMEOUT_S), self._expiry_reader.read_regularly())
+        await require_one_cluster(
+            self.monitor,
+            writing=self._settings.command not in MONITORING_COMMANDS,
+            wait_s=self._settings.election_wait_s,
+        )
+        await self._refuse_wrong_endpoints()
+        if self.monitor.responding_nodes():
+            for text in limitations(self.monitor.membership, discover=self._settings.discover):
+                self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
+
+    async def _refuse_wrong_endpoints(self) -> None:
+        """Raise ClusterError for a wrong system or rejected credentials. Commands that only monitor get a warning about
+        a wrong system instead, as long as one endpoint responds."""
+        view = self.monitor.view
+        now = self._clock()
+        try:
+            if self.demo is None and not self.found.assumed:
+                odd = [node.node for node in view.nodes if node.state is NodeState.NOT_CONFMAN]
+                await reject_unusable_endpoints(self._settings, odd, self.system)
+            self.monitor.reject_wrong_nodes()
+        except ClusterError as error:
+            for expiry in self.monitor.health.tracker.certificate_expiries:
+                if expiry.certificate == CLIENT_CERTIFICATE and expiry.at <= now and not view.responding:
+                    raise ClusterError(f"--cert: {expiry.describe(now)}") from None
+            if self._settings.command not in MONITORING_COMMANDS or not view.responding:
+                raise
+            self._emit(NoticeGiven(Level.WARNING, str(error), now))
+        await check_access(self._settings, self.client, view)
+
+    async def disconnect(self) -> None:
+        """End the polls, the connections and the demo cluster's processes."""
+        self._expiry_reader.stop()
+        await self.monitor.stop()
+        await self.client.aclose()
+        await self.data_client.aclose()
+        if self.demo is not None:
+            await asyncio.to_thread(self.demo.stop)
+
+    def abandon(self) -> None:
+        """End the demo cluster at once, without waiting for anything else. Thread-safe."""
+        with contextlib.suppress(Exception):
+            if self.demo is not None:
+                self.demo.stop(0.5)

@@ -1,0 +1,15 @@
+"""Copies the fields of a model value into a JSON document."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from confman_tui.results.formatting import round_floats
+
+
+def copied_fields(model: object, *names: str) -> dict[str, Any]:
+    """Convert the named fields of a model value to JSON types, without rounding."""
+    document: dict[str, Any] = round_floats(msgspec.to_builtins({name: getattr(model, name) for name in names}), None)
+    return document
