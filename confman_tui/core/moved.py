@@ -353,7 +353,12 @@ presentation.building.tiles: SummaryTile>presentation.page.Tile
 presentation.commands.run_table: RunRow>RunCells
 presentation.graphs.time_charts: evidence_chart>presentation.html.evidence.evidence_chart
 results.account > results.timeline.run_timeline: Account>RunTimeline led_at>elected_at Kind>IncidentKind
-  Happening>Incident account_of>incidents_of member_happenings>membership_incidents happenings>cluster_incidents
+  Happening>Incident account_of>results.timeline.incidents.incidents_of
+  member_happenings>results.timeline.incidents.membership_incidents
+  happenings>results.timeline.incidents.cluster_incidents
+  incidents_of>results.timeline.incidents.incidents_of
+  membership_incidents>results.timeline.incidents.membership_incidents
+  cluster_incidents>results.timeline.incidents.cluster_incidents
   fault_words>fault_text cause_words>election_cause_text election_words>election_text stuck_words>stalled_writes_text
   outage_words>outage_text return_words>recovery_text steps_words>recovery_steps_text cost_words>recovery_impact_text
   Name>NodeNamer outages_by_elections>outages_from_elections

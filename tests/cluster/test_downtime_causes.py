@@ -13,7 +13,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded
-from confman_tui.results.timeline.run_timeline import cluster_incidents
+from confman_tui.results.timeline.incidents import cluster_incidents
 from confman_tui.wording.finding_text import finding_text
 from tests.support import result_samples
 from tests.support.operations import put

@@ -7,7 +7,8 @@ import pytest
 from confman_tui.cluster.elections import ElectionCause, Fault, FaultKind, WriteWindow
 from confman_tui.results.disruptions import RunFault
 from confman_tui.results.timeline.cluster_events import ElectionMeasured, FaultCaused, WindowClosed, WritesAcknowledged
-from confman_tui.results.timeline.run_timeline import IncidentKind, RunTimeline, incidents_of, outage_text
+from confman_tui.results.timeline.incidents import incidents_of
+from confman_tui.results.timeline.run_timeline import IncidentKind, RunTimeline, outage_text
 from tests.support.result_samples import NODES, START, election, node_return, result
 
 KILL = Fault(FaultKind.KILL, NODES[0], START + 5, "you")
@@ -58,14 +59,14 @@ def test_the_account_is_in_order_and_names_nodes_as_asked():
     found = incidents_of(held, lambda node: f":{(node or '?')[-4:]}")
     assert [(round(one.at - START, 2), one.kind) for one in found] == [
         (1.0, IncidentKind.FAULT),
-        (4.98, IncidentKind.OUTAGE),
         (5.0, IncidentKind.FAULT),
+        (5.0, IncidentKind.OUTAGE),
         (5.12, IncidentKind.LEADER_LOST),
         (6.43, IncidentKind.ELECTION),
         (9.11, IncidentKind.RECOVERY),
     ]
     assert found[0].text == "mute a node (schedule) was not possible: no node leads"
-    assert found[4].text == ":6200 elected in term 7 after 1.43 s; kill :6100 (drill)"
+    assert found[4].text == ":6200 elected in term 7 after 1.43 s"
 
 
 def test_an_outage_whose_end_is_never_confirmed_is_dropped():

@@ -26,7 +26,8 @@ from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, Ser
 from confman_tui.results.series_text import insignificant_change_lines, step_value_text
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_verifications
-from confman_tui.results.timeline.run_timeline import Incident, IncidentKind, incidents_of
+from confman_tui.results.timeline.incidents import incidents_of, time_in_run_text
+from confman_tui.results.timeline.run_timeline import Incident, IncidentKind
 from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import reasons_of_part, verdict_of
 
@@ -51,7 +52,7 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
         remarks += of_run(label, own) if several else own
     remarks += _passed_checks(results, names) if several else []
     events = [
-        (f"{f'{label}, ' * several}{incident.at - _first_start(result):.2f} s", incident)
+        ((f"{label}, " if several else "") + time_in_run_text(result, incident.at), incident)
         for label, result in zip(labels, results, strict=True)
         for incident in _incidents_with_violations(result, names)
     ]
@@ -101,7 +102,7 @@ def drill_page(drill: DrillEnded) -> ResultPage:
         *(() if load else [Section(run_tables.verification_table(measured.verification, names))]),
     ]
     events = [
-        (f"{incident.at - run.outcome.started:.2f} s", incident)
+        (time_in_run_text(run, incident.at), incident)
         for run in loads
         for incident in _incidents_with_violations(run, names)
     ]
@@ -166,10 +167,6 @@ def _repeat_commands(results: Iterable[ScenarioResult | DrillEnded]) -> tuple[st
             if any(reason.code != EXIT_INTERRUPTED for reason in verdict_of(part).failures):
                 failed += runs_in(part)
     return tuple(dict.fromkeys(shell_line(run.reproduce) for run in failed if run.reproduce))
-
-
-def _first_start(result: ScenarioResult) -> float:
-    return result.repeats[0].started if result.repeats else result.outcome.started
 
 
 def _incidents_with_violations(result: ScenarioResult, names: NodeNames) -> list[Incident]:

@@ -28,14 +28,8 @@ from confman_tui.results.formatting import clock_time, one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.shown_names import NodeNames, display_names
-from confman_tui.results.timeline.run_timeline import (
-    Incident,
-    IncidentKind,
-    cluster_incidents,
-    fault_text,
-    incidents_of,
-    membership_incidents,
-)
+from confman_tui.results.timeline.incidents import cluster_incidents, incidents_of, membership_incidents
+from confman_tui.results.timeline.run_timeline import Incident, IncidentKind, fault_text
 from confman_tui.results.verdict import Verdict
 from confman_tui.storage.runs.run_data import RunData
 
@@ -141,5 +135,5 @@ def _recorded_incidents(data: RunData, outages: Sequence[Outage]) -> list[Incide
     timeline, names = data.run_timeline, data.run_timeline.node_names
     found = [Incident(fault.at, IncidentKind.FAULT, fault_text(fault, names)) for fault in timeline.faults]
     found += membership_incidents(timeline.watched.member_changes)
-    found += cluster_incidents(timeline.elections, outages, timeline.recoveries, names)
+    found += cluster_incidents(timeline.elections, outages, timeline.recoveries, names, timeline.faults)
     return sorted(found, key=lambda one: one.at)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from copy import copy
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -13,16 +13,14 @@ from itertools import takewhile
 from confman_tui.cluster.downtime.write_record import IDLE_S
 from confman_tui.cluster.elections import Election, ElectionCause, Fault, WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth, Problem, Severity
-from confman_tui.cluster.states import Fact
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.text.plural import plural_s
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.results.disruptions import Outage, downtime_events
+from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import name_list, node_display_name
-from confman_tui.results.model import ScenarioResult
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.timeline.cluster_events import (
@@ -92,13 +90,10 @@ class RunTimeline:
         match event:
             case FaultCaused(fault):
                 self.faults.append(fault)
-            case ElectionMeasured(new):
-                self.watched.add(new)
-                known = [one for one in self.elections if one.origin != new.origin]
-                self.elections = sorted([*known, new], key=lambda one: one.origin)[-MAX_RECORDS:]
-            case ReturnMeasured(back):
-                others = [one for one in self.recoveries if (one.node, one.at) != (back.node, back.at)]
-                self.recoveries = sorted([*others, back], key=lambda one: one.at)[-MAX_RECORDS:]
+            case ElectionMeasured(election):
+                self._add_election(election)
+            case ReturnMeasured(recovery):
+                self._add_recovery(recovery)
             case WindowClosed(window):
                 self._add_ended_downtime(window)
             case WindowRevised(window, is_downtime):
@@ -120,6 +115,15 @@ class RunTimeline:
             case ClusterChanged(view):
                 self.watched.add(view)
                 self.roles.update(view)
+
+    def _add_election(self, election: Election) -> None:
+        self.watched.add(election)
+        others = [known for known in self.elections if known.origin != election.origin]
+        self.elections = sorted([*others, election], key=lambda known: known.origin)[-MAX_RECORDS:]
+
+    def _add_recovery(self, recovery: NodeRecovery) -> None:
+        others = [known for known in self.recoveries if (known.node, known.at) != (recovery.node, recovery.at)]
+        self.recoveries = sorted([*others, recovery], key=lambda known: known.at)[-MAX_RECORDS:]
 
     def extend_to(self, end: float) -> None:
         """Extend the last node states and health findings to ``end``, since monitoring records only changes."""
@@ -291,64 +295,6 @@ class Incident:
     text: str
 
 
-def incidents_of(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> tuple[Incident, ...]:
-    return tuple(sorted(_unsorted_incidents(result, name_of), key=lambda one: one.at))
-
-
-def _unsorted_incidents(result: ScenarioResult, name_of: NodeNamer) -> Iterator[Incident]:
-    started = result.outcome.started
-    for one in result.faults:
-        fault = Fault(one.kind, one.node, started - result.warmup_s + one.offset_s, one.by, one.amount, peer=one.peer)
-        missed = f" was not possible: {one.not_done}" if one.not_done else ""
-        yield Incident(fault.at, IncidentKind.FAULT, fault_text(fault, name_of) + missed)
-        if one.returned_early_s is not None:
-            at = fault.at - one.offset_s + one.returned_early_s
-            yield Incident(at, IncidentKind.OTHER, f"{name_of(one.node)} returned early, before the fault was undone")
-        if (ran := one.command) is not None:
-            for after_s, text in ((ran.returned_s, ran.problem or "returned"), (ran.seen_s, "took effect")):
-                if after_s is not None:
-                    yield Incident(
-                        fault.at - one.offset_s + after_s, IncidentKind.OTHER, f"the command {text}: {ran.line}"
-                    )
-    for changed in result.rate_changes:
-        yield Incident(started + changed.after_s, IncidentKind.LOAD, rate_change_text(changed.rate))
-    if (bound := result.generator_bound) is not None and bound.since is not None:
-        yield Incident(bound.since, IncidentKind.LOAD, generator_bound_text(bound))
-    yield from cluster_incidents(result.elections, result.outages, result.returns, name_of)
-    yield from membership_incidents(result.membership_changes)
-    yield from (Incident(one.start, IncidentKind.OTHER, unobserved_text(one, name_of)) for one in result.unobserved)
-
-
-def membership_incidents(changes: Sequence[Fact]) -> Iterator[Incident]:
-    return (Incident(fact.at, IncidentKind.OTHER, fact.detail) for fact in changes)
-
-
-def cluster_incidents(
-    elections: Sequence[Election],
-    outages: Sequence[Outage],
-    recoveries: Sequence[NodeRecovery],
-    name_of: NodeNamer = node_display_name,
-) -> Iterator[Incident]:
-    for election in elections:
-        if election.lost_s is not None:
-            yield Incident(
-                election.origin + election.lost_s,
-                IncidentKind.LEADER_LOST,
-                f"{name_of(election.old_leader)} lost as leader",
-            )
-        yield Incident(elected_at(election), IncidentKind.ELECTION, election_text(election, name_of))
-        if election.stuck_writes:
-            yield Incident(
-                election.origin + (election.first_write_s or 0.0),
-                IncidentKind.OTHER,
-                stalled_writes_text(election, name_of),
-            )
-    for event in downtime_events(outages):
-        yield Incident(event[0].start, IncidentKind.OUTAGE, _downtime_event_text(event, name_of))
-    for back in recoveries:
-        yield Incident(back.at + (back.total_s or 0.0), IncidentKind.RECOVERY, recovery_text(back, name_of))
-
-
 def unobserved_text(interval: Unobserved, name_of: NodeNamer = node_display_name) -> str:
     what = f"{name_of(interval.node)} not observed" if interval.node else "not observed"
     how_long = "from now on" if interval.end is None else f"for {interval.seconds:.1f} s"
@@ -401,14 +347,6 @@ def outage_text(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
     text += ", until the end of the run" if outage.lasting else ""
     reason = outage.reason.text if outage.reason is not None else ""
     return "; ".join(filter(None, (text, reason, outage_cause(outage, name_of))))
-
-
-def _downtime_event_text(event: Sequence[Outage], name_of: NodeNamer) -> str:
-    longest = max(event, key=lambda one: one.seconds)
-    if len(event) == 1:
-        return outage_text(longest, name_of)
-    text = f"slow writes for {event[-1].end - event[0].start:.1f} s, with {len(event)} gaps; the longest: "
-    return text + outage_text(replace(longest, fault=event[0].fault, cause=event[0].cause), name_of)
 
 
 def outage_cause(outage: Outage, name_of: NodeNamer = node_display_name) -> str:

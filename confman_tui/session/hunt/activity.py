@@ -31,7 +31,8 @@ class TrialActivity:
             case ScenarioStarted():
                 self.load = TrialLoad(event.at)
             case SampleRecorded():
-                self.load = replace(load, seconds=(*load.seconds, event.sample))
+                began = load.began if load.seconds else event.sample.start  # the first request is the zero of all times
+                self.load = replace(load, began=began, seconds=(*load.seconds, event.sample))
             case FaultCaused(fault):
                 self.load = replace(load, faults=(*load.faults, fault))
             case ElectionMeasured(election) if election.new_leader is not None and not election.stalled:

@@ -19,6 +19,7 @@ from confman_tui.results.hunt.model import Happening, HuntTrial, Violation, Viol
 from confman_tui.results.hunt.violations import MIN_ACKNOWLEDGED_WRITES, obstacle_in, violations_in
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.timeline.run_timeline import elected_at
 from confman_tui.session.experiment.fresh_run import FreshRun
 from confman_tui.session.saving.node_data import CHECK as NODE_DATA
@@ -82,7 +83,7 @@ def _notes_on_files(run: ScenarioResult, names: NodeNames) -> tuple[str, ...]:
 
 
 def _happenings(run: ScenarioResult, violation: Finding, names: NodeNames) -> tuple[Happening, ...]:
-    started = run.outcome.started
+    started = first_request_at(run)
     first_leader = run.elections[0].old_leader if run.elections else None
     happenings = [Happening(0.0, f"{names(first_leader)} leads")] if first_leader else []
     happenings += _faults_of(run, names)

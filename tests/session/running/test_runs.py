@@ -17,7 +17,8 @@ from confman_tui.presentation.graphs.chart_data import time_chart_data
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.timeline.run_timeline import IncidentKind, incidents_of, outage_text
+from confman_tui.results.timeline.incidents import incidents_of
+from confman_tui.results.timeline.run_timeline import IncidentKind, outage_text
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import (
     Level,
@@ -144,7 +145,7 @@ async def test_each_outage_has_its_own_cause_and_time_in_all_views():
     for outage, fault, span in zip(outages, (kill, pause), chart.downtime_spans, strict=True):
         assert outage.start == pytest.approx(fault.at, abs=outage.uncertainty_s)
         assert span.start_s + chart.origin == pytest.approx(outage.start, abs=0.001)
-        line = f"write downtime {outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s; {outage.reason.text}; {fault.text}"
+        line = f"write downtime {outage.seconds:.2f} ± {outage.uncertainty_s:.2f} s; {outage.reason.text}"
         assert line in report
         assert line in " ".join(ended.stdout.split())
         under_cursor = graphs.moment_at(outage.start + 0.05, outage.end + 1).outage

@@ -1,0 +1,179 @@
+"""Lists what happened in a run. A fault has one entry, and the entries of its effects follow without naming it."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.states import Fact
+from confman_tui.faults.node_recovery import NodeRecovery
+from confman_tui.results.disruptions import Outage, RunFault, downtime_events
+from confman_tui.results.formatting import name_list, node_display_name
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.timeline.run_timeline import (
+    Incident,
+    IncidentKind,
+    NodeNamer,
+    elected_at,
+    election_cause_text,
+    election_text,
+    fault_text,
+    generator_bound_text,
+    outage_text,
+    rate_change_text,
+    recovery_text,
+    stalled_writes_text,
+    unobserved_text,
+)
+from confman_tui.settings.faults.kinds import format_fault
+
+_SIMULTANEOUS_S = 0.25
+"""Times this close are one moment, as those of a power cut's kills."""
+_MAX_EFFECT_DELAY_S = 60.0
+"""An effect has the time at which its fault was seen. With a fault command, that is later than the injection."""
+
+
+def first_request_at(run: ScenarioResult) -> float:
+    """Return the zero of every time that is shown of a run: its first request, including any warm-up. ``--faults``
+    counts from there too. Of repeats, return that of the last one."""
+    return run.outcome.started - run.warmup_s
+
+
+def time_in_run_text(result: ScenarioResult, at: float) -> str:
+    """Format an epoch time as ``3.00 s`` since the first request or, as each repeat has its own, ``run 2, 3.00 s``."""
+    if len(result.repeats) < 2:
+        return _seconds_text(at - first_request_at(result))
+    zeros = [repeat.started - result.warmup_s for repeat in result.repeats]
+    index = max(bisect_right(zeros, at + _SIMULTANEOUS_S) - 1, 0)
+    return f"run {result.repeats[index].number}, {_seconds_text(at - zeros[index])}"
+
+
+def _seconds_text(seconds: float) -> str:
+    return f"{seconds:z.2f} s"
+
+
+def incidents_of(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> tuple[Incident, ...]:
+    incidents = [incident for run in result.parts or [result] for incident in _incidents_of_run(run, name_of)]
+    return tuple(sorted(incidents, key=lambda incident: incident.at))
+
+
+def _incidents_of_run(run: ScenarioResult, name_of: NodeNamer) -> Iterator[Incident]:
+    zero = first_request_at(run)
+    for group in _simultaneous_faults(run.faults):
+        yield Incident(zero + group[0].offset_s, IncidentKind.FAULT, _faults_text(group, name_of))
+    for fault in run.faults:
+        for offset_s, text in _fault_details(fault, name_of):
+            yield Incident(zero + offset_s, IncidentKind.OTHER, text)
+    for change in run.rate_changes:
+        yield Incident(run.outcome.started + change.after_s, IncidentKind.LOAD, rate_change_text(change.rate))
+    if (bound := run.generator_bound) is not None and bound.since is not None:
+        yield Incident(bound.since, IncidentKind.LOAD, generator_bound_text(bound))
+    injected = [Fault(fault.kind, fault.node, zero + fault.offset_s) for fault in run.faults if not fault.not_done]
+    yield from cluster_incidents(run.elections, run.outages, run.returns, name_of, injected)
+    yield from membership_incidents(run.membership_changes)
+    for interval in run.unobserved:
+        yield Incident(interval.start, IncidentKind.OTHER, unobserved_text(interval, name_of))
+
+
+def _simultaneous_faults(faults: Sequence[RunFault]) -> list[list[RunFault]]:
+    """Group the faults that hit several nodes at once."""
+    groups: list[list[RunFault]] = []
+    for fault in faults:
+        if groups and _is_same_action(groups[-1][0], fault):
+            groups[-1].append(fault)
+        else:
+            groups.append([fault])
+    return groups
+
+
+def _is_same_action(first: RunFault, other: RunFault) -> bool:
+    if first.not_done or other.not_done or first.node == other.node:
+        return False
+    is_alike = (first.kind, first.by, first.amount, first.peer) == (other.kind, other.by, other.amount, other.peer)
+    return is_alike and other.offset_s - first.offset_s <= _SIMULTANEOUS_S
+
+
+def _faults_text(group: Sequence[RunFault], name_of: NodeNamer) -> str:
+    first = group[0]
+    nodes = name_list(name_of(fault.node) if fault.node else "a node" for fault in group)
+    text = f"{format_fault(first.kind, nodes, first.amount, first.peer and name_of(first.peer))} ({first.by})"
+    return f"{text} was not possible: {first.not_done}" if first.not_done else text
+
+
+def _fault_details(fault: RunFault, name_of: NodeNamer) -> Iterator[tuple[float, str]]:
+    """Yield (seconds since the first request, text) for an early return, and for what the fault's command did."""
+    if fault.returned_early_s is not None:
+        yield fault.returned_early_s, f"{name_of(fault.node)} returned early, before the fault was undone"
+    if (command := fault.command) is None:
+        return
+    if command.returned_s is not None:
+        yield command.returned_s, f"the command {command.problem or 'returned'}: {command.line}"
+    if command.seen_s is not None:
+        yield command.seen_s, f"the command took effect: {command.line}"
+
+
+def membership_incidents(changes: Sequence[Fact]) -> Iterator[Incident]:
+    return (Incident(fact.at, IncidentKind.OTHER, fact.detail) for fact in changes)
+
+
+def cluster_incidents(
+    elections: Sequence[Election],
+    outages: Sequence[Outage],
+    recoveries: Sequence[NodeRecovery],
+    name_of: NodeNamer = node_display_name,
+    listed_faults: Sequence[Fault] = (),
+) -> Iterator[Incident]:
+    """Yield the elections, write downtime and recoveries. A fault that caused any of them gets an entry too, unless it
+    is among the caller's ``listed_faults``."""
+    faults = list(listed_faults)
+    causes = [*(election.fault for election in elections), *(outage.fault for outage in outages)]
+    for fault in filter(None, causes):
+        if _listed_as(fault, faults) is None:
+            faults.append(fault)
+            yield Incident(fault.at, IncidentKind.FAULT, fault_text(fault, name_of))
+    for election in elections:
+        yield from _election_incidents(election, name_of)
+    election_causes = {election_cause_text(election) for election in elections}
+    for event in downtime_events(outages):
+        cause = "" if event[0].cause in election_causes else event[0].cause
+        text = _downtime_event_text(event, cause, name_of)
+        yield Incident(_start_after_its_fault(event[0], faults), IncidentKind.OUTAGE, text)
+    for recovery in recoveries:
+        yield Incident(recovery.at + (recovery.total_s or 0.0), IncidentKind.RECOVERY, recovery_text(recovery, name_of))
+
+
+def _listed_as(fault: Fault, listed_faults: Sequence[Fault]) -> Fault | None:
+    for listed in reversed(listed_faults):
+        is_alike = (listed.kind, listed.node) == (fault.kind, fault.node)
+        if is_alike and -_SIMULTANEOUS_S <= fault.at - listed.at <= _MAX_EFFECT_DELAY_S:
+            return listed
+    return None
+
+
+def _start_after_its_fault(outage: Outage, listed_faults: Sequence[Fault]) -> float:
+    """Return the outage's start, or its fault's time if that is later only by the error of the measurement."""
+    fault = None if outage.fault is None else _listed_as(outage.fault, listed_faults)
+    if fault is not None and 0 < fault.at - outage.start <= outage.uncertainty_s:
+        return fault.at
+    return outage.start
+
+
+def _election_incidents(election: Election, name_of: NodeNamer) -> Iterator[Incident]:
+    if election.lost_s is not None:
+        text = f"{name_of(election.old_leader)} lost as leader"
+        yield Incident(election.origin + election.lost_s, IncidentKind.LEADER_LOST, text)
+    without_fault = election if election.fault is None else replace(election, fault=None, cause=None)
+    yield Incident(elected_at(election), IncidentKind.ELECTION, election_text(without_fault, name_of))
+    if election.stuck_writes:
+        resumed_at = election.origin + (election.first_write_s or 0.0)
+        yield Incident(resumed_at, IncidentKind.OTHER, stalled_writes_text(election, name_of))
+
+
+def _downtime_event_text(event: Sequence[Outage], cause: str, name_of: NodeNamer) -> str:
+    longest = max(event, key=lambda outage: outage.seconds)
+    text = outage_text(replace(longest, fault=None, cause=cause), name_of)
+    if len(event) == 1:
+        return text
+    return f"slow writes for {event[-1].end - event[0].start:.1f} s, with {len(event)} gaps; the longest: {text}"
