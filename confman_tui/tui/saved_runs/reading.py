@@ -11,8 +11,9 @@ from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.session.event_log.event_reader import EventsReader
-from confman_tui.session.events import SampleRecorded, ScenarioEnded, ScenarioStarted
+from confman_tui.session.events import SampleRecorded, ScenarioEnded
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.loader import OpenedRun, open_run
 from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
@@ -116,11 +117,10 @@ def load_graph_data(stored: StoredRun, result: ScenarioResult | None, stop: Stop
         return GraphData(problem=f"no graphs: {error}")
     manifest = stored.manifest
     if manifest.kind == "watch" and (view := history.timeline.watched.view) is not None:
-        span = (history.earliest_time or manifest.started, max(manifest.ended or 0.0, view.at))
+        span = (history.timeline.watched.started_at or manifest.started, max(manifest.ended or 0.0, view.at))
         history.timeline.extend_to(span[1])
     if result is not None:
-        start = result.outcome.started - result.warmup_s
-        span = (min(start, span[0]), result.outcome.ended) if span is not None else (start, result.outcome.ended)
+        span = (first_request_at(result), result.outcome.ended)
     return GraphData(history, span, reader.skipped_parts_warning)
 
 
@@ -134,8 +134,6 @@ def _build_history(reader: EventsReader, stop: Stop) -> tuple[History, tuple[flo
             break
         history.apply(event)
         match event:
-            case ScenarioStarted(at=at):
-                start = start or at
             case SampleRecorded(sample=sample):
                 start, end = start or sample.start, sample.end
             case ScenarioEnded(result=result):

@@ -14,6 +14,7 @@ from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import SecondSample
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult, ThresholdOutcome
+from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.session.events import (
     ConfigurationChanged,
     NoticeGiven,
@@ -204,9 +205,10 @@ class UiState:
         if self.last_result is None:
             return None
         row = self.row(self.last_result.catalogue_name)
-        outcome = self.last_result.outcome
-        began = row.start_event.at if row is not None and row.start_event is not None else outcome.started
-        return began, outcome.ended
+        began = first_request_at(self.last_result)
+        if row is not None and row.start_event is not None:
+            began = max(began, row.start_event.at)  # a stop may have cut the warm-up short
+        return began, self.last_result.outcome.ended
 
     @property
     def last_drill(self) -> DrillEnded | None:
