@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from itertools import combinations
 from math import inf
 
-from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars
+from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars, period_text
 from confman_tui.clients.node_names import full_name
 from confman_tui.cluster.election_analysis.claims import LeaderClaim
 from confman_tui.core.errors import Reason
@@ -91,7 +91,7 @@ def _evidence(history: RunHistory, earlier: _Reign, later: _Reign) -> Evidence:
     for reign in (earlier, later):
         claim = reign.claim
         start = max(claim.start, history.started)
-        when = f"{start - history.started:.2f} to {claim.end - history.started:.2f} s into the run"
+        when = period_text(history, start, claim.end)
         writes = f"{reign.writes:,} write{'' if reign.writes == 1 else 's'}"
         notes.append(
             f"{full_name(claim.node)} claimed term {claim.term} from {when}{after_fault_text(history.faults, start)}, "

@@ -40,3 +40,9 @@ def after_fault_text(faults: Sequence[Fault], at: float) -> str:
     """Return a clause like ", 1.20 s after kill host:6100" on the last fault or recovery before ``at``, or ""."""
     latest = next((fault for fault in reversed(faults) if fault.at <= at), None)
     return f", {at - latest.at:.2f} s after {latest.kind} {full_name(latest.node)}" if latest else ""
+
+
+def period_text(history: RunHistory, start: float, end: float) -> str:
+    """Return "1.20 to 4.91 s into the run", or "4.91 s into the run" if both ends read the same."""
+    times = dict.fromkeys(f"{at - history.started:z.2f}" for at in (start, end))
+    return f"{' to '.join(times)} s into the run"

@@ -173,7 +173,7 @@ class FaultLog:
         for cycle in reversed(self.cycles):
             kind, ended = cycle.fault.kind, cycle.ended_at
             if not cycle.no_effect_reason and ended is not None and 0.0 <= lost - ended < _REJOIN_ELECTION_WINDOW_S:
-                return f"this program had ended the {kind} of a node {lost - ended:.1f} s before"
+                return f"this program had ended the {kind.noun} of a node {lost - ended:.1f} s before"
             if (kind.drops_messages or kind.is_partial) and _may_have_deposed_leader(cycle, lost):
                 return f"this program was disturbing a node's links ({kind})"
         return ""

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from confman_tui.checks.run_history import RunHistory
+from confman_tui.checks.run_history import RunHistory, period_text
 from confman_tui.clients.node_names import full_name
 from confman_tui.history.finding import Bar, Evidence
 from confman_tui.history.operation import Kind, Operation
@@ -97,7 +97,7 @@ def _possible_causes(history: RunHistory, since: float) -> list[Bar]:
         later = history.faults[place:]
         undone = (undo.at for undo in later if undo.node == fault.node and undo.kind not in ALL_FAULTS)
         if fault.kind in ALL_FAULTS and (end := next(undone, max(fault.at, history.ended))) >= since:
-            causes.append(Bar(fault.node, fault.at, end, str(fault.kind)))
+            causes.append(Bar(fault.node, fault.at, end, fault.kind.noun))
     return causes or [Bar(node, at, at, "leadership loss") for at, node in history.leaders_lost]
 
 
@@ -131,7 +131,7 @@ def _period_note(period: _ViolationPeriod, causes: Sequence[Bar], history: RunHi
         since = f"until the read-back: {listed}" if listed else "no fault was injected, and the run saw no election"
         return f"{period.label}: acknowledged before the run; {since}."
     how = "refused" if period.breach is Breach.PHANTOM else "acknowledged"
-    when = f"{period.start - history.started:.2f} to {period.end - history.started:.2f} s into the run"
+    when = period_text(history, period.start, period.end)
     nearest = _nearest_cause(period, causes, history)
     note = f"{period.label}: {how} by {full_name(period.node)} {when}; {_time_from_cause_text(period, nearest)}"
     return f"{note}." if suspects in ([], [nearest]) else f"{note}; until the read-back: {listed}."

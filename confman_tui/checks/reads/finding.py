@@ -87,7 +87,7 @@ def format_stale_read(stale: StaleRead, node: str) -> str:
     if ReadGuarantee.WRITTEN in stale.broke:
         return f"{node} returned a value that was never written"
     whose = "this" if stale.fault is not None and stale.fault.node == stale.node else "another"
-    during = f", {stale.fault.kind} of {whose} node" if stale.fault is not None else ""
+    during = f", {stale.fault.kind.noun} of {whose} node" if stale.fault is not None else ""
     during += "" if stale.ready else ", not ready"
     if stale.age_s is not None:
         return f"stale read from {node}: {format_age(stale.age_s, stale.uncertainty_s)} old{during}"

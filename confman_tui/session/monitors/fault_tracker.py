@@ -57,7 +57,7 @@ class FaultTracker:
         """Poll the cluster faster, and prepare a fault on ``nodes``. ``target`` names them, such as "the leader"."""
         listed = [node for node in nodes if node in self.log.view.membership.endpoints]
         await asyncio.gather(
-            self._monitor.start_fast_polling(f"{kind} of {target}, by {by}"),
+            self._monitor.start_fast_polling(f"{kind.noun} of {target}, by {by}"),
             asyncio.to_thread(self.injector.prepare, listed),
         )
 

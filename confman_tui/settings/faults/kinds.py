@@ -100,6 +100,11 @@ class FaultKind(StrEnum):
     HEAL = "heal", FaultTraits("healed", "restore its Raft links")
 
     @property
+    def noun(self) -> str:
+        """The word for a sentence such as "the isolation of a node"."""
+        return _NOUNS.get(self, self.value)
+
+    @property
     def removes_node(self) -> bool:
         return self.traits.removes_node
 
@@ -131,6 +136,15 @@ class FaultKind(StrEnum):
         return self.removes_node and self.traits.impairment is None
 
 
+_NOUNS = {
+    FaultKind.ISOLATE: "isolation",
+    FaultKind.MUTE: "muting",
+    FaultKind.DEAFEN: "deafening",
+    FaultKind.SLOW: "slowdown",
+    FaultKind.LOSE: "message loss",
+    FaultKind.RESUME: "resumption",
+    FaultKind.HEAL: "healing",
+}
 PAST_TENSE = {kind: kind.traits.past_tense for kind in FaultKind}
 UNDONE_BY = {kind: FaultKind(kind.traits.undone_by) for kind in FaultKind if kind.traits.undone_by}
 ALL_FAULTS = tuple(UNDONE_BY)
