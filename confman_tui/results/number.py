@@ -39,13 +39,18 @@ def duration(seconds: float, margin_s: float = 0.0, *, unfinished: bool = False)
 
 
 def format_number(number: Number, *, with_margin: bool = True) -> str:
-    """Return ``1.62 ± 0.02 s``, ``≥ 4.89 s``, ``none`` for no time at all, or ``not measured``. A narrow place may
-    leave out the margin, but never that the value is a lower bound."""
+    """Return ``1.62 ± 0.02 s``, ``0.30 s (0 to 0.75)``, ``≥ 4.89 s``, ``none`` for no time at all, or ``not measured``.
+    A narrow place may leave out the margin, but never that the value is a lower bound."""
     if number.certainty is Certainty.NOT_MEASURED:
         return number.certainty.value
     if number.unit == "s" and not number.value and number.certainty is not Certainty.AT_LEAST:
         return "none"
     digits = _DIGITS_BY_UNIT.get(number.unit, "{:,.0f}".format)
-    bound = "≥ " if number.certainty is Certainty.AT_LEAST else ""
-    margin = f" ± {digits(number.margin)}" if with_margin and number.certainty is Certainty.WITHIN else ""
-    return f"{bound}{digits(number.value)}{margin} {number.unit}".rstrip()
+    value = digits(number.value)
+    if number.certainty is Certainty.AT_LEAST:
+        value = f"≥ {value}"
+    elif with_margin and number.certainty is Certainty.WITHIN:
+        if number.margin > number.value and digits(number.margin) != value:  # nothing that is measured is negative
+            return f"{value} {number.unit}".rstrip() + f" (0 to {digits(number.value + number.margin)})"
+        value += f" ± {digits(number.margin)}"
+    return f"{value} {number.unit}".rstrip()

@@ -17,7 +17,7 @@ from confman_tui.results.statistics.curve import (
     slope_of,
     usable_points,
 )
-from confman_tui.results.statistics.noise import difference
+from confman_tui.results.statistics.noise import difference, relative_margin_text
 from confman_tui.results.statistics.repeats import median_of, values_of
 from confman_tui.results.thresholds.objective import fell_behind
 from confman_tui.settings.values import format_size
@@ -108,7 +108,7 @@ def insignificant_change_lines(series: RunSeries) -> list[str]:
                 lines.append(
                     f"{one.name}, {step_value_text(series.kind, before.value)} to "
                     f"{step_value_text(series.kind, after.value)}: "
-                    f"{name} {apart.change * 100:+.1f} %, within the noise (± {apart.noise * 100:.1f} %)"
+                    f"{name} {apart.change * 100:+.1f} %, within the noise ({relative_margin_text(apart.noise)})"
                 )
     return lines
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from itertools import islice
+from math import ceil
 
 from confman_tui.checks.reads.analysis import ReadGuarantee, ReadsVerdict, StaleRead, analyse_reads
 from confman_tui.checks.reads.evidence import violation_evidence
@@ -79,7 +80,13 @@ def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:
 
 
 def format_age(age_s: float | None, uncertainty_s: float) -> str:
-    return "" if age_s is None else f"{age_s:.2f} ± {max(0.01, uncertainty_s):.2f} s"
+    """Return ``0.86 ± 0.01 s``, or only the upper end, ``≤ 0.02 s``, if the lower one would be negative."""
+    if age_s is None:
+        return ""
+    margin_s = max(0.01, uncertainty_s)
+    if round(age_s, 2) < round(margin_s, 2):
+        return f"≤ {ceil((age_s + margin_s) * 100) / 100:.2f} s"
+    return f"{age_s:.2f} ± {margin_s:.2f} s"
 
 
 def format_stale_read(stale: StaleRead, node: str) -> str:

@@ -12,6 +12,7 @@ from confman_tui.results.formatting import milliseconds, rate
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind
 from confman_tui.results.series_text import slope_text, step_value_text
 from confman_tui.results.statistics.curve import knee_of, slope_of
+from confman_tui.results.statistics.noise import shown_interval
 from confman_tui.results.statistics.repeats import median_of, spread_by_metric
 from confman_tui.results.thresholds.grammar import ThresholdError, parse_saved
 from confman_tui.results.thresholds.objective import requirement_name
@@ -106,19 +107,21 @@ def _metric_lines(series: RunSeries, scenario: str, metrics: Sequence[tuple[str,
     for role, measure in metrics:
         points: list[Point] = []
         ranges: list[Point] = []
-        tips, by = [], 1.0 if measure == "rps" else 1000.0
+        tips = []
+        scale = 1.0 if measure == "rps" else 1000.0
         for place, result in _step_results(series, scenario):
-            value, spread = median_of(result, measure), spread_by_metric(result).get(measure)
+            value = median_of(result, measure)
             if value is None:
                 continue
-            points.append((place, value / by))
+            points.append((place, value / scale))
             shown = f"{rate(value)} req/s" if measure == "rps" else f"{role} {milliseconds(value)} ms"
             tips.append(f"{step_value_text(series.kind, place)}: {shown}")
-            if spread is not None and spread.ci95_low is not None and spread.ci95_high is not None:
-                ranges += [(place, max(spread.ci95_low, 0.0) / by), (place, spread.ci95_high / by)]
+            if (spread := spread_by_metric(result).get(measure)) is not None:
+                ranges += [(place, end / scale) for end in shown_interval(spread) or ()]
         if points:
             found.append(Line(role, "successful" if role == "ok" else role, points, tooltips=tips))
-            found += [Line(role, "", ranges, "ranges")] if ranges else []
+        if ranges:
+            found.append(Line(role, "", ranges, "ranges"))
     return tuple(found)
 
 

@@ -31,6 +31,7 @@ from confman_tui.presentation.graphs.over_time import (
 )
 from confman_tui.presentation.tables.election_text import CHARTED_PHASES, phase_end_times, short_cause, term_change_text
 from confman_tui.results.formatting import clock_time, node_display_name, one_line
+from confman_tui.results.number import duration, format_number
 from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.timeline.run_timeline import IncidentKind, NodeNamer
 
@@ -174,10 +175,10 @@ def _election_phase_spans(election: Election) -> list[Span]:
 
 def _phase_and_downtime_lanes(election: Election, name_of: NodeNamer) -> tuple[Lane, Lane]:
     leader = name_of(election.new_leader) if election.new_leader is not None else "no leader elected"
-    gap, end = election.without_writes_s, election.first_write_s
     spans = []
-    if gap is not None:
-        text, end = f"{gap:.2f} s ± {election.write_uncertainty_s:.2f} s write downtime", max(end or gap, gap)
+    if (gap := election.without_writes_s) is not None:
+        text = f"{format_number(duration(gap, election.write_uncertainty_s))} write downtime"
+        end = max(election.first_write_s or gap, gap)
         spans.append(Span(end - gap, end, "no-writes", text, "write downtime"))
     term = "" if election.term_after is None else f", term {term_change_text(election)}"
     names = (one_line(short_cause(election, name_of), 34), one_line(f"→ {leader}{term}", 34))

@@ -21,6 +21,7 @@ from confman_tui.results.formatting import (
 )
 from confman_tui.results.metrics import METRICS
 from confman_tui.results.model import Change, ScenarioResult, Unit
+from confman_tui.results.statistics.noise import relative_margin_text
 from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.timeline.run_timeline import NodeNamer
@@ -177,7 +178,7 @@ def change_text(change: Change) -> str:
     if change.noise is None:
         return f"{name} {size}"
     if change.within_noise:
-        return f"{name} {size}, within the noise (± {change.noise * 100:.1f} %)"
+        return f"{name} {size}, within the noise ({relative_margin_text(change.noise)})"
     return f"{name} {size}, {'more than drift explains' if change.beyond_drift else 'not separated from drift'}"
 
 

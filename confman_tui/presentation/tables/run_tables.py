@@ -27,6 +27,7 @@ from confman_tui.results.latencies import Latencies
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
+from confman_tui.results.statistics.noise import relative_margin_text, shown_interval
 from confman_tui.results.statistics.repeats import repetitions_of, spread_by_metric
 from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS, threshold_state_text
 from confman_tui.results.timeline.run_timeline import NodeNamer
@@ -141,11 +142,7 @@ def repeat_statistics_table(result: ScenarioResult) -> Table:
     rows, runs = [], 0
     for name, one in spread_by_metric(result).items():
         cells = [format_metric(name, value) for value in (one.median, one.min, one.max, one.mad, one.mean)]
-        within = (
-            UNKNOWN_TEXT
-            if one.ci95_low is None
-            else f"{format_metric(name, one.ci95_low)} … {format_metric(name, one.ci95_high)}"
-        )
+        within = " … ".join(format_metric(name, end) for end in shown_interval(one) or ()) or UNKNOWN_TEXT
         rows.append((f"  {METRIC_LABELS[name]}", *cells, within, confidence_margin_text(result, name)))
         runs = runs or one.runs
     heading = (f"{result.name}, {runs} runs", "median", "min", "max", "mad", "mean", "95 % confidence", "±")
@@ -154,8 +151,10 @@ def repeat_statistics_table(result: ScenarioResult) -> Table:
 
 def confidence_margin_text(result: ScenarioResult, metric: str) -> str:
     """Format half of a metric's confidence interval as a percentage of its mean."""
-    one = spread_by_metric(result).get(metric)
-    return f"{(one.ci95_high / one.mean - 1) * 100:.1f} %" if one and one.ci95_high and one.mean else UNKNOWN_TEXT
+    spread = spread_by_metric(result).get(metric)
+    if spread is None or not (spread.ci95_high and spread.mean):
+        return UNKNOWN_TEXT
+    return relative_margin_text(spread.ci95_high / spread.mean - 1, sign="")
 
 
 def node_times_table(result: ScenarioResult, name_of: NodeNamer) -> Table:

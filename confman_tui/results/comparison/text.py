@@ -64,6 +64,9 @@ def interval_text(compared: MetricComparison) -> str:
     low, high = compared.change_low, compared.change_high
     if low is None or high is None:
         return "-"
+    if not compared.metric.is_relative:  # a share moves by 100 points at most
+        low = max(low, -1.0)
+        high = min(high, 1.0)
     return f"{_signed_percent(low)} … {_signed_percent(high)}" + (" %" if compared.metric.is_relative else " points")
 
 

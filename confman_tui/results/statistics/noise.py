@@ -43,3 +43,18 @@ def difference(before: Sequence[float], after: Sequence[float], measure: Measure
     known = error_of_means(before, after)
     noise = None if known is None else t_quantile(int(known.degrees_of_freedom + 1e-9)) * known.error / old
     return Change(measure, old, new, (new - old) / old, noise)
+
+
+def shown_interval(of_runs: Spread) -> tuple[float, float] | None:
+    """Return the 95 % interval without its part below zero, where no rate or latency can be; None with one run."""
+    if of_runs.ci95_low is None or of_runs.ci95_high is None:
+        return None
+    return max(of_runs.ci95_low, 0.0), of_runs.ci95_high
+
+
+def relative_margin_text(margin: float, *, sign: str = "± ") -> str:
+    """Format the margin of a rate or latency, given as a share of its value: ``± 4.2 %``. Nothing falls by more than
+    all of it, so a wider one is ``-100 … +250 %``."""
+    if margin > 1:
+        return f"-100 … +{margin * 100:.0f} %"
+    return f"{sign}{margin * 100:.1f} %"
