@@ -9,6 +9,7 @@ from confman_tui.checks.client_stall import ClientStall
 from confman_tui.checks.durability.finding import violations_text
 from confman_tui.checks.leases import LeaseLoss
 from confman_tui.checks.reads.analysis import ReadsVerdict
+from confman_tui.checks.reads.evidence import Anomaly, anomaly_text
 from confman_tui.checks.reads.finding import format_age
 from confman_tui.clients.node_names import short_names
 from confman_tui.history.statement import Statement, StatementKind
@@ -64,22 +65,38 @@ def _read_back_counts(v: Verification) -> str:
 def _reads(statement: Statement, names: NodeNames) -> str:
     verdict = model_of(statement, ReadsVerdict)
     is_violated = statement.values["linearizable"] == 0 or verdict.wrong > 0
-    stale = f"{verdict.stale:,} of {verdict.reads:,} reads stale"
-    parts = [stale + in_brackets(", ".join(_stale_read_details(statement, verdict, names)) if verdict.stale else "")]
-    violations = {"read-your-writes": verdict.read_your_writes_broken, "monotonic-read": verdict.monotonic_broken}
-    parts += [counted(count, f"{what} violation") for what, count in violations.items() if count]
-    if verdict.wrong:
-        parts.append(f"{verdict.wrong:,} returned a value that was never written")
+    parts = list(_read_violations(statement, verdict, names))
+    if is_violated and not parts:
+        # A register has one writer. If each read by itself is possible, two of them contradict each other.
+        parts = [f"a read returned an older value after a newer one had been seen ({counted(verdict.reads, 'read')})"]
+    if not parts:
+        parts = [f"0 of {verdict.reads:,} reads stale"]
     if verdict.refused:
-        parts.append(f"{verdict.refused:,} reads failed")
-    order = "not linearizable" if is_violated else "linearizable" if verdict.conclusive else "undecided"
+        parts.append(f"{counted(verdict.refused, 'read')} failed")
+    order = "not linearizable:" if is_violated else "linearizable," if verdict.conclusive else "undecided,"
     promise = verdict.promise if is_violated or verdict.stale else ""
-    return "; ".join(filter(None, (f"{order}, {', '.join(parts)}", verdict.note, promise)))
+    return "; ".join(filter(None, (f"{order} {', '.join(parts)}", verdict.note, promise)))
+
+
+def _read_violations(statement: Statement, verdict: ReadsVerdict, names: NodeNames) -> Iterator[str]:
+    """Yield what the reads that broke a guarantee have returned. The first clause has the number of all reads."""
+    details = in_brackets(", ".join(_stale_read_details(statement, verdict, names)))
+    violations = (
+        (verdict.wrong, "returned a value that had not been written"),
+        (verdict.stale, f"returned an overwritten value{details}"),
+        (verdict.read_your_writes_broken, "missed the client's own write"),
+        (verdict.monotonic_broken, "returned an older value than the client's read before"),
+    )
+    of_all = f" of {verdict.reads:,} reads"
+    for count, what in violations:
+        if count:
+            yield f"{count:,}{of_all} {what}"
+            of_all = ""
 
 
 def _stale_read_details(statement: Statement, verdict: ReadsVerdict, names: NodeNames) -> Iterator[str]:
     if verdict.oldest_s:
-        yield f"up to {format_age(verdict.oldest_s, verdict.oldest_uncertainty_s)} old"
+        yield f"max age {format_age(verdict.oldest_s, verdict.oldest_uncertainty_s)}"
     for node, short_name in short_names(statement.nodes).items():
         yield f"{statement.values[f'stale@{node}']:,} from {names.by_url.get(node, short_name)}"
     if verdict.stale_unready:
@@ -134,7 +151,8 @@ def _linearizability(statement: Statement, names: NodeNames) -> str:
     v = values_of(statement)
     size = f"{counted(v.operations, 'operation')} on {counted(v.registers, 'register')}"
     if "line" in statement.values:
-        return f"not linearizable at line {v.line} ({size})"
+        what = f": {anomaly_text(Anomaly(v.anomaly), is_cas=bool(v.is_cas))}" if "anomaly" in statement.values else ""
+        return f"not linearizable at line {v.line}{what} ({size})"
     if "undecided" in statement.values:
         return f"undecided: the search gave up on {v.undecided:,} after {v.steps:,} steps ({size})"
     return f"linearizable ({size})"

@@ -1,8 +1,12 @@
-"""Evidence for a linearizability violation: the operation that no valid order explains, and those around it."""
+"""Evidence for a linearizability violation: what went wrong with the operation that no valid order explains, the
+operations around it, and the write of each value among them."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from enum import StrEnum
+from math import inf
+from typing import NamedTuple
 
 from confman_tui.history.finding import Bar, Evidence
 from confman_tui.history.jepsen import JEPSEN_FUNCTION_BY_KIND
@@ -13,42 +17,157 @@ from confman_tui.history.write_outcome import WriteOutcome
 _MAX_CONCURRENT_OPERATIONS_SHOWN = 8
 
 
-def _value_text(value: int) -> str:
-    return {NO_VALUE: "null", INVALID_VALUE: "garbage"}.get(value, str(value))
+class Anomaly(StrEnum):
+    """What is wrong with the value that an operation saw. Statements store the values."""
+
+    NEVER_WRITTEN = "never_written"
+    WRITE_FAILED = "write_failed"
+    NOT_YET_WRITTEN = "not_yet_written"
+    OVERWRITTEN = "overwritten"
+    OLDER_THAN_READ_BEFORE = "older_than_read_before"
+    NO_ORDER = "no_order"
+    """No single operation contradicts the value, but several together do."""
 
 
-def _earlier_on_same_key(culprit: Operation, operations: Sequence[Operation]) -> list[Operation]:
-    return [one for one in operations if one.key == culprit.key and one.start <= culprit.end and one != culprit]
+_ANOMALY_TEXTS = {
+    Anomaly.NEVER_WRITTEN: "a value that was never written",
+    Anomaly.WRITE_FAILED: "the value of a write that had failed",
+    Anomaly.NOT_YET_WRITTEN: "a value before it was written",
+    Anomaly.OVERWRITTEN: "a value that had been overwritten",
+    Anomaly.OLDER_THAN_READ_BEFORE: "an older value than a read before it",
+    Anomaly.NO_ORDER: "a value that fits no order of the operations around it",
+}
 
 
-def _related_operations(culprit: Operation, seen: int, operations: Sequence[Operation]) -> set[Operation]:
-    """Return ``culprit``, the last write of the value that it has ``seen``, and a few of its neighbours in time."""
-    others = sorted(_earlier_on_same_key(culprit, operations), key=lambda one: one.end)
-    writes = [one for one in others if one.kind is not Kind.REGISTER_READ]
-    effective = [one for one in writes if one.ok or one.outcome is WriteOutcome.UNKNOWN]
-    source = [one for one in effective if one.value == seen] or [one for one in writes if one.value == seen]
-    return {
-        culprit,
-        *source[-1:],
-        *[one for one in writes if one.ok and one.end < culprit.start][-2:],
-        *[one for one in others if one.ok and one.end < culprit.start][-2:],
-        *[one for one in effective if one.end >= culprit.start][:_MAX_CONCURRENT_OPERATIONS_SHOWN],
-    }
+class Explanation(NamedTuple):
+    anomaly: Anomaly
+    witness: Operation | None = None
+    """The operation that contradicts the value."""
+
+
+def anomaly_text(anomaly: Anomaly, *, is_cas: bool = False) -> str:
+    """Return a clause such as "a read returned a value that had been overwritten"."""
+    return f"{'a compare-and-swap matched' if is_cas else 'a read returned'} {_ANOMALY_TEXTS[anomaly]}"
+
+
+def explain_violation(culprit: Operation, operations: Sequence[Operation]) -> Explanation:
+    """Find out what is wrong with the value seen by ``culprit``, the first operation that no order explains."""
+    others = _others_on_same_key(culprit, operations)
+    seen = _seen_value(culprit)
+    writes = _writes_of(seen, others)
+    sources = [write for write in writes if _may_have_applied(write) and write.start <= culprit.end]
+    if sources or seen == NO_VALUE:
+        return _explain_replaced_value(culprit, sources, others)
+    if failed := [write for write in writes if write.start <= culprit.end]:
+        return Explanation(Anomaly.WRITE_FAILED, failed[-1])
+    return Explanation(Anomaly.NOT_YET_WRITTEN, writes[0]) if writes else Explanation(Anomaly.NEVER_WRITTEN)
+
+
+def _explain_replaced_value(
+    culprit: Operation, sources: Sequence[Operation], others: Sequence[Operation]
+) -> Explanation:
+    """Look for an operation that shows another value after the last of ``sources``, and before ``culprit``."""
+    seen = _seen_value(culprit)
+    written_by = _applied_by(sources, others)
+    earlier = [other for other in others if other.ok and other.end < culprit.start and other.value != seen]
+    for write in reversed(earlier):
+        if write.kind is not Kind.REGISTER_READ and write.start > written_by:
+            return Explanation(Anomaly.OVERWRITTEN, write)
+    first_sent = {write.value: write.start for write in reversed(others) if write.kind is not Kind.REGISTER_READ}
+    first_sent[NO_VALUE] = -inf
+    for read in reversed(earlier):
+        if read.kind is Kind.REGISTER_READ and max(read.start, first_sent.get(read.value, -inf)) > written_by:
+            return Explanation(Anomaly.OLDER_THAN_READ_BEFORE, read)
+    return Explanation(Anomaly.NO_ORDER)
+
+
+def _applied_by(sources: Sequence[Operation], others: Sequence[Operation]) -> float:
+    """Return the time by which all these writes of one value had certainly taken effect."""
+    latest = max((write.end if write.ok else inf for write in sources), default=-inf)
+    if len(sources) != 1 or sources[0].value == NO_VALUE:
+        return latest
+    # whoever saw the value saw this write
+    return min([latest, *(other.end for other in others if other.ok and _has_seen(other, sources[0].value))])
 
 
 def violation_evidence(
-    culprit: Operation, operations: Sequence[Operation], value_text: Callable[[int], str] = _value_text
+    culprit: Operation, operations: Sequence[Operation], value_text: Callable[[int], str] | None = None
 ) -> Evidence:
-    """Return a timeline of ``culprit``, the last write of its value, and the preceding and concurrent operations."""
+    """Return a sentence on what ``culprit`` did wrong, and a timeline of the operations that show it."""
+    value_text = value_text or _value_text
+    anomaly, witness = explain_violation(culprit, operations)
+    shown = _related_operations(culprit, witness, _others_on_same_key(culprit, operations))
+    bars = [Bar(op.node, op.start, op.end, _label(op, value_text), op == culprit) for op in shown]
+    what = anomaly_text(anomaly, is_cas=culprit.kind is Kind.CAS)
+    where = f" of key {culprit.key}" if culprit.key else ""
+    example = _label(culprit, value_text) + where
+    if witness is not None:
+        order = "ended before" if anomaly is Anomaly.NOT_YET_WRITTEN else "came after"
+        example += f" {order} {_label(witness, value_text)}"
+    notes = [f"{what.capitalize()}: {example}."]
+    if any(_has_seen(operation, NO_VALUE) for operation in shown):
+        notes.append(f"The register begins as {value_text(NO_VALUE)}.")
+    return Evidence(tuple(notes), tuple(sorted(bars, key=lambda bar: (bar.start, bar.lane))))
 
-    def label(one: Operation) -> str:
-        expected = f"{value_text(one.revision)}→" if one.kind is Kind.CAS else ""
-        outcome = "" if one.ok else " (indeterminate)" if one.outcome is WriteOutcome.UNKNOWN else " (failed)"
-        return f"{JEPSEN_FUNCTION_BY_KIND[one.kind]} {expected}{value_text(one.value)}{outcome}"
 
-    seen = culprit.revision if culprit.kind is Kind.CAS else culprit.value
-    shown = _related_operations(culprit, seen, operations)
-    bars = (Bar(one.node, one.start, one.end, label(one), one == culprit) for one in shown)
-    register = f"key {culprit.key}" if culprit.key else "the register"
-    note = f"No order of the operations explains {label(culprit)}: {register} can't have held {value_text(seen)} then."
-    return Evidence((note,), tuple(sorted(bars, key=lambda bar: (bar.start, bar.lane))))
+def _related_operations(culprit: Operation, witness: Operation | None, others: Sequence[Operation]) -> set[Operation]:
+    """Return ``culprit``, its ``witness``, a few neighbours in time, and the write of each value that they saw."""
+    shown = {culprit, *_neighbours(culprit, others)}
+    if witness is not None:
+        shown.add(witness)
+    for operation in tuple(shown):
+        if operation.kind is not Kind.REGISTER_WRITE and (write := _source_of(operation, others)) is not None:
+            shown.add(write)
+    return shown
+
+
+def _neighbours(culprit: Operation, others: Sequence[Operation]) -> list[Operation]:
+    """Return the last operations and writes before ``culprit``, and the writes that were open while it was."""
+    begun = sorted((other for other in others if other.start <= culprit.end), key=lambda other: other.end)
+    before = [other for other in begun if other.ok and other.end < culprit.start]
+    writes = [other for other in begun if other.kind is not Kind.REGISTER_READ and _may_have_applied(other)]
+    writes_before = [write for write in writes if write.ok and write.end < culprit.start]
+    concurrent = [write for write in writes if write.end >= culprit.start]
+    return [*before[-2:], *writes_before[-2:], *concurrent[:_MAX_CONCURRENT_OPERATIONS_SHOWN]]
+
+
+def _source_of(operation: Operation, others: Sequence[Operation]) -> Operation | None:
+    """Return the latest write that may have given the operation the value that it saw, or else one that failed to."""
+    writes = [write for write in _writes_of(_seen_value(operation), others) if write != operation]
+    begun = [write for write in writes if write.start <= operation.end]
+    candidates = [write for write in begun if _may_have_applied(write)] or begun
+    return candidates[-1] if candidates else None
+
+
+def _others_on_same_key(culprit: Operation, operations: Sequence[Operation]) -> list[Operation]:
+    others = (other for other in operations if other.key == culprit.key and other != culprit)
+    return sorted(others, key=lambda other: other.start)
+
+
+def _writes_of(value: int, operations: Sequence[Operation]) -> list[Operation]:
+    return [write for write in operations if write.kind is not Kind.REGISTER_READ and write.value == value]
+
+
+def _may_have_applied(write: Operation) -> bool:
+    return write.ok or write.outcome is WriteOutcome.UNKNOWN
+
+
+def _seen_value(operation: Operation) -> int:
+    """Return the value that a read returned, or that a compare-and-swap expected."""
+    return operation.revision if operation.kind is Kind.CAS else operation.value
+
+
+def _has_seen(operation: Operation, value: int) -> bool:
+    return operation.kind is not Kind.REGISTER_WRITE and _seen_value(operation) == value
+
+
+def _label(operation: Operation, value_text: Callable[[int], str]) -> str:
+    expected = f"{value_text(operation.revision)}→" if operation.kind is Kind.CAS else ""
+    label = f"{JEPSEN_FUNCTION_BY_KIND[operation.kind]} {expected}{value_text(operation.value)}"
+    if operation.ok:
+        return label
+    return f"{label} ({'indeterminate' if operation.outcome is WriteOutcome.UNKNOWN else 'failed'})"
+
+
+def _value_text(value: int) -> str:
+    return {NO_VALUE: "null", INVALID_VALUE: "garbage"}.get(value, str(value))

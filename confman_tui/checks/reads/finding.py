@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from itertools import islice
-from math import ceil
+from math import ceil, inf
 
 from confman_tui.checks.reads.analysis import ReadGuarantee, ReadsVerdict, StaleRead, analyse_reads
 from confman_tui.checks.reads.evidence import violation_evidence
@@ -39,10 +39,12 @@ def check_reads(
     history: RunHistory, *, strict: bool = False, promise: tuple[bool | None, str] = UNKNOWN_PROMISE
 ) -> tuple[ReadsVerdict, Finding]:
     """Check the reads of a run's registers. ``promise`` is the result of `read_promise`."""
-    every, culprits = history.log.of_kinds(Kind.REGISTER_READ), list[Operation]()
+    every = history.log.of_kinds(Kind.REGISTER_READ)
+    culprits: list[Operation] = []
     reads = list(islice(every, MAX_CHECKED_READS))
     dropped = sum(1 for _ in every)
-    writes = [one for one in history.log.of_kinds(Kind.REGISTER_WRITE) if not dropped or one.start <= reads[-1].end]
+    checked_until = reads[-1].end if dropped else inf
+    writes = [write for write in history.log.of_kinds(Kind.REGISTER_WRITE) if write.start <= checked_until]
     verdict = analyse_reads(writes, reads, history.faults, on_not_linearizable=culprits.append)
     verdict = replace(verdict, promised=promise[0], promise=promise[1])
     if dropped:
@@ -52,15 +54,15 @@ def check_reads(
     if not culprits:
         return verdict, finding
     first = min(culprits, key=lambda read: read.start)
-    evidence, node = violation_evidence(first, [*writes, *reads]), short_names([first.node])[first.node]
+    evidence = violation_evidence(first, [*writes, *reads])
+    node = short_names([first.node])[first.node]
     about = [
-        f"Seen as: {format_stale_read(one, node)}."
-        for one in verdict.broken
-        if (one.at, one.node) == (first.start, first.node)
+        f"Seen as: {format_stale_read(stale, node)}."
+        for stale in verdict.broken
+        if (stale.at, stale.node) == (first.start, first.node) and stale.age_s is not None
     ]
-    return verdict, replace(
-        finding, evidence=replace(evidence, notes=(*evidence.notes, *about), origin=history.started)
-    )
+    notes = (evidence.notes[0], *about, *evidence.notes[1:])
+    return verdict, replace(finding, evidence=replace(evidence, notes=notes, origin=history.started))
 
 
 def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.downtime import reasons_text
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.durability.finding import durability_finding, violations_text
+from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
@@ -20,28 +21,41 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
+from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.tree import AnyResult, runs_in
 from confman_tui.wording.finding_text import finding_text
 
 
 def shown_finding(finding: Finding, results: Sequence[AnyResult], names: NodeNames) -> Finding:
     """Return a finding of these results with the text and evidence that people see."""
-    measured = [run for result in results for run in measured_runs(result)]
     runs = [run for result in results for run in runs_in(result)]
+    summary = _summary_for_people(finding, results, runs, names)
+    if len(runs) == 1 and len(runs[0].repeats) < 2:  # early versions saved no origin
+        finding = finding.with_axis_origin(first_request_at(runs[0]))
+    return replace(finding, summary=summary, evidence=named_evidence(finding.evidence, names))
+
+
+def _summary_for_people(
+    finding: Finding, results: Sequence[AnyResult], runs: Sequence[ScenarioResult], names: NodeNames
+) -> str:
+    measured = [run for result in results for run in measured_runs(result)]
     verification = merge_verifications(run.verification for run in measured)
-    reads = merge_reads_verdicts(run.reads_verdict for run in measured)
-    summary = finding_text(finding, names)
-    if finding.check == DURABILITY and verification is not None:
+    if finding.check == DOWNTIME and finding.status is FindingStatus.WARNING and results:
+        return _downtime_text(runs, verification)
+    text = ""
+    if finding.check == READS:
+        text = _undecided_reads_text(merge_reads_verdicts(run.reads_verdict for run in measured))
+    elif finding.check == DURABILITY and verification is not None:
         # of repeats, the totals may have a worse finding than this one
         is_of_totals = durability_finding(verification).status is finding.status
-        summary = (durability_text(verification, names, runs) if is_of_totals else "") or summary
-    elif finding.check == DOWNTIME and finding.status is FindingStatus.WARNING and results:
-        summary = _downtime_text(runs, verification)
-    elif finding.check == READS and reads is not None and not (reads.conclusive or reads.unexplained or reads.stale):
-        summary = f"{reads.note or 'too few reads'}, so linearizability is undecided"
-    if len(runs) == 1 and len(runs[0].repeats) < 2:  # early versions saved no origin
-        finding = finding.with_axis_origin(runs[0].outcome.started - runs[0].warmup_s)
-    return replace(finding, summary=summary, evidence=named_evidence(finding.evidence, names))
+        text = durability_text(verification, names, runs) if is_of_totals else ""
+    return text or finding_text(finding, names)
+
+
+def _undecided_reads_text(reads: ReadsVerdict | None) -> str:
+    if reads is None or reads.conclusive or reads.unexplained or reads.stale:
+        return ""
+    return f"{reads.note or 'too few reads'}, so linearizability is undecided"
 
 
 def durability_text(v: Verification, names: NodeNames, results: Sequence[ScenarioResult] = ()) -> str:
@@ -55,10 +69,20 @@ def durability_text(v: Verification, names: NodeNames, results: Sequence[Scenari
         return f"acknowledged writes could not be checked: {f'{note} ({read})' if note else read}"
     if not v.conclusive:
         return ""
-    causes = [f"{counted(v.stale, 'write')} reached a node only seconds later"] * bool(v.stale)
-    causes += [note] if note else [f"checked without {names(one.node)} ({one.why})" for one in v.without]
-    causes += [f"reads of {counted(v.read_errors, 'key')} keep failing on a node"] * bool(v.read_errors and not note)
-    return "; ".join([*causes, f"0 lost of {acknowledged_text(v, results)}{nodes and f', read back{nodes}'}"])
+    counts = f"0 lost of {acknowledged_text(v, results)}{nodes and f', read back{nodes}'}"
+    return "; ".join([*_read_back_problems(v, names), counts])
+
+
+def _read_back_problems(v: Verification, names: NodeNames) -> Iterator[str]:
+    if v.stale:
+        yield f"{counted(v.stale, 'write')} reached a node only seconds later"
+    if v.note:
+        yield names.resolve(v.note)
+        return
+    for absent in v.without:
+        yield f"checked without {names(absent.node)} ({absent.why})"
+    if v.read_errors:
+        yield f"reads of {counted(v.read_errors, 'key')} keep failing on a node"
 
 
 def _downtime_text(results: Sequence[ScenarioResult], verification: Verification | None) -> str:

@@ -183,7 +183,7 @@ def test_the_finding():
     unready = reads_finding(replace(UNEXPLAINED, stale_unready=1, read_your_writes_broken=1))
     assert (unready.status, unready.affects_verdict) == ("warning", False)
     assert finding_text(unready) == (
-        "not linearizable, 2 of 100 reads stale (up to 0.50 ± 0.01 s old, 2 from :6200, "
+        "not linearizable: 2 of 100 reads returned an overwritten value (max age 0.50 ± 0.01 s, 2 from :6200, "
         "1 before the node was ready), 1 read-your-writes violation"
     )
     few = reads_finding(ReadsVerdict(reads=5, refused=3, registers=1, note="too few"), strict=True)
