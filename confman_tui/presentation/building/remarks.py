@@ -103,8 +103,8 @@ def _status_of(exit_code: int) -> Status:
     return "failed" if exit_code else "warning"
 
 
-def _finding_remark(finding: Finding, status: Status) -> Remark:
-    kind, advice = kind_and_advice(finding)
+def _finding_remark(finding: Finding, status: Status, runs: Sequence[ScenarioResult] = ()) -> Remark:
+    kind, advice = kind_and_advice(finding, runs)
     lines = _BRIEF_TRACEBACK_LINES if finding.check == LOCUSTFILE_CHECK else _BRIEF_EVIDENCE_LINES
     return Remark(
         finding.check if status == "passed" else kind,
@@ -122,7 +122,7 @@ def _reason_remark(
     reason: VerdictReason, consequences: Sequence[VerdictReason], context: RemarkContext, *, with_part: bool
 ) -> Remark:
     status = min((_status_of(found.code) for found in (reason, *consequences)), key=list(STATUS_MARKS).index)
-    remark = _finding_remark(shown_finding(reason.finding, context.results, context.names), status)
+    remark = _finding_remark(shown_finding(reason.finding, context.results, context.names), status, context.runs)
     repeats = f"run {name_list(map(str, reason.repeats))}" if reason.repeats else ""
     run = next((run for run in context.runs if run.run_id == reason.run_id), None)
     return replace(
@@ -135,15 +135,14 @@ def _reason_remark(
 
 def _advice_for_run(reason: VerdictReason, run: ScenarioResult | None) -> str:
     """Return advice that is better than that on the reason's kind; empty if there is none."""
-    finding = reason.finding
-    if finding.kind == StatementKind.GENERATOR_BOUND and (remedy := finding.statements[0].values.get("advice")):
-        return f"try {remedy}"
+    if run is None:
+        return ""
     is_of_nodes = reason.code in FAILURES_OF_NODES or reason.word == Reason.NODE_CRASHED
-    if run is not None and is_of_nodes and _has_failed_without_fsync(run):
+    if is_of_nodes and _has_failed_without_fsync(run):
         return "add --demo-fsync: without it, the demo cluster does not survive --lose-unsynced"
-    if run is not None and reason.word == Reason.STOPPED_EARLY and run.caveat:
+    if reason.word == Reason.STOPPED_EARLY and run.caveat:
         return "remove the cause that the note names, or run for less time"
-    if run is not None and reason.word == Reason.THRESHOLD_FAILED and run.run_id:
+    if reason.word == Reason.THRESHOLD_FAILED and run.run_id:
         return f"look at the graphs of `{report_command(run)}`"
     return ""
 

@@ -26,7 +26,7 @@ from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.timeline.run_timeline import NodeNamer
 from confman_tui.settings.payload_kinds import PAYLOAD_KIND_LABELS, PayloadKind
-from confman_tui.settings.scenarios import ReadRouting
+from confman_tui.settings.scenarios import DRILL_NAME, ReadRouting
 
 READ_TARGET_LABELS = {
     ReadRouting.ALL: "all nodes",
@@ -85,11 +85,24 @@ def unsent_requests_note(result: ScenarioResult) -> str:
     outcome = result.outcome
     if result.rate is None or not outcome.not_started:
         return ""
-    return (
+    text = (
         f"{outcome.not_started:,} of {outcome.requests + outcome.not_started:,} requests were scheduled but never "
         f"sent, the oldest waited up to {seconds(outcome.schedule_lag_s)}: they are not in the results. Their latency "
-        "would have been worse; a lower --rate or more --users would keep the schedule"
+        "would have been worse"
     )
+    # in an outage all users wait, however many there are; and a generator at its limit has its own advice
+    if _was_disrupted(result) or result.generator_bound is not None:
+        return text
+    return f"{text}; a lower --rate or more --users would keep the schedule"
+
+
+def _was_disrupted(result: ScenarioResult) -> bool:
+    return bool(result.elections or result.outages or any(not fault.not_done for fault in result.faults))
+
+
+def ran_own_cluster(result: ScenarioResult) -> bool:
+    """Return whether the nodes were those of ``--demo`` or ``--launch``."""
+    return result.fsync is not None or bool(result.node_resources)
 
 
 def users_note(result: ScenarioResult) -> str:
@@ -162,8 +175,11 @@ def first_seconds_line(result: ScenarioResult) -> str:
         return f"{result.name}: warm-up of {first.seconds:.1f} s left out: {at_first}; then {then}"
     if not first_seconds_differ(result):
         return ""
-    advice = f"--warmup {max(1, round(first.seconds))} leaves them out"
-    return f"{result.name}: first {first.seconds:.1f} s: {at_first}; then {then}; {advice}"
+    line = f"{result.name}: first {first.seconds:.1f} s: {at_first}; then {then}"
+    has_other_cause = _was_disrupted(result) or result.rate_changes or result.trend or result.generator_bound
+    if has_other_cause or result.catalogue_name == DRILL_NAME:
+        return line
+    return f"{line}; --warmup {max(1, round(first.seconds))} leaves them out"
 
 
 def _rate_and_latency_text(rps: float, p50_us: int | None, p99_us: int | None) -> str:
@@ -195,7 +211,8 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
     line = f"{result.name} against the saved run of {when} ({runs}, {comparison.entries_before:,} keys at start): "
     line += "; ".join(change_text(change) for change in comparison.changes)
     if all(change.noise is None for change in comparison.changes):
-        line += "; one run each can't distinguish such a difference from noise: `confman-tui ab` can"
+        remedy = "`confman-tui ab` can" if ran_own_cluster(result) else "--repeat measures the noise"
+        line += f"; one run each can't distinguish such a difference from noise: {remedy}"
     return line
 
 
@@ -248,7 +265,8 @@ def read_outage_texts(availability: Sequence[NodeAvailability], load_reads: bool
 def coordinated_omission_note(result: ScenarioResult) -> str:
     if result.rate is not None or all(outage.seconds < _MIN_DOWNTIME_FOR_CAVEAT_S for outage in result.outages):
         return ""
-    return (
+    text = (
         "closed loop: during write downtime each user waited for its response, so the percentiles understate the "
-        "outage (coordinated omission); --rate corrects for that"
+        "outage (coordinated omission)"
     )
+    return text if result.outcome.named else f"{text}; --rate corrects for that"  # a locustfile takes no --rate

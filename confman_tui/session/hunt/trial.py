@@ -57,8 +57,9 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -
 
 
 def _violation(kind: ViolationKind, finding: Finding, run: ScenarioResult | None, names: NodeNames) -> Violation:
-    shown = shown_finding(finding, [] if run is None else [run], names)
-    _, advice = kind_and_advice(finding)
+    runs = [] if run is None else [run]
+    shown = shown_finding(finding, runs, names)
+    _, advice = kind_and_advice(finding, runs)
     return Violation(kind, replace(shown, statements=()), advice)
 
 
