@@ -23,6 +23,9 @@ _REJOIN_ELECTION_WINDOW_S = 5.0
 """For this long after an undo, the rejoining node may cause an election with its higher term."""
 _SILENCE_COUNTS_AS_DOWN_S = 2.0
 
+_LINK_STATE_LAG_S = 10.0
+"""The nodes' metrics may show a healed link as down for this long."""
+
 
 class FaultLog:
     """Tracks all injected faults, and implements `InjectedFaults`. Changed only on the session's event loop; any thread
@@ -108,6 +111,14 @@ class FaultLog:
 
     def unrecovered(self, node: str | None = None) -> list[FaultCycle]:
         return [cycle for cycle in self._tracked_cycles if cycle.open and node in (None, cycle.node)]
+
+    def faults_in_effect(self) -> list[Fault]:
+        """Return the faults whose effects are to be expected now. A node that is overdue has a problem of its own."""
+        since = self.view.at - _LINK_STATE_LAG_S
+        healed = [
+            cycle for cycle in self.cycles if cycle.fault.kind.affects_links and (cycle.recovered_at or 0) > since
+        ]
+        return [cycle.fault for cycle in (*healed, *self.unrecovered()) if not cycle.overdue_reason]
 
     def awaiting_undo(self, node: str | None = None) -> list[FaultCycle]:
         return [cycle for cycle in self.unrecovered(node) if cycle.needs_undo]

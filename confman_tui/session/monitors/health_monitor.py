@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Sequence
 from math import inf
 
+from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.health.injected import with_injected_causes
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.states import ClusterView, NodeState, Poll
@@ -26,6 +29,8 @@ class HealthMonitor:
         self._is_outdated = False
         self.current: ClusterHealth | None = None
         """The latest health; None until all endpoints were polled and the first checks are conclusive or 1 s old."""
+        self.faults_in_effect: Callable[[], Sequence[Fault]] = tuple
+        """Returns this program's faults whose effects are to be expected now."""
         self._emit = emit
         self._ever_raised: set[object] = set()
 
@@ -47,8 +52,10 @@ class HealthMonitor:
 
     def refresh(self, view: ClusterView) -> ClusterHealth:
         """Assess the health now, emit `HealthChanged` even if nothing changed, and return the health."""
-        before, health = self.current, self.tracker.assess(view)
-        self.current, self._is_outdated = health, False
+        before = self.current
+        health = with_injected_causes(self.tracker.assess(view), self.faults_in_effect())
+        self.current = health
+        self._is_outdated = False
         old = {finding.key: finding for finding in before.findings} if before is not None else {}
         remaining = {(finding.kind, finding.subject) for finding in health.findings}
         raised = tuple(finding for finding in health.findings if finding.key not in old)

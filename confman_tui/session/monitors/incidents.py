@@ -61,6 +61,7 @@ class IncidentTracker:
         monitor.listener = self
         monitor.register_listeners.append(self._on_register_operation)
         self.fault_tracker = FaultTracker(monitor, injector, self._recovery_timer, emit)
+        monitor.health.faults_in_effect = self.fault_tracker.log.faults_in_effect
         self.recoveries: list[NodeRecovery] = []
 
     @property
