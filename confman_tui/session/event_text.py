@@ -307,17 +307,29 @@ def _throughput_recovery_line(election: Election) -> EventLine | None:
     return EventLine(at, "↗", f"back at 90 % after {formatting.short_seconds(election.recover90_s)}", Topic.CLUSTER)
 
 
+_ENDS = {
+    "schedule": "until its fault schedule ends",
+    "shape": "until its load shape ends",
+    "rounds": "until its last round",
+    "": "no fixed duration",
+}
+
+
 def _scenario_started_text(event: ScenarioStarted) -> str:
     people = "1 user" if event.users == 1 else f"{event.users} users"
     if event.rate is not None:
         people += f", {formatting.format_target_rate(event.rate)}"
-    span = "until stopped" if event.duration_s is None else f"{round(event.duration_s, 1):g} s"
-    parts = [people, span, f"{formatting.count(event.entries_before)} keys"]
-    parts += [routing] if (routing := read_routing_text(event.reads)) else []
-    parts += [event.step] if event.step else []
-    parts += [f"run {event.run} of {event.runs}"] if event.runs > 1 else []
-    parts += [f"after {event.warmup_s:g} s of warm-up"] if event.warmup_s else []
-    return f"{event.name} started: {', '.join(parts)}"
+    span = _ENDS[event.ends_with] if event.duration_s is None else f"{round(event.duration_s, 1):g} s"
+    parts = (
+        people,
+        span,
+        f"{formatting.count(event.entries_before)} keys",
+        read_routing_text(event.reads),
+        event.step,
+        f"run {event.run} of {event.runs}" if event.runs > 1 else "",
+        f"after {event.warmup_s:g} s of warm-up" if event.warmup_s else "",
+    )
+    return f"{event.name} started: {', '.join(filter(None, parts))}"
 
 
 def _verdict_level(result: ScenarioResult | DrillEnded | RunSeries) -> Level:

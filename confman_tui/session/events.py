@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 from enum import StrEnum
+from typing import Literal
 
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.clients.metrics.activity import NodeScrape
@@ -129,6 +130,8 @@ class ScenarioStarted:
     """The step of a series, such as ``step 3 of 4``; empty if it is not one."""
     reads: ReadRouting | None = None
     """Which nodes get the reads; None if the scenario only writes."""
+    ends_with: Literal["", "schedule", "shape", "rounds"] = ""
+    """What ends a run without ``duration_s``: its fault schedule, its load shape, or a drill's rounds."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
+from typing import Literal
 
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.bounds import transfer_time_s
@@ -33,7 +34,7 @@ from confman_tui.session.running.warmup import after_separate_warmup, recount_ke
 from confman_tui.session.saving.run_recorder import MAX_STOP_DELAY_S, ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
-from confman_tui.settings.faults.schedule import Schedule
+from confman_tui.settings.faults.schedule import Schedule, ends_the_run
 from confman_tui.settings.scenarios import DRILL_NAME, ReadRouting, Routing, Scenario, Target, name_with_users
 from confman_tui.settings.workload import WRITE_KINDS, OperationKind
 from confman_tui.storage.previous_run import PreviousRun
@@ -311,8 +312,17 @@ def announce_run(session: Session, run: ScenarioRun, *, number: int = 1, runs: i
             runs=runs,
             step=step,
             reads=plan.reads if plan.target is Target.ANY else None,
+            ends_with=_what_ends(run),
         )
     )
+
+
+def _what_ends(run: ScenarioRun) -> Literal["", "schedule", "shape", "rounds"]:
+    if run.plan.duration_s is not None:
+        return ""
+    if run.plan.scenario == DRILL_NAME:
+        return "rounds"
+    return "schedule" if ends_the_run(run.faults.schedule) else "shape"
 
 
 @contextmanager
