@@ -140,6 +140,14 @@ def log_line_of(
             return _election_line(event, node_name, logged_election_starts, now)
         case ReturnMeasured(recovery):
             return _node_recovery_line(recovery, node_name)
+        case _:
+            return (
+                _check_line(event, node_name, now) or _notice_line(event, now) or _run_event_line(event, node_name, now)
+            )
+
+
+def _check_line(event: Event, node_name: NodeNamer, now: float) -> EventLine | None:
+    match event:
         case VerificationEnded(scenario, result):
             return _finding_event_line(scenario, _with_all_counts(result), node_name, now)
         case LateWritesFound(scenario, at, keys):
@@ -152,6 +160,12 @@ def log_line_of(
             return _finding_event_line(scenario, reads_finding(verdict, strict=event.strict), node_name, now)
         case CheckEnded(scenario, finding):
             return _finding_event_line(scenario, finding, node_name, now)
+        case _:
+            return None
+
+
+def _notice_line(event: Event, now: float) -> EventLine | None:
+    match event:
         case NoticeGiven():
             glyph = {Level.INFO: "·", Level.WARNING: "▲", Level.ERROR: "✗"}[event.level]
             topic = Topic.RUNS if event.level is Level.INFO else Topic.PROBLEMS
@@ -162,7 +176,7 @@ def log_line_of(
             some = "1 namespace" if len(namespaces) == 1 else f"{len(namespaces)} namespaces"
             return EventLine(now, "▲", f"leftovers of an earlier run: {some}", Topic.RUNS, Level.WARNING)
         case _:
-            return _run_event_line(event, node_name, now)
+            return None
 
 
 def _with_all_counts(verification: Verification) -> Finding:

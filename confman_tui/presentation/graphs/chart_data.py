@@ -68,46 +68,63 @@ def time_chart_data(
     are known. Without events, node states come from the samples."""
     rows = timeline.rows
     roles = events.roles if events.roles.nodes else _raft_roles_from_rows(rows)
-    origin, end = (rows[0].at, rows[-1].end) if rows else (events.watched.started_at, roles.known_until)
+    origin = rows[0].at if rows else events.watched.started_at
+    end = rows[-1].end if rows else roles.known_until
     if origin is None or end is None or end <= origin:
         return None
     # a repeated run's result also has the incidents of earlier repeats
     since = origin - _INCIDENT_LOOKBACK_S
     gaps = tuple(_downtime_span(outage, origin, end, events.node_names) for outage in outages if outage.start > since)
-    writes = [Lane("writes", gaps)] if any(row.writes_ok for row in rows) or gaps else []
-    step = max(1, ceil(len(rows) / MAX_ROWS_DRAWN))
-    if step == 1:
-        shown = tuple(_with_slices(row, events) for row in rows)
-    else:
-        shown = tuple(merge_rows(rows[at : at + step]) for at in range(0, len(rows), step))
-    steps, stalls = chart_steps(shown), events.waits.stalls_between(origin, end)
-    stall_spans = tuple(
-        Span(max(one.start - origin, 0.0), min(one.end, end) - origin, "stall", one.text, one.text) for one in stalls
-    )
+    rows_per_step = max(1, ceil(len(rows) / MAX_ROWS_DRAWN))
+    shown = _rows_to_draw(rows, rows_per_step, events)
+    steps = chart_steps(shown)
+    stalls = _stall_lane(events, origin, end)
     return TimeChartData(
         origin=origin,
         length_s=end - origin,
         rows=shown,
         steps=tuple(steps),
-        seconds_per_step=step_length_s(shown) or step,
+        seconds_per_step=step_length_s(shown) or rows_per_step,
         lanes=(
             *_leader_term_and_node_lanes(roles, origin, end, events.node_names),
-            *writes,
-            *(lane for lane in (Lane("users", stall_spans), _unobserved_lane(events, origin, end)) if lane.spans),
+            *_writes_lanes(rows, gaps),
+            *(lane for lane in (stalls, _unobserved_lane(events, origin, end)) if lane.spans),
         ),
         downtime_spans=gaps,
-        incident_marks=tuple(
-            Mark(one.at - origin, one_line(one.text, 200), one.kind) for one in incidents if one.at > since
-        ),
+        incident_marks=_incident_marks(incidents, origin, since),
         warmup_s=sum(row.seconds for row in rows if row.warmup),
         streams=tuple(events.streams),
         name_of=events.node_names,
-        gap_marks=(
-            *(Mark(one.start_s, one.label, "stall", one.end_s, (one.label, "stall")) for one in stall_spans),
-            *_gap_marks(steps, rows, outages, events),
-        ),
+        gap_marks=(*map(_stall_mark, stalls.spans), *_gap_marks(steps, rows, outages, events)),
         wait_lines=tuple(wait_lines(events.waits, origin, end)),
     )
+
+
+def _rows_to_draw(rows: Sequence[TimelineRow], rows_per_step: int, events: RunTimeline) -> tuple[TimelineRow, ...]:
+    if rows_per_step == 1:
+        return tuple(_with_slices(row, events) for row in rows)
+    return tuple(merge_rows(rows[at : at + rows_per_step]) for at in range(0, len(rows), rows_per_step))
+
+
+def _incident_marks(incidents: Sequence[Incident], origin: float, since: float) -> tuple[Mark, ...]:
+    shown = (incident for incident in incidents if incident.at > since)
+    return tuple(Mark(incident.at - origin, one_line(incident.text, 200), incident.kind) for incident in shown)
+
+
+def _writes_lanes(rows: Sequence[TimelineRow], downtimes: tuple[Span, ...]) -> list[Lane]:
+    return [Lane("writes", downtimes)] if downtimes or any(row.writes_ok for row in rows) else []
+
+
+def _stall_lane(events: RunTimeline, origin: float, end: float) -> Lane:
+    spans = (
+        Span(max(stall.start - origin, 0.0), min(stall.end, end) - origin, "stall", stall.text, stall.text)
+        for stall in events.waits.stalls_between(origin, end)
+    )
+    return Lane("users", tuple(spans))
+
+
+def _stall_mark(span: Span) -> Mark:
+    return Mark(span.start_s, span.label, "stall", span.end_s, (span.label, "stall"))
 
 
 def _unobserved_lane(events: RunTimeline, origin: float, end: float) -> Lane:
@@ -124,21 +141,25 @@ def _gap_marks(
 ) -> Iterator[Mark]:
     """Yield a band for each stretch of steps without a successful request, unless a downtime or a stall has one."""
     slots = [
-        Slot(one.start, one.end, bool(one.reads_ok or one.writes_ok), (one.max_us or 0) / 1e6, one.failed)
-        for one in steps
+        Slot(step.start, step.end, bool(step.reads_ok or step.writes_ok), (step.max_us or 0) / 1e6, step.failed)
+        for step in steps
     ]
     if not slots:
         return
-    waits, unobserved = events.waits, unpolled_periods(events, slots[0].start, slots[-1].end)
+    waits = events.waits
+    unobserved = unpolled_periods(events, slots[0].start, slots[-1].end)
     unobserved += [(row.start, row.end) for row in rows if row.seconds > _MAX_ROW_S]
     if waits.latest_open_request is None:  # without events, it is unknown whether requests were open
         unobserved += [(slot.start, slot.end) for slot in slots if not slot.causes]
-    reasons = gap_reasons(slots, waits, ((one.start, one.end) for one in outages), unobserved)
+    reasons = gap_reasons(slots, waits, ((outage.start, outage.end) for outage in outages), unobserved)
     for reason, same in groupby(zip(slots, reasons, strict=True), itemgetter(1)):
-        first, *_, last = [slot for slot, _ in same] * 2
+        stretch = [slot for slot, _ in same]
+        first = stretch[0]
+        last = stretch[-1]
         in_stall = reason is GapReason.STALL and waits.stalls_between(first.start, last.end)
         if reason is not None and reason is not GapReason.DOWNTIME and not in_stall:
-            origin, role = rows[0].at, reason.replace(" ", "-")
+            origin = rows[0].at
+            role = reason.replace(" ", "-")
             yield Mark(first.start - origin, reason.value, role, last.end - origin, (reason.value,))
 
 

@@ -23,11 +23,13 @@ def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
     sides = list(zip(("before", "after"), comparison.side_names, (comparison.old, comparison.new), strict=True))
     sides = [(role, one_line(f"{word}: {side.label}" if side.label else word, 40), side) for role, word, side in sides]
     is_drill = comparison.name == DRILL_NAME
-    names = _BAR_GRAPH_METRICS + _BAR_GRAPH_METRICS_IF_REPEATED * (max(comparison.old.runs, comparison.new.runs) > 1)
+    names = list(_BAR_GRAPH_METRICS)
+    if max(comparison.old.runs, comparison.new.runs) > 1:
+        names += _BAR_GRAPH_METRICS_IF_REPEATED
     bars = [
-        _bar_graph(one, sides)
-        for one in filter(None, map(comparison.metric, names))
-        if is_drill or max(*one.old_values, *one.new_values, 0.0) > one.metric.floor
+        _bar_graph(compared, sides)
+        for compared in filter(None, map(comparison.metric, names))
+        if is_drill or max(*compared.old_values, *compared.new_values, 0.0) > compared.metric.floor
     ]
     last_words = [one_line(side.label, 35).rpartition(" ")[2] for _, _, side in sides]
     short_names = last_words if len(set(last_words)) > 1 else comparison.side_names

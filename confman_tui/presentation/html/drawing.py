@@ -245,10 +245,11 @@ def _draw_event_labels(flags: Sequence[tuple[float, str, str]], x: Axis, left: f
     ends = [-inf] * _MAX_EVENT_LABEL_ROWS
     texts = []
     for at_s, label, role in sorted(flags):
-        at, text = x.position(at_s) * WIDTH, f"⚑ {one_line(label, 70)}"
+        at = x.position(at_s) * WIDTH
+        text = f"⚑ {one_line(label, 70)}"
         length = (len(text) + 2) * _LETTER_WIDTH
         turned = at + length > WIDTH + RIGHT
-        start = at - length * turned
+        start = at - length if turned else at
         row = next((row for row, end in enumerate(ends) if end <= start), None)
         if row is not None:
             ends[row] = start + length

@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import reduce
 from itertools import chain
 from statistics import median
+from typing import Any, TypeVar
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.cluster.polling_mode import MonitoringLoad
@@ -31,6 +32,9 @@ _READ_CHECK_COUNT_FIELDS = (
     *("reads", "refused", "writes", "registers", "stale", "stale_unready"),
     *("read_your_writes_broken", "monotonic_broken", "wrong"),
 )
+_JOINED_FIELDS = ("elections", "returns", "membership_changes", "outages", "unobserved")
+"""The fields in which the parent of repeats has the items of them all."""
+_Value = TypeVar("_Value")
 
 
 def repetition_of(result: ScenarioResult, number: int = 1) -> Repetition:
@@ -61,32 +65,38 @@ def repeated(parts: Sequence[ScenarioResult]) -> ScenarioResult:
     *earlier, last = parts
     if not earlier:
         return last
-    backwards = parts[::-1]
-    monitoring = [part.watch for part in backwards if part.watch is not None]
-    repetitions = (repetition for part in parts for repetition in repetitions_of(part))
+    monitoring = [part.watch for part in reversed(parts) if part.watch is not None]
+    repetitions = chain.from_iterable(map(repetitions_of, parts))
+    unsteady = _latest(part for part in parts if part.trend) or last
     return replace(
         last,
         parts=tuple(parts),
         findings=(),
         troubles=(),
         repeats=tuple(replace(repetition, number=number) for number, repetition in enumerate(repetitions, 1)),
-        elections=tuple(election for part in parts for election in part.elections),
-        returns=tuple(recovery for part in parts for recovery in part.returns),
-        membership_changes=tuple(change for part in parts for change in part.membership_changes),
-        outages=tuple(outage for part in parts for outage in part.outages),
-        unobserved=tuple(interval for part in parts for interval in part.unobserved),
+        **{name: _joined(parts, name) for name in _JOINED_FIELDS},
         node_times=_total_node_times(parts),
         verification=merge_verifications(part.verification for part in parts),
         reads_verdict=merge_reads_verdicts(part.reads_verdict for part in parts),
         watch=reduce(MonitoringLoad.plus, monitoring) if monitoring else None,
-        generator_bound=next((part.generator_bound for part in backwards if part.generator_bound), None),
+        generator_bound=_latest(part.generator_bound for part in parts),
         longest_failure_s=max(filter(None, (part.longest_failure_s for part in parts)), default=None),
-        trend=next((part.trend for part in backwards if part.trend), None),
-        note=last.note or next((part.note for part in backwards if part.trend), ""),
-        outcome=replace(last.outcome, invalid=next(filter(None, (part.outcome.invalid for part in backwards)), "")),
-        node_data=next((part.node_data for part in backwards if part.node_data), ""),
+        trend=unsteady.trend,
+        note=last.note or unsteady.note,
+        outcome=replace(last.outcome, invalid=_latest(part.outcome.invalid for part in parts) or ""),
+        node_data=_latest(part.node_data for part in parts) or "",
         thresholds=reduce(merge_worst_results, (part.thresholds for part in parts)),
     )
+
+
+def _joined(parts: Sequence[ScenarioResult], field_name: str) -> Any:
+    """Return one tuple with the items that this field has in all parts."""
+    return tuple(item for part in parts for item in getattr(part, field_name))
+
+
+def _latest(values: Iterable[_Value | None]) -> _Value | None:
+    """Return the last value that is set."""
+    return next(filter(None, reversed(list(values))), None)
 
 
 def _total_node_times(parts: Sequence[ScenarioResult]) -> tuple[NodeTime, ...]:

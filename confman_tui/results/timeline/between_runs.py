@@ -28,28 +28,41 @@ def between_runs_finding(timeline: RunTimeline, runs: Sequence[ScenarioResult], 
 
 def _incidents(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float) -> Iterator[tuple[float, Statement]]:
     """Yield (time, statement) of each incident."""
-    outages = [
-        outage for outage in timeline.outages(-inf, inf, now) if not any(_is_in_run(outage, run) for run in runs)
-    ]
-    known_origins = {election.origin for run in runs for election in run.elections}
-    for election in timeline.elections:
-        if election.origin in known_origins or election.stalled or election.new_leader is None:
-            continue
-        during = [outage for outage in outages if outage.start < elected_at(election) and election.origin < outage.end]
-        outages = [outage for outage in outages if outage not in during]
-        yield election.origin, _election_statement(election, election.new_leader)
-    for outage in outages:
-        values = {
-            "downtime_s": outage.seconds,
-            "uncertainty_s": outage.uncertainty_s,
-            "is_lasting": int(outage.lasting),
-        }
-        cause = outage.reason.text if outage.reason is not None else ""
-        yield outage.start, _statement(StatementKind.OUTAGE, (), outage.fault, {**values, "cause": cause})
+    elections = _elections_outside(timeline, runs)
+    for election, new_leader in elections:
+        yield election.origin, _election_statement(election, new_leader)
+    for outage in timeline.outages(-inf, inf, now):
+        is_of_election = any(_overlaps(outage, election) for election, _ in elections)
+        if not (is_of_election or any(_is_in_run(outage, run) for run in runs)):
+            yield outage.start, _outage_statement(outage)
     known_recoveries = {(recovery.node, recovery.at) for run in runs for recovery in run.returns}
     for recovery in timeline.recoveries:
         if (recovery.node, recovery.at) not in known_recoveries and recovery.total_s is not None:
             yield recovery.at, Statement.of(StatementKind.RECOVERY, recovery.node, seconds=recovery.total_s)
+
+
+def _elections_outside(timeline: RunTimeline, runs: Sequence[ScenarioResult]) -> list[tuple[Election, str]]:
+    """Return each change of leader that none of the runs has, with its new leader."""
+    known_origins = {election.origin for run in runs for election in run.elections}
+    return [
+        (election, election.new_leader)
+        for election in timeline.elections
+        if election.new_leader is not None and not election.stalled and election.origin not in known_origins
+    ]
+
+
+def _overlaps(outage: Outage, election: Election) -> bool:
+    return outage.start < elected_at(election) and election.origin < outage.end
+
+
+def _outage_statement(outage: Outage) -> Statement:
+    values: dict[str, Value] = {
+        "downtime_s": outage.seconds,
+        "uncertainty_s": outage.uncertainty_s,
+        "is_lasting": int(outage.lasting),
+        "cause": outage.reason.text if outage.reason is not None else "",
+    }
+    return _statement(StatementKind.OUTAGE, (), outage.fault, values)
 
 
 def _is_in_run(outage: Outage, run: ScenarioResult) -> bool:
