@@ -138,16 +138,16 @@ def _point_span_text(data: TimeChartData, aggregation: str) -> str:
 
 def _cluster_swimlanes(data: TimeChartData) -> Swimlanes:
     about = "The leader, its term, and each node's state."
-    legend = {**{f"state-{state}": text for state, text in STATE_TEXT.items()}, "no-leader": "no leader known"}
+    # a short leadership has no room for its label
+    leaders = {span.kind: span.tooltip for span in data.lanes[0].spans}
+    states = {f"state-{state}": text for state, text in STATE_TEXT.items()}
+    legend = {**leaders, **states, **_DOWNTIME_LEGEND, "stall": "client stall", "not-observed": "not observed"}
     flags = [
         (flag.x, flag.text, flag.role)
         for flag in data.incident_marks
         if flag.role in (IncidentKind.FAULT, IncidentKind.LOAD)
     ]
-    x, shades = _time_axis(data.length_s), _event_marks(data)
-    return Swimlanes(
-        "Cluster", about, data.lanes, x, {**legend, **_DOWNTIME_LEGEND, "stall": "client stall"}, flags, shades
-    )
+    return Swimlanes("Cluster", about, data.lanes, _time_axis(data.length_s), legend, flags, _event_marks(data))
 
 
 def election_waterfall(elections: Sequence[Election], name_of: NodeNamer = node_display_name) -> Swimlanes | None:

@@ -39,7 +39,7 @@ _NUMBERED_ROLE_PALETTE = (
     *("#0b6cb0", "#a8650f", "#007a68", "#86438a", "#55752a", "#4f5fb3", "#9a4a37", "#35717c", "#75527a"),
     *("#d2463c", "#6f7b2c", "#5b6675", "#b0447c"),
 )
-_LEADER_PALETTE = ("#00795c", "#0e7490", "#3b7d23", "#14532d", "#155e63")
+_LEADER_PALETTE = ("#00795c", "#0e7490", "#3b7d23", "#14532d", "#155e63", "#5c7a12", "#2a8a8a", "#2f8a4c", "#35594f")
 """The colours of leaders. They are all green or teal, because warm colours and violet indicate problems."""
 
 
