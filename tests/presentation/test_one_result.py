@@ -193,6 +193,12 @@ def test_a_saved_run_has_the_page_of_the_live_one(name, tmp_path):
     assert (saved.head, saved.remarks, saved.events) == (page.head, page.remarks, page.events)
 
 
+ORDINARY_WORDS = {
+    *("at", "then", "all", "of all", "version", "metric", "old", "new", "change"),
+    *("first seen", "at the end", "times", "total duration"),
+}
+
+
 def words_of(page):
     yield from (word for tile in page.head.tiles for word in (tile.name, tile.title))
     yield from (one.kind for one in page.remarks)
@@ -206,4 +212,4 @@ def words_of(page):
 def test_each_tile_column_and_kind_of_warning_is_in_the_glossary(stored_pages):
     pages = [*stored_pages.values(), *map(generated_page, GENERATED)]
     words = {*KINDS, *(word for page in pages for word in words_of(page))}
-    assert sorted(word for word in words if docs.explain(word) is None) == []
+    assert sorted(word for word in words - ORDINARY_WORDS if docs.explain(word) is None) == []

@@ -69,8 +69,8 @@ def line(event, *known):
                 step="step 1 of 2",
                 reads=ReadRouting.LEADER,
             ),
-            "drill started: 10 users, 500/s, no fixed duration, 100 keys, reads from the leader, step 1 of 2, run 2 of 3, "
-            "after 2 s of warm-up",
+            "drill started: 10 users, 500/s, no fixed duration, 100 keys, reads from the leader, step 1 of 2, "
+            "run 2 of 3, after 2 s of warm-up",
         ),
         (RunDeferred(("read-1u",), 100.0), "read-1u starts after seeding"),
         (DeferredRunDropped(("read-1u", "read-10u"), 100.0, "stopped"), "2 scenarios will not start: stopped"),
