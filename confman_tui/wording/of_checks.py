@@ -84,8 +84,8 @@ def _read_violations(statement: Statement, verdict: ReadsVerdict, names: NodeNam
     violations = (
         (verdict.wrong, "returned a value that had not been written"),
         (verdict.stale, f"returned an overwritten value{details}"),
-        (verdict.read_your_writes_broken, "missed the client's own write"),
-        (verdict.monotonic_broken, "returned an older value than the client's read before"),
+        (verdict.read_your_writes_broken, "missed the client's own write (read-your-writes)"),
+        (verdict.monotonic_broken, "returned an older value than the one before (monotonic reads)"),
     )
     of_all = f" of {verdict.reads:,} reads"
     for count, what in violations:

@@ -280,7 +280,7 @@ def test_a_session_has_every_run_with_its_number():
     parts = (result(), calm, replace(drill(True), load=result("drill")), result_samples.user_series({1: 9}))
     text = brief_text(command_pages(CommandResult(parts), numbered=True), "runs show", PLAIN)
     assert re.findall(r"(?m)^(#\d write-10u) ", text) == ["#1 write-10u", "#2 write-10u"]
-    assert "1.62 ± 0.02 s; kill" in text
+    assert "s  write downtime 1.62 ± 0.02 s" in text
     assert "#3 drill: 1 of 1 rounds checked" in text
     assert "#4 read-10u against users: " in text
     assert text.count("files in") == 1

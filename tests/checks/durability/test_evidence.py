@@ -30,7 +30,7 @@ def test_each_period_names_the_nearest_fault_before_a_lost_leadership():
     assert evidence.notes == (
         "3 lost: acknowledged by a:1 10.00 to 11.50 s into the run; the last 0.50 s before the kill of a:1; "
         "until the read-back: kill of a:1 at 12.00 s, pause of b:1 at 50.00 s.",
-        "1 lost: acknowledged by a:1 90.00 to 90.00 s into the run; the last 40.00 s after the pause of b:1.",
+        "1 lost: acknowledged by a:1 90.00 s into the run; the last 40.00 s after the pause of b:1.",
     )
     assert [(bar.start, bar.end) for bar in evidence.bars if not bar.violation] == [(112.0, 115.0), (150.0, 200.0)]
 

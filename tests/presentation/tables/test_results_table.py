@@ -41,9 +41,10 @@ def test_the_table_of_a_series():
         "req/s and latency: successful requests only; keys: in the cluster when the scenario started",
         "",
         "What happened",
-        "write-10u, 4.98 s  write downtime 1.62 ± 0.02 s; kill 127.0.0.1:6100 (drill)",
+        "write-10u, 5.00 s  kill 127.0.0.1:6100 (drill)",
+        "write-10u, 5.00 s  write downtime 1.62 ± 0.02 s",
         "write-10u, 5.12 s  127.0.0.1:6100 lost as leader",
-        "write-10u, 6.43 s  127.0.0.1:6200 elected in term 7 after 1.43 s; kill 127.0.0.1:6100 (drill)",
+        "write-10u, 6.43 s  127.0.0.1:6200 elected in term 7 after 1.43 s",
         "",
         "peak read throughput: 531.0 req/s (read-10u: 10 users without think time)",
         "write-10u: closed loop: during write downtime each user waited for its response, so the percentiles",
@@ -158,7 +159,7 @@ def test_elections_are_counted_by_cause_and_say_what_speaks_for_it():
     late = result_samples.election(fault=None, cause=ElectionCause.SPURIOUS, evidence=why)
     account = unwrapped(in_pipe(result_samples.result(elections=(ours, late))))
     assert "2 elections (1 killed by the drill, 1 spurious)" in account
-    assert "elected in term 7 after 1.43 s; kill 127.0.0.1:6100 (drill)" in account
+    assert account.count("kill 127.0.0.1:6100 (drill)") == 1
     assert f"elected in term 7 after 1.43 s; spurious: {why}" in account
 
 

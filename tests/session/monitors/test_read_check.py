@@ -184,7 +184,7 @@ def test_the_finding():
     assert (unready.status, unready.affects_verdict) == ("warning", False)
     assert finding_text(unready) == (
         "not linearizable: 2 of 100 reads returned an overwritten value (max age 0.50 ± 0.01 s, 2 from :6200, "
-        "1 before the node was ready), 1 read-your-writes violation"
+        "1 before the node was ready), 1 missed the client's own write (read-your-writes)"
     )
     few = reads_finding(ReadsVerdict(reads=5, refused=3, registers=1, note="too few"), strict=True)
     assert finding_text(few) == "undecided, 0 of 5 reads stale, 3 reads failed; too few"
