@@ -38,7 +38,7 @@ def check_linearizable(parsed: ParsedHistory) -> Finding:
         undecided += verdict is None
         if verdict is False:
             culprit = search.culprit
-            evidence = violation_evidence(culprit, operations, lambda value: values[value][:20])
+            evidence = violation_evidence(culprit, operations, lambda value: values[value][:20], names_anomaly=False)
             anomaly = explain_violation(culprit, operations).anomaly.value
             is_cas = int(culprit.kind is Kind.CAS)
             failed = finding(FindingStatus.FAILED, line=culprit.end, anomaly=anomaly, is_cas=is_cas)

@@ -91,9 +91,14 @@ def _applied_by(sources: Sequence[Operation], others: Sequence[Operation]) -> fl
 
 
 def violation_evidence(
-    culprit: Operation, operations: Sequence[Operation], value_text: Callable[[int], str] | None = None
+    culprit: Operation,
+    operations: Sequence[Operation],
+    value_text: Callable[[int], str] | None = None,
+    *,
+    names_anomaly: bool = True,
 ) -> Evidence:
-    """Return a sentence on what ``culprit`` did wrong, and a timeline of the operations that show it."""
+    """Return a sentence on what ``culprit`` did wrong, and a timeline of the operations that show it. Without
+    ``names_anomaly``, the sentence has only the operations, for a finding that says the rest itself."""
     value_text = value_text or _value_text
     anomaly, witness = explain_violation(culprit, operations)
     shown = _related_operations(culprit, witness, _others_on_same_key(culprit, operations))
@@ -104,7 +109,7 @@ def violation_evidence(
     if witness is not None:
         order = "ended before" if anomaly is Anomaly.NOT_YET_WRITTEN else "came after"
         example += f" {order} {_label(witness, value_text)}"
-    notes = [f"{what.capitalize()}: {example}."]
+    notes = [f"{what.capitalize() if names_anomaly else 'The first violation'}: {example}."]
     if any(_has_seen(operation, NO_VALUE) for operation in shown):
         notes.append(f"The register begins as {value_text(NO_VALUE)}.")
     return Evidence(tuple(notes), tuple(sorted(bars, key=lambda bar: (bar.start, bar.lane))))

@@ -35,6 +35,7 @@ _ADVICE = {
     "stale reads": _STRICTER_READS,
     "not linearizable": _STRICTER_READS,
     "reads": "run for longer, so that there are enough reads to check",
+    "linearizability": "keep the history file, and report it with the evidence",
     "two leaders": _KEEP_THE_RUN,
     "unwritten value": _KEEP_THE_RUN,
     "counters": _KEEP_THE_RUN,
@@ -147,6 +148,10 @@ def _on_undecided_reads(finding: Finding, runs: Runs) -> str:
     return "run for less time, so that all reads can be checked" if has_too_many else ""
 
 
+def _on_history_file(finding: Finding, runs: Runs) -> str:
+    return "check a shorter history" if "undecided" in _values_of(finding) else ""
+
+
 def _on_generator_limit(finding: Finding, runs: Runs) -> str:
     if remedy := _values_of(finding).get("advice"):
         return f"try {remedy}"
@@ -200,6 +205,7 @@ _FITTED_ADVICE: dict[str, Callable[[Finding, Runs], str]] = {
     "stale reads": _on_stale_reads,
     "not linearizable": _on_stale_reads,
     "reads": _on_undecided_reads,
+    "linearizability": _on_history_file,
     "generator-bound": _on_generator_limit,
     "not steady": _on_trend,
     "stats reset ignored": _on_stats_reset,
