@@ -19,7 +19,12 @@ def test_each_step_of_an_election_in_progress_is_reported():
     events: list[Event] = []
     book = SimpleNamespace(stream=WriteStream(), slow_writes=())
     monitor = SimpleNamespace(
-        nodes=NODES, recorder=book, metrics=MetricsHistory(), facts=CONFMAN.facts, register_listeners=[]
+        nodes=NODES,
+        recorder=book,
+        metrics=MetricsHistory(),
+        facts=CONFMAN.facts,
+        register_listeners=[],
+        health=SimpleNamespace(),
     )
     injector = cast(Any, SimpleNamespace(log=FaultLog(view_of(NODES, NODES)), external_nodes=None))
     tracker = IncidentTracker(cast(Any, monitor), injector, events.append, lambda: 100.0)
