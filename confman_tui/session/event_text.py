@@ -140,6 +140,14 @@ def log_line_of(
             return _election_line(event, node_name, logged_election_starts, now)
         case ReturnMeasured(recovery):
             return _node_recovery_line(recovery, node_name)
+        case _:
+            return (
+                _check_line(event, node_name, now) or _notice_line(event, now) or _run_event_line(event, node_name, now)
+            )
+
+
+def _check_line(event: Event, node_name: NodeNamer, now: float) -> EventLine | None:
+    match event:
         case VerificationEnded(scenario, result):
             return _finding_event_line(scenario, _with_all_counts(result), node_name, now)
         case LateWritesFound(scenario, at, keys):
@@ -152,6 +160,12 @@ def log_line_of(
             return _finding_event_line(scenario, reads_finding(verdict, strict=event.strict), node_name, now)
         case CheckEnded(scenario, finding):
             return _finding_event_line(scenario, finding, node_name, now)
+        case _:
+            return None
+
+
+def _notice_line(event: Event, now: float) -> EventLine | None:
+    match event:
         case NoticeGiven():
             glyph = {Level.INFO: "·", Level.WARNING: "▲", Level.ERROR: "✗"}[event.level]
             topic = Topic.RUNS if event.level is Level.INFO else Topic.PROBLEMS
@@ -162,7 +176,7 @@ def log_line_of(
             some = "1 namespace" if len(namespaces) == 1 else f"{len(namespaces)} namespaces"
             return EventLine(now, "▲", f"leftovers of an earlier run: {some}", Topic.RUNS, Level.WARNING)
         case _:
-            return _run_event_line(event, node_name, now)
+            return None
 
 
 def _with_all_counts(verification: Verification) -> Finding:
@@ -307,17 +321,29 @@ def _throughput_recovery_line(election: Election) -> EventLine | None:
     return EventLine(at, "↗", f"back at 90 % after {formatting.short_seconds(election.recover90_s)}", Topic.CLUSTER)
 
 
+_ENDS = {
+    "schedule": "until its fault schedule ends",
+    "shape": "until its load shape ends",
+    "rounds": "until its last round",
+    "": "no fixed duration",
+}
+
+
 def _scenario_started_text(event: ScenarioStarted) -> str:
     people = "1 user" if event.users == 1 else f"{event.users} users"
     if event.rate is not None:
         people += f", {formatting.format_target_rate(event.rate)}"
-    span = "until stopped" if event.duration_s is None else f"{round(event.duration_s, 1):g} s"
-    parts = [people, span, f"{formatting.count(event.entries_before)} keys"]
-    parts += [routing] if (routing := read_routing_text(event.reads)) else []
-    parts += [event.step] if event.step else []
-    parts += [f"run {event.run} of {event.runs}"] if event.runs > 1 else []
-    parts += [f"after {event.warmup_s:g} s of warm-up"] if event.warmup_s else []
-    return f"{event.name} started: {', '.join(parts)}"
+    span = _ENDS[event.ends_with] if event.duration_s is None else f"{round(event.duration_s, 1):g} s"
+    parts = (
+        people,
+        span,
+        f"{formatting.count(event.entries_before)} keys",
+        read_routing_text(event.reads),
+        event.step,
+        f"run {event.run} of {event.runs}" if event.runs > 1 else "",
+        f"after {event.warmup_s:g} s of warm-up" if event.warmup_s else "",
+    )
+    return f"{event.name} started: {', '.join(filter(None, parts))}"
 
 
 def _verdict_level(result: ScenarioResult | DrillEnded | RunSeries) -> Level:

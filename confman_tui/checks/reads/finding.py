@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from itertools import islice
+from math import ceil, inf
 
 from confman_tui.checks.reads.analysis import ReadGuarantee, ReadsVerdict, StaleRead, analyse_reads
 from confman_tui.checks.reads.evidence import violation_evidence
@@ -38,10 +39,12 @@ def check_reads(
     history: RunHistory, *, strict: bool = False, promise: tuple[bool | None, str] = UNKNOWN_PROMISE
 ) -> tuple[ReadsVerdict, Finding]:
     """Check the reads of a run's registers. ``promise`` is the result of `read_promise`."""
-    every, culprits = history.log.of_kinds(Kind.REGISTER_READ), list[Operation]()
+    every = history.log.of_kinds(Kind.REGISTER_READ)
+    culprits: list[Operation] = []
     reads = list(islice(every, MAX_CHECKED_READS))
     dropped = sum(1 for _ in every)
-    writes = [one for one in history.log.of_kinds(Kind.REGISTER_WRITE) if not dropped or one.start <= reads[-1].end]
+    checked_until = reads[-1].end if dropped else inf
+    writes = [write for write in history.log.of_kinds(Kind.REGISTER_WRITE) if write.start <= checked_until]
     verdict = analyse_reads(writes, reads, history.faults, on_not_linearizable=culprits.append)
     verdict = replace(verdict, promised=promise[0], promise=promise[1])
     if dropped:
@@ -51,15 +54,15 @@ def check_reads(
     if not culprits:
         return verdict, finding
     first = min(culprits, key=lambda read: read.start)
-    evidence, node = violation_evidence(first, [*writes, *reads]), short_names([first.node])[first.node]
+    evidence = violation_evidence(first, [*writes, *reads])
+    node = short_names([first.node])[first.node]
     about = [
-        f"Seen as: {format_stale_read(one, node)}."
-        for one in verdict.broken
-        if (one.at, one.node) == (first.start, first.node)
+        f"Seen as: {format_stale_read(stale, node)}."
+        for stale in verdict.broken
+        if (stale.at, stale.node) == (first.start, first.node) and stale.age_s is not None
     ]
-    return verdict, replace(
-        finding, evidence=replace(evidence, notes=(*evidence.notes, *about), origin=history.started)
-    )
+    notes = (evidence.notes[0], *about, *evidence.notes[1:])
+    return verdict, replace(finding, evidence=replace(evidence, notes=notes, origin=history.started))
 
 
 def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:
@@ -79,7 +82,13 @@ def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:
 
 
 def format_age(age_s: float | None, uncertainty_s: float) -> str:
-    return "" if age_s is None else f"{age_s:.2f} ± {max(0.01, uncertainty_s):.2f} s"
+    """Return ``0.86 ± 0.01 s``, or only the upper end, ``≤ 0.02 s``, if the lower one would be negative."""
+    if age_s is None:
+        return ""
+    margin_s = max(0.01, uncertainty_s)
+    if round(age_s, 2) < round(margin_s, 2):
+        return f"≤ {ceil((age_s + margin_s) * 100) / 100:.2f} s"
+    return f"{age_s:.2f} ± {margin_s:.2f} s"
 
 
 def format_stale_read(stale: StaleRead, node: str) -> str:
@@ -87,7 +96,7 @@ def format_stale_read(stale: StaleRead, node: str) -> str:
     if ReadGuarantee.WRITTEN in stale.broke:
         return f"{node} returned a value that was never written"
     whose = "this" if stale.fault is not None and stale.fault.node == stale.node else "another"
-    during = f", {stale.fault.kind} of {whose} node" if stale.fault is not None else ""
+    during = f", {stale.fault.kind.noun} of {whose} node" if stale.fault is not None else ""
     during += "" if stale.ready else ", not ready"
     if stale.age_s is not None:
         return f"stale read from {node}: {format_age(stale.age_s, stale.uncertainty_s)} old{during}"
