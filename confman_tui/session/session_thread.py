@@ -19,6 +19,7 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.history.finding import Finding
+from confman_tui.presentation.page import ResultPage
 from confman_tui.results.command import CommandResult
 from confman_tui.session.cleanup import leftover_data_text
 from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo
@@ -30,7 +31,7 @@ from confman_tui.session.running.capacity_search import run_capacity_search
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_sweep
 from confman_tui.session.session import STOP_WITHIN_S, Session
-from confman_tui.session.watch.watching import session_for
+from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.schedule import ALL
 from confman_tui.settings.options.run_parameters import NextRuns
@@ -84,6 +85,11 @@ class SessionThread:
     @property
     def result(self) -> CommandResult:
         return self._session.result if self._session is not None else CommandResult()
+
+    @property
+    def watch_page(self) -> ResultPage | None:
+        """The result of a watch that has been closed; None in any other session."""
+        return self._session.final_page if isinstance(self._session, WatchSession) else None
 
     def conclude(self, findings: Sequence[Finding]) -> CommandResult:
         """Add what the front end has found, save the command's findings, and return the final result. How a dashboard
