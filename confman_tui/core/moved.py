@@ -703,6 +703,8 @@ tui.charts.lanes: UNPROBED_GLYPH>NO_WRITES_SENT_GLYPH UNPROBED_TEXT>NO_WRITES_SE
 tui.charts.latency_classes > tui.state.latency_buckets: LatencyClasses>LatencyBuckets together>sum_buckets
 tui.charts.marks: keep_apart>resolve_label_overlaps
 tui.charts.palette: MENDED_GLYPH>FAULT_UNDONE_GLYPH
+tui.charts.plot_rows: title_row>tui.charts.legend.title_rows one_cell_each>tui.text.clean
+  LINE_GLYPH>tui.charts.legend.LINE_GLYPH
 tui.charts.reads_lane > tui.charts.lanes
 tui.charts.renderer > tui.charts.rendering.renderer: NICE>NICE_INCREMENT
 tui.charts.renderer_client > tui.charts.rendering.renderer_client: MODULE>RENDERER_MODULE Answer>OnDrawn
@@ -800,9 +802,11 @@ tui.widgets.card_metrics > tui.widgets.cards: LATELY_S>DURATIONS_WINDOW_S NEWS_S
 tui.widgets.cards: LEAST_SPARK>MIN_SPARKLINE_WIDTH KEEP_UNDONE_S>UNDONE_FAULT_DISPLAY_S HEAD_WIDTH>HEADING_WIDTH
 tui.widgets.change > tui.widgets.row_fields: change_words>format_change MOST>MAX_SHOWN_PERCENT
   change_of>throughput_change_of
+tui.widgets.elections_pane > tui.widgets.verdict_line: ElectionsPane>VerdictLine
 tui.widgets.graph > tui.widgets.graphs.graph: Graph>ResultGraph GraphWidget>ResultGraph
 tui.widgets.graph_base > tui.widgets.graphs.base: PictureWidget>ChartWidget
 tui.widgets.keybar: packed>pack_rows
+tui.widgets.last_run > tui.widgets.verdict_line: LastRun>VerdictLine
 tui.widgets.live_histogram > tui.widgets.graphs.graph
 tui.widgets.log_pane: lines_of>entry_or_card_lines
 tui.widgets.offline: stands>is_offline

@@ -103,7 +103,10 @@ class BaseApp(CrashRecordingApp):
             # first, so that it is selected, and visible in a table that scrolls
             catalogue.insert(0, replace(self.options.workload, key=self.shown_key("workload")))
         state = initial_state(catalogue)
-        state.keymap, state.launches = self.options.keymap, self.options.launches
+        state.keymap = self.options.keymap
+        state.launches = self.options.launches
+        state.verbose = self.options.verbose
+        state.downtime_limit_s = self.options.max_unavailable_s
         state.command = self.options.command
         state.watch_summary = WatchSummary() if self.options.read_only else None
         state.drill_row.scenario = replace(state.drill_row.scenario, key=self.shown_key("drill"))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from rich.cells import cell_len
 from textual.content import Content
 
 from confman_tui.checks.client_stall import worst_stall
@@ -14,7 +15,7 @@ from confman_tui.results.timeline.run_timeline import stalled_writes_text
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.node_names import name_of
-from confman_tui.tui.text import Part, clean, fit, wrap, wrap_pieces
+from confman_tui.tui.text import Part, clean, fit, pad, wrap, wrap_pieces
 
 STEPS = tuple((word, glyph, field) for (field, word), glyph in zip(election_text.CHARTED_PHASES, "░▒▓█▃", strict=True))
 """For each step: its name, the glyph that fills the bar up to the step, and its field of `Election`."""
@@ -210,11 +211,11 @@ def bars_on_common_scale(
     whole = max((election_duration_s(election) for _, election in labelled_elections), default=0.0)
     if whole <= 0:
         return []
-    left = min(max(len(name) for name, _ in labelled_elections), width // 3)
+    left = max(cell_len(clean(name)) for name, _ in labelled_elections)
     lines = [Content.assemble(("Elections, on one time scale", f"bold {look.accent}"))]
     for name, election in labelled_elections:
         drawn = steps_bar(election, max(width - left - 12, 10), look, full_bar_s=whole)
         seconds = f" {numbers.short_seconds(election_duration_s(election))}"
-        lines.append(Content.assemble((fit(clean(name), left).ljust(left + 2), look.text), drawn, seconds))
+        lines.append(Content.assemble((pad(clean(name), left + 2), look.text), drawn, seconds))
     keys = "  ".join(f"{glyph} {word}" for word, glyph, _ in STEPS)
     return [*lines, *(Content.assemble((part, look.dim)) for part in wrap(keys, width, 3))]

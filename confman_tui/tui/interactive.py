@@ -94,6 +94,8 @@ def _make_app(
             trial_s=settings.step_s if resolved.origins["step"].rank else CAPACITY_TRIAL_S,
             sweep_sizes=settings.entries,
             checks_reads=settings.check_reads != "off" if settings.check_reads else settings.command == DRILL,
+            verbose=settings.verbose,
+            max_unavailable_s=settings.max_unavailable_s,
             read_only=settings.command == WATCH,
             ends_after_s=settings.watch_s,
             command=command,
@@ -113,7 +115,8 @@ def run_dashboard(
     app = _make_app(resolved, session, plan_experiment, plan_hunt)
     from confman_tui.tui.run_app import print_exit_reasons, print_summary, run_and_report
 
-    restore, tui_closed = terminal_restorer(), False
+    restore = terminal_restorer()
+    tui_closed = False
 
     def before_forced_exit() -> None:
         session.abandon(DEMO_SHUTDOWN_TIMEOUT_S / 2)
@@ -142,7 +145,7 @@ def run_dashboard(
             if not ended:
                 session.abandon(DEMO_SHUTDOWN_TIMEOUT_S)
     result = session.conclude([*app.findings(), *_findings_on_the_session(session, has_ended=ended)])
-    print_summary(app, result)
+    print_summary(app, result, session.watch_page)
     print_result()
     _print_how_the_session_ended(app, session, has_ended=ended)
     print_exit_reasons(result.verdict)

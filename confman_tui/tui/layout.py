@@ -9,7 +9,7 @@ from math import ceil
 from confman_tui.tui.charts.stack import MIN_GRAPH_ROWS
 
 MIN_WIDTH, MIN_HEIGHT = 60, 20
-"""Below this size only the header, the timeline and the running scenario's row are shown."""
+"""Below this size only the header, the timeline, the verdict and the running scenario's row are shown."""
 
 SIDE_BY_SIDE_WIDTH = 110
 """From this width on, the event log is beside the scenario table."""
@@ -21,6 +21,8 @@ SIDE_COLUMN_SHARE, WATCH_COLUMN_SHARE, TABLE_SHARE = (0.38, 64, 96), (0.28, 48, 
 FULL_CARD_WIDTH = 26
 LINE_CARD_WIDTH = 52
 CHIP_CARD_WIDTH = 19
+USUAL_NAME_WIDTH = 6
+"""The cards' widths are for names of this many cells, and grow with longer names."""
 MIN_LOG_ROWS, PREFERRED_LOG_ROWS = 4, 6
 """Heights of the event log, border included."""
 MIN_TABLE_ROWS, MAX_TABLE_ROWS = 5, 10
@@ -28,7 +30,7 @@ MIN_TABLE_ROWS, MAX_TABLE_ROWS = 5, 10
 HISTOGRAM_ROWS = 11
 PREFERRED_GRAPH_ROWS = 13
 """The rows that the graphs keep together, before the table and the log get any."""
-GOOD_GRAPH_ROWS = 17
+GOOD_GRAPH_ROWS = 18
 """The table and the log grow beyond `PREFERRED_LOG_ROWS` only with rows that the graphs have in excess of these."""
 ROWS_FOR_THIRD_GRAPH = 27
 WATCH_GRAPH_ROWS, MAX_WATCH_GRAPHS = 4, 5
@@ -50,6 +52,8 @@ class Contents:
     """What the dashboard has to show. Nothing here changes with a run, so that no pane moves."""
 
     nodes: int
+    name_width: int = 0
+    """The cells of the longest node name."""
     reads_lane: bool = False
     node_metrics: bool = False
     thresholds: bool = False
@@ -77,9 +81,8 @@ class LayoutPlan:
     graphs: int = 0
     graph_count: int = 0
     """How many graphs are shown at once."""
-    last_run: int = 0
+    verdict: int = 0
     thresholds: int = 0
-    elections: int = 0
     table: int = 0
     """Rows of the scenario table; if 0, only the running scenario is shown, in `running_row` rows."""
     running_row: int = 0
@@ -104,7 +107,7 @@ class LayoutPlan:
     @property
     def rows(self) -> int:
         """The rows that all panes take together."""
-        lines = self.last_run + self.thresholds + self.elections + self.running_row + self.last_event
+        lines = self.verdict + self.thresholds + self.running_row + self.last_event
         below = 0 if self.side_column else self.table_and_log_rows
         return self.header + self.cards + self.timeline + self.graphs + lines + below + self.key_bar
 
@@ -134,7 +137,7 @@ def plan_layout(width: int, height: int, contents: Contents) -> LayoutPlan:
 
 
 def _fixed_panes(width: int, height: int, nodes: int, contents: Contents) -> LayoutPlan:
-    style, columns, card_lines = _card_layout(width, height, nodes)
+    style, columns, card_lines = _card_layout(width, height, contents)
     if contents.node_metrics and width >= CARD_METRICS_MIN_WIDTH and columns == nodes and height >= 34:
         card_lines += 1
     framed = height >= 24
@@ -149,16 +152,15 @@ def _fixed_panes(width: int, height: int, nodes: int, contents: Contents) -> Lay
         card_columns=columns,
         card_lines=card_lines,
         thresholds=int(contents.thresholds),
-        elections=1,
+        verdict=1,
     )
 
 
 def _with_table_and_log(plan: LayoutPlan, width: int, height: int, contents: Contents) -> LayoutPlan:
     """Add the table and the log: beside the timeline, below it side by side, or one below the other."""
-    plan = replace(plan, last_run=int(not contents.read_only))
     left = height - plan.rows
     if width >= SIDE_COLUMN_MIN_WIDTH:
-        rows = left + plan.timeline + plan.thresholds + plan.elections
+        rows = left + plan.timeline + plan.thresholds + plan.verdict
         table = 0 if contents.read_only else min(MAX_TABLE_ROWS, rows - PREFERRED_LOG_ROWS)
         histogram = HISTOGRAM_ROWS if table and rows - table >= 2 * HISTOGRAM_ROWS else 0
         column = _width_by_share(width, WATCH_COLUMN_SHARE if contents.read_only else SIDE_COLUMN_SHARE)
@@ -179,16 +181,18 @@ def _width_by_share(width: int, share: tuple[float, int, int]) -> int:
 
 def _compact(plan: LayoutPlan, width: int, height: int, nodes: int, contents: Contents) -> LayoutPlan:
     """Replace the table and the log by single lines, and give up further rows until two graphs fit, or all panes do."""
-    plan = replace(plan, running_row=0 if contents.read_only else 2, last_event=1)
+    plan = replace(plan, running_row=0 if contents.read_only else 1, last_event=1)
     if height - plan.rows < PREFERRED_GRAPH_ROWS - 2 and not contents.members:
-        columns = max(1, _balanced_columns(nodes, width // CHIP_CARD_WIDTH))
+        columns = max(1, _balanced_columns(nodes, width // _card_width(CHIP_CARD_WIDTH, contents)))
         if (rows := ceil(nodes / columns)) < plan.cards:
             plan = replace(plan, cards=rows, card_style=CardStyle.CHIP, card_columns=columns, card_lines=1)
     if height - plan.rows < PREFERRED_GRAPH_ROWS - 2:
         plan = replace(plan, timeline=plan.timeline - 1, term_lane=False)
-    if contents.members and plan.rows - plan.elections - plan.last_event > height:
+    if contents.members and plan.rows - plan.verdict - plan.last_event > height:
         plan = replace(plan, timeline=0)
-    for pane in ("elections", "last_event", "cards", "timeline"):
+    # a watch has no verdict, and needs its members most
+    giving_way = ("verdict", "last_event") if contents.read_only else ("last_event",)
+    for pane in (*giving_way, "cards", "timeline"):
         plan = replace(plan, **{pane: max(getattr(plan, pane) - max(plan.rows - height, 0), 0)})
     return plan
 
@@ -200,17 +204,22 @@ def with_table(base: LayoutPlan) -> LayoutPlan:
     return replace(base, graphs=0, graph_count=0, table=rows, log=log, running_row=0, last_event=0)
 
 
-def _card_layout(width: int, height: int, nodes: int) -> tuple[CardStyle, int, int]:
+def _card_width(usual_width: int, contents: Contents) -> int:
+    return usual_width + max(contents.name_width - USUAL_NAME_WIDTH, 0)
+
+
+def _card_layout(width: int, height: int, contents: Contents) -> tuple[CardStyle, int, int]:
     """Return the node cards' (style, number of columns, rows per card)."""
-    columns = _balanced_columns(nodes, width // FULL_CARD_WIDTH)
+    nodes = max(1, contents.nodes)
+    columns = _balanced_columns(nodes, width // _card_width(FULL_CARD_WIDTH, contents))
     lines = 5 if height >= 48 else 4
     even = nodes > 3 or columns == nodes
     if columns and even and height >= 34 and ceil(nodes / columns) * lines <= max(lines, height // 5):
         return CardStyle.FULL, columns, lines
-    columns = max(1, _balanced_columns(nodes, width // LINE_CARD_WIDTH))
+    columns = max(1, _balanced_columns(nodes, width // _card_width(LINE_CARD_WIDTH, contents)))
     if ceil(nodes / columns) <= max(3, height // 8):
         return CardStyle.LINE, columns, 1
-    return CardStyle.CHIP, max(1, _balanced_columns(nodes, width // CHIP_CARD_WIDTH)), 1
+    return CardStyle.CHIP, max(1, _balanced_columns(nodes, width // _card_width(CHIP_CARD_WIDTH, contents))), 1
 
 
 def _balanced_columns(nodes: int, max_columns: int) -> int:
@@ -225,4 +234,6 @@ def _tiny_plan(height: int, nodes: int, read_only: bool) -> LayoutPlan:
     left = height - header - timeline
     lines = min(1 if read_only else 2, left)
     plan = LayoutPlan(header, int(left > lines), timeline)
-    return replace(plan, last_event=lines) if read_only else replace(plan, running_row=lines)
+    if read_only:
+        return replace(plan, last_event=lines)
+    return replace(plan, verdict=min(lines, 1), running_row=max(lines - 1, 0))

@@ -6,6 +6,7 @@ import sys
 import traceback
 
 from confman_tui.core.streams import try_print
+from confman_tui.presentation.page import ResultPage
 from confman_tui.results.command import CommandResult
 from confman_tui.results.verdict import Verdict
 from confman_tui.tui.app import ConfmanApp
@@ -28,13 +29,14 @@ def run_and_report(app: ConfmanApp) -> None:
         sys.stderr.write(f"confman-tui: internal error in the dashboard: {reason}\n")
 
 
-def print_summary(app: ConfmanApp, result: CommandResult) -> None:
-    """Print the result of a session that has ended, and what went wrong in ending it."""
+def print_summary(app: ConfmanApp, result: CommandResult, watch_page: ResultPage | None = None) -> None:
+    """Print the result of a session that has ended, and what went wrong in ending it. ``watch_page`` is the result of
+    a watch that was closed in order."""
     if app.state.command:
         app.shutdown_problems.clear()  # the command prints them, and its result
-    elif summary := app.summary(result):
+    elif summary := app.summary(result, watch_page):
         try_print(summary)
-    if message := app.exit_message():
+    if message := app.exit_message(has_verdict=watch_page is not None):
         try_print(f"confman-tui: {message}")
     if app.skipped_cleanup:
         sys.stderr.write(f"confman-tui: left at once; {clean(app.skipped_cleanup, 1000)}\n")

@@ -15,6 +15,8 @@ from confman_tui.settings.options.load import CAPACITY_TRIAL_S
 from confman_tui.settings.scenarios import Scenario
 
 QUIT_TIMEOUT_S = 5.0
+USUAL_TIER = "small"
+"""The default of ``--tier``, which the TUI does not name."""
 PlanExperiment = Callable[[Mapping[str, str]], ExperimentPlan]
 """Takes the experiment form's texts by field name. Raises UsageError."""
 PlanHunt = Callable[[Mapping[str, str]], HuntPlan]
@@ -42,6 +44,10 @@ class UiOptions:
     max_rate: float | None = None
     trial_s: float = CAPACITY_TRIAL_S
     """``thresholds``, ``max_rate`` (req/s) and ``trial_s`` (seconds per trial) are the capacity search's defaults."""
+    verbose: bool = False
+    """Whether usual states and this program's own diagnostics are shown too."""
+    max_unavailable_s: float | None = None
+    """The write downtime that a round of a drill may have."""
     checks_reads: bool = False
     """Whether runs check reads, and so need a lane for them."""
     read_only: bool = False

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import unicodedata
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import TypeVar
 
@@ -23,6 +23,8 @@ T = TypeVar("T")
 
 _LINE_BREAK_POINT = re.compile(r"(?<!\bterm) (?!(?:s|ms|%|KB|MB)\b)")
 """Where a line may be broken: neither between ``term`` and its number nor between a number and its unit."""
+
+_COMMAND_OR_WORD = re.compile(rf"(?:`[^`]*`|(?!{_LINE_BREAK_POINT.pattern}).)+")
 
 _SPACES = {"\n", "\r", "\t", "\v", "\f", "\u2028", "\u2029", "\u0085"}
 
@@ -75,13 +77,35 @@ def fit(text: str, width: int) -> str:
     return set_cell_size(text, width - 1).rstrip() + ELLIPSIS
 
 
+def keep_end(text: str, width: int) -> str:
+    """Cut the start of ``text`` so that it has at most ``width`` cells; nodes' names differ most at their ends."""
+    if cell_len(text) <= width:
+        return text
+    while text and cell_len(text) >= width:
+        text = text[1:]
+    return ELLIPSIS + text
+
+
+def pad(text: str, width: int) -> str:
+    """Fill ``text`` with blanks to at least ``width`` cells."""
+    return text + " " * (width - cell_len(text))
+
+
+def _unbreakable_pieces(text: str, width: int) -> list[str]:
+    """Split ``text`` into words. A command in backticks is one piece if a line has room for it."""
+    pieces = []
+    for piece in _COMMAND_OR_WORD.findall(text):
+        pieces += [piece] if cell_len(piece) <= width else _LINE_BREAK_POINT.split(piece)
+    return pieces
+
+
 def wrap(text: str, width: int, max_lines: int) -> list[str]:
     """Wrap ``text`` between words into at most ``max_lines`` lines, with an ellipsis where it is cut."""
     if width < 2 or max_lines < 1:
         return []
     lines: list[str] = []
     line = ""
-    words = _LINE_BREAK_POINT.split(text)
+    words = _unbreakable_pieces(text, width)
     for index, word in enumerate(words):
         candidate = f"{line} {word}" if line else word
         if cell_len(candidate) <= width:
@@ -134,43 +158,39 @@ class Part:
     """A shorter text that is tried before the piece is dropped."""
     short_rank: int | None = None
     """The rank at which ``short`` is used; by default ``rank``."""
+    terse: tuple[str, ...] = ()
+    """Still shorter texts, which are tried in turn just before the pieces of this rank are dropped."""
 
-    def next_rank(self, shortened: bool) -> int:
-        """Return the rank at which this piece is next shortened or, if already ``shortened``, dropped."""
-        return self.rank if shortened or not self.short or self.short_rank is None else self.short_rank
+    @property
+    def next_rank(self) -> float:
+        """The rank at which this piece is next shortened or dropped."""
+        if self.short:
+            return self.rank if self.short_rank is None else self.short_rank
+        return self.rank + 0.5 if self.terse else self.rank
+
+    def shortened(self) -> Part:
+        """Return the piece with its next shorter text, which is empty if there is none."""
+        if self.short:
+            return replace(self, text=self.short, short=None)
+        return replace(self, text=next(iter(self.terse), ""), terse=self.terse[1:])
 
 
 def fit_line(width: int, left: Sequence[Part], right: Sequence[Part] = (), gap: str = GAP) -> Content:
     """Lay out ``left`` and ``right`` in one line, shortening and then dropping the highest ranks until it fits."""
-    pieces = [(part, side, False) for side, parts in enumerate((left, right)) for part in parts if part.text]
-    while pieces and _needed_width(pieces, gap) > width:
-        index = max(range(len(pieces)), key=lambda at: (pieces[at][0].next_rank(pieces[at][2]), at))
-        part, side, shortened = pieces[index]
-        if part.short and not shortened:
-            pieces[index] = (part, side, True)
-        else:
-            del pieces[index]
+    parts = [*left, *right]
+    while cell_len(gap.join(part.text for part in parts if part.text)) > max(width, 0):
+        _, index = max((part.next_rank, index) for index, part in enumerate(parts) if part.text)
+        parts[index] = parts[index].shortened()
+    start = _joined(parts[: len(left)], gap)
+    end = _joined(parts[len(left) :], gap)
+    if not end:
+        return start
+    return Content.assemble(start, " " * (width - start.cell_length - end.cell_length), end)
+
+
+def _joined(parts: Sequence[Part], gap: str) -> Content:
     spans: list[str | tuple[str, str]] = []
-    used = 0
-    for side in (0, 1):
-        chosen = [(_part_text(part, shortened), part.style) for part, at, shortened in pieces if at == side]
-        if side and chosen:
-            space = width - used - sum(cell_len(text) for text, _ in chosen) - len(gap) * (len(chosen) - 1)
-            spans.append(" " * max(0, space))
-        for index, (text, style) in enumerate(chosen):
-            if index:
-                spans.append(gap)
-                used += len(gap)
-            spans.append((text, style))
-            used += cell_len(text)
-    return Content.assemble(*spans)
-
-
-def _needed_width(pieces: Sequence[tuple[Part, int, bool]], gap: str) -> int:
-    """Return the width in cells of these (part, side, is shortened) pieces, joined by ``gap``."""
-    texts = [_part_text(part, shortened) for part, _, shortened in pieces]
-    return sum(cell_len(text) for text in texts) + len(gap) * max(0, len(texts) - 1)
-
-
-def _part_text(part: Part, shortened: bool) -> str:
-    return part.short or "" if shortened else part.text
+    for part in parts:
+        if part.text:
+            spans += gap, (part.text, part.style)
+    return Content.assemble(*spans[1:])

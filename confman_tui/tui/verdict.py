@@ -2,9 +2,17 @@
 
 from __future__ import annotations
 
-from confman_tui.presentation.page import Badge, Headline, HeadlineTopic
+from confman_tui.presentation.page import Badge, Headline, HeadlineTopic, Tile
+from confman_tui.results.number import format_number
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import Part, clean
+
+LOST_WRITES_RANK = -1
+"""The rank of the lost writes in a line, which outlast even the verdict's reason."""
+DETAIL_RANK = HeadlineTopic.OTHER + 1
+"""The rank at which a phrase gives up its details."""
+LOST_TILE = "lost"
+_TERSE_NAMES = {"write downtime": "downtime", "client stall": "stall"}
 
 
 def verdict_style(badge: Badge, look: ThemeStyles) -> str:
@@ -12,14 +20,30 @@ def verdict_style(badge: Badge, look: ThemeStyles) -> str:
 
 
 def verdict_parts(head: Headline, name: str, look: ThemeStyles) -> list[Part]:
-    """Return the verdict and the phrases as parts of a line. A narrow line drops phrases by their topic."""
-    badge = head.badge
-    long, short = (clean(" ".join(filter(None, (badge.glyph, name, text)))) for text in (badge.text, badge.short_text))
-    phrases = (
-        Part(clean(one.text), look.text, one.topic, clean(one.short or one.text), HeadlineTopic.OTHER + 1)
-        for one in head.phrases
-    )
-    return [
-        Part(long, verdict_style(badge, look), 0, short if badge.short_text else "", HeadlineTopic.LOST_WRITES + 1),
-        *phrases,
-    ]
+    """Return the verdict and the phrases as parts of a line. A narrow line drops phrases by their topic, but never the
+    lost writes."""
+    tiles = {tile.phrase.text: tile for tile in head.tiles if tile.phrase is not None}
+    parts = [_badge_part(head.badge, name, look)]
+    for phrase in head.phrases:
+        tile = tiles.get(phrase.text)
+        is_lost = tile is not None and tile.name == LOST_TILE
+        rank = LOST_WRITES_RANK if is_lost else phrase.topic
+        terse = () if tile is None else _terse_texts(tile)
+        parts.append(Part(clean(phrase.text), look.text, rank, clean(phrase.short), DETAIL_RANK, terse))
+    return parts
+
+
+def _badge_part(badge: Badge, name: str, look: ThemeStyles) -> Part:
+    def headed(*words: str) -> str:
+        return clean(" ".join(filter(None, (badge.glyph, *words))))
+
+    short = headed(name, badge.short_text) if badge.short_text else ""
+    terse = (headed(badge.short_text or badge.text), headed(badge.state), headed())
+    return Part(headed(name, badge.text), verdict_style(badge, look), 0, short, HeadlineTopic.LOST_WRITES + 1, terse)
+
+
+def _terse_texts(tile: Tile) -> tuple[str, ...]:
+    name = _TERSE_NAMES.get(tile.name)
+    if name is None:
+        return ()
+    return (f"{name} {format_number(tile.number, with_margin=False)}",)

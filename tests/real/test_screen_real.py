@@ -58,7 +58,7 @@ async def test_an_election_is_seen_on_cards_and_timeline(young_cluster, tmp_path
             await seen(lambda: leaders_shown(app) == {after}, f"{after} on its card as the leader")
             timeline = app.dashboard.timeline
             await seen(lambda: "1 leader change" in text_of(app, timeline), "the change on the timeline")
-            await seen(lambda: "max write downtime" in text_of(app, timeline), "how long on the timeline")
+            await seen(lambda: "write downtime" in text_of(app, app.dashboard.verdict), "how long it took")
             await asyncio.to_thread(young_cluster.restart, before)
             await asyncio.to_thread(young_cluster.wait_agreed)
             await pilot.press("s")

@@ -13,7 +13,7 @@ from confman_tui.systems import CONFMAN, ETCD
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state import updates
 from confman_tui.tui.state.ui_state import initial_state
-from confman_tui.tui.widgets.last_run import batch_parts
+from confman_tui.tui.widgets.verdict_line import batch_parts
 from confman_tui.workloads.compatibility import unsupported_scenarios
 from tests.support import screen_story
 from tests.support.screen import open_screen

@@ -19,7 +19,7 @@ def panes(board):
     every = (
         dashboard.header, *dashboard.cards.children, dashboard.timeline,
         dashboard.table, dashboard.log_pane, dashboard.running_row, dashboard.last_event, dashboard.key_bar,
-        dashboard.offline, dashboard.histogram, dashboard.elections,
+        dashboard.offline, dashboard.histogram, dashboard.verdict,
     )  # fmt: skip
     return {str(pane.id or f"card{index}"): pane for index, pane in enumerate(every) if shown(pane)}
 

@@ -195,7 +195,7 @@ async def test_a_large_screen_has_the_last_election_and_a_histogram(tmp_path):
         assert "■ last 15 s" in text
         stall = replace(measured(), fault=None, origin=T + 70, new_leader=NODES[1], old_leader=NODES[1], term_before=7)
         await board.emit(ElectionMeasured(stall))
-        pane = board.lines()[board.app.dashboard.elections.region.y]
+        pane = board.lines()[board.app.dashboard.verdict.region.y]
         assert "kill :6100" in pane
         assert ":6200 lost" not in pane, "nobody was elected"
         await board.pilot.resize_terminal(120, 40)
@@ -219,14 +219,14 @@ async def test_the_panes_of_a_large_screen_are_only_drawn_after_a_change(tmp_pat
 
         board.app.renderer.request = note  # type: ignore[method-assign]
         built = 0
-        build = board.app.dashboard.elections.build_lines
+        build = board.app.dashboard.verdict.build_lines
 
         def count(*arguments):
             nonlocal built
             built += 1
             return build(*arguments)  # type: ignore[arg-type]
 
-        board.app.dashboard.elections.build_lines = count  # type: ignore[method-assign, assignment]
+        board.app.dashboard.verdict.build_lines = count  # type: ignore[method-assign, assignment]
         board.clock.now += 0.5
         await board.drawn()
         assert histogram._key not in asked

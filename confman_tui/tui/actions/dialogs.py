@@ -13,11 +13,12 @@ from confman_tui.settings import Settings
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.availability import why_unavailable
+from confman_tui.tui.keys.search import match_score
 from confman_tui.tui.keys.table import RUN_ACTION_PREFIX, Action
 from confman_tui.tui.screens.choice import TierDialog
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.forms import OverridesDialog
-from confman_tui.tui.screens.help import HelpDialog
+from confman_tui.tui.screens.help import HelpDialog, first_steps_of
 from confman_tui.tui.screens.members import MembersDialog
 from confman_tui.tui.screens.rounds import RoundsDialog
 from confman_tui.tui.screens.series_curves import SeriesDialog
@@ -70,12 +71,18 @@ class DialogActions(BaseApp):
         if row.start_event is None:
             self.toast(f"{scenario} has not run yet; {row.scenario.key} starts it.")
             return
-        self.push_screen(DetailsDialog(row, self.state.names, self.renderer))
+        self.push_screen(DetailsDialog(row, self.state.names, self.renderer, verbose=self.options.verbose))
 
     def action_help(self) -> None:
         unavailable = {action.id for action in self.KEY_TABLE.actions if self.why_unavailable(action.id)}
         self.push_screen(
-            HelpDialog(self.shown_key, self.KEY_TABLE, unavailable=unavailable, unsupported=self.state.unsupported)
+            HelpDialog(
+                self.shown_key,
+                self.KEY_TABLE,
+                unavailable=unavailable,
+                unsupported=self.state.unsupported,
+                first_steps=first_steps_of(self.state),
+            )
         )
 
     def why_unavailable(self, action: str) -> str | None:
@@ -118,9 +125,15 @@ class CommandPaletteProvider(Provider):
             yield DiscoveryHit(shown, run, text=action.help, help=self._help_text(action, obstacle))
 
     async def search(self, query: str) -> Hits:
+        """Yield the actions that the query's words name or, if there are none, those that have its letters."""
         matcher = self.matcher(query)
-        for action, obstacle in self._actions_and_obstacles():
-            if (score := matcher.match(action.help)) > 0:
-                shown = self._greyed_out(action) if obstacle else matcher.highlight(action.help)
+        actions = self._actions_and_obstacles()
+        scores = [match_score(query, action) for action, _ in actions]
+        if not any(scores):
+            scores = [matcher.match(action.help) for action, _ in actions]
+        for place, ((action, obstacle), score) in enumerate(zip(actions, scores, strict=True)):
+            if score > 0:
+                shown = self._greyed_out(action) if obstacle else Content(action.help)
                 run = partial(self.app.run_action, action.command)
-                yield Hit(score, shown, run, text=action.help, help=self._help_text(action, obstacle))
+                tie_break = place / 1000
+                yield Hit(score - tie_break, shown, run, text=action.help, help=self._help_text(action, obstacle))

@@ -44,7 +44,10 @@ class HistoryActions(BaseApp):
             return
 
         async def work() -> None:
-            error_text = await run_replay_process(self, replay_command(run.id, self.options.output_dir))
+            command = replay_command(run.id, self.options.output_dir)
+            if self.options.verbose:
+                command.append("--verbose")
+            error_text = await run_replay_process(self, command)
             if error_text:
                 self.toast(error_text, "error")
 

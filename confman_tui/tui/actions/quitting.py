@@ -7,8 +7,10 @@ import sys
 from confman_tui.core.errors import EXIT_CRASH, EXIT_NO_CLUSTER, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.advice import command_line
-from confman_tui.presentation.building.command_pages import command_pages
+from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
+from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.printed_summary import brief_text
+from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
 from confman_tui.results.command import CommandResult
 from confman_tui.results.monitoring_text import monitoring_headline_text
@@ -45,20 +47,27 @@ class QuitActions(BaseApp):
         super().__init__(session, options, lag=lag)
         self.shutdown_problems: list[str] = []
 
-    def summary(self, result: CommandResult) -> str:
-        """Return what a headless run would print: every run of the session, numbered, and what happened between."""
+    def summary(self, result: CommandResult, watch_page: ResultPage | None = None) -> str:
+        """Return what a headless run would print: every run of the session, numbered, and what happened between; or
+        the verdict of a watch."""
+        terminal = terminal_of(sys.stdout) or PLAIN
+        if watch_page is not None:
+            return render_text([page.brief("") for page in led_by_verdict(result, [watch_page])], terminal)
         if not (result.results or any(finding.check for finding in result.own_findings)):
             return ""
         pages = command_pages(result, numbered=len(result.parts) > 1)
         run_id = result.id_to_show
         details_in = command_line(RUNS, "show", run_id, output_dir=self.options.output_dir) if run_id else ""
-        return brief_text(pages, details_in, terminal_of(sys.stdout) or PLAIN)
+        return brief_text(pages, details_in, terminal)
 
-    def exit_message(self) -> str:
-        """Return a line to print after the summary: the ``watch`` command's result, and shutdown problems, if any."""
-        watched, parts = self.state.watch_summary, []
-        if watched is not None:
-            parts = [monitoring_headline_text(watched, self.options.clock()), f"files in {self.options.output_dir}"]
+    def exit_message(self, *, has_verdict: bool = False) -> str:
+        """Return a line to print after the summary: where a watch's files are, what it saw unless its verdict has said
+        that, and shutdown problems, if any."""
+        parts = []
+        if (watched := self.state.watch_summary) is not None:
+            if not has_verdict:
+                parts.append(f"no verdict: {monitoring_headline_text(watched, self.options.clock())}")
+            parts.append(f"files in {self.options.output_dir}")
         return clean("; ".join([*parts, *self.shutdown_problems]), 2000)
 
     async def action_quit(self) -> None:

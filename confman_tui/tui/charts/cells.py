@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from operator import itemgetter
+
+from rich.cells import cell_len
 
 Cell = tuple[str, str]
 """A glyph and its colour role. The role ``a on b`` has the colour of ``b`` as its background."""
@@ -15,12 +18,16 @@ RULE: Cell = ("─", "rule")
 
 
 def text_cells(text: str, role: str) -> Cells:
-    return [(character, role) for character in text]
+    """Return a cell for each column of the terminal: a wide character is followed by a cell without a glyph."""
+    if cell_len(text) == len(text):
+        return [(character, role) for character in text]
+    return [(glyph, role) for character in text for glyph in (character, "")[: cell_len(character)]]
 
 
 def write_text(row: Cells, start: int, text: str, role: str) -> None:
     """Overwrite cells from ``start`` on; the text must fit."""
-    row[start : start + len(text)] = text_cells(text, role)
+    cells = text_cells(text, role)
+    row[start : start + len(cells)] = cells
 
 
 def write_label(row: Cells, columns: range, texts: Sequence[str], role: str) -> bool:
@@ -31,8 +38,21 @@ def write_label(row: Cells, columns: range, texts: Sequence[str], role: str) -> 
     return bool(text)
 
 
+def with_whole_wide_glyphs(row: Cells) -> Cells:
+    """Return the row with a blank for each half of a wide character whose other half was drawn over."""
+    if cell_len("".join(map(itemgetter(0), row))) == len(row) and all(map(itemgetter(0), row)):
+        return row
+    mended = row.copy()
+    for column, (glyph, role) in enumerate(row):
+        lost_left = not glyph and (column == 0 or cell_len(row[column - 1][0]) < 2)
+        lost_right = cell_len(glyph) == 2 and (column + 1 == len(row) or bool(row[column + 1][0]))
+        if lost_left or lost_right:
+            mended[column] = (" ", role)
+    return mended
+
+
 def drawn_over(cell: Cell, glyph: str, role: str) -> Cell:
     """Return a cell with ``glyph`` that keeps the background of ``cell``, or its colour if a bar mostly fills it."""
     under, _, background = cell[1].partition(" on ")
-    background = under if cell[0] in BAR_GLYPHS[5:] else background
+    background = under if cell[0] and cell[0] in BAR_GLYPHS[5:] else background
     return glyph, f"{role} on {background}" if background else role

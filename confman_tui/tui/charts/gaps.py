@@ -39,9 +39,11 @@ def downtimes(grid: Grid, history: History, now: float) -> Iterator[Period]:
         if any(earlier for _, _, earlier in roles.leader.between(0.0, start)):
             for blind in history.timeline.unobserved(start, end):
                 if not blind.node:
-                    yield from [(start, blind.start)] * (start < blind.start)
+                    if start < blind.start:
+                        yield start, blind.start
                     start = blind.end or end
-            yield from [(start, end)] * (start < end)
+            if start < end:
+                yield start, end
 
 
 def request_gaps(grid: Grid, requests: Sequence[RequestColumn | None], history: History, now: float) -> ColumnGaps:
@@ -92,12 +94,20 @@ def mark_gaps(row: Cells, gaps: ColumnGaps, margin: int) -> None:
                 write_label(row, columns[1:-1], [f" {reason} "], "dim")
 
 
+def _labels_with_seconds(stall: Stall) -> tuple[str, ...]:
+    return f" {stall.text} ", stall.text, f"stall {stall.seconds:.1f} s", f"stall {stall.seconds:.1f}s"
+
+
+def has_room_for_seconds(stall: Stall, columns: range) -> bool:
+    return any(len(label) <= len(columns) for label in _labels_with_seconds(stall))
+
+
 def draw_stall(rows: Sequence[Cells], stall: Stall, columns: range) -> None:
     """Shade the columns of the graphs' ``rows``, and name the stall below the first title."""
     shade(rows, columns, GAP_CELLS[GapReason.STALL])
     if len(rows) < 2:
         return
-    texts = (f" {stall.text} ", stall.text, f"stall {stall.seconds:.1f} s", f"stall {stall.seconds:.1f}s", "stall")
+    texts = (*_labels_with_seconds(stall), "stall")
     after_downtime = next((at for at in columns if not rows[1][at][1].endswith(" on downtime")), columns.stop)
     role = "warn bold on stall"
     if not write_label(rows[1], range(after_downtime, columns.stop), texts[:2], role):

@@ -22,9 +22,6 @@ from confman_tui.tui.charts.palette import CAUSE_GLYPHS, CAUSE_ROLES, member_rol
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.time_series.store import History
 
-MAX_NODE_LINES = 5
-"""The maximum number of nodes in one graph; more lines would be unreadable."""
-
 
 @dataclass(frozen=True, slots=True)
 class PlotView:

@@ -11,7 +11,7 @@ from confman_tui.cluster.health.model import ClusterHealth, Role
 from confman_tui.presentation.graphs.gap_reasons import GapReason, unpolled_periods
 from confman_tui.tui.charts.columns import ColumnValues, Grid
 from confman_tui.tui.charts.gaps import ColumnGaps, reading_gaps
-from confman_tui.tui.charts.graphs import MAX_NODE_LINES, Plot, PlotView, Series, TimePlot
+from confman_tui.tui.charts.graphs import Plot, PlotView, Series, TimePlot
 from confman_tui.tui.charts.palette import member_role
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.time_series.samples import OLD_ASSESSMENT_INTERVAL_S
@@ -24,7 +24,8 @@ class HealthPlot(TimePlot):
     """A line per node: each second's slowest health check, in milliseconds on a logarithmic axis."""
 
     def plot(self, view: PlotView) -> Plot:
-        history, grid = view.history, view.grid
+        history = view.history
+        grid = view.grid
         leader = history.timeline.roles.leader.latest_value
         lines = [
             Series(
@@ -35,7 +36,7 @@ class HealthPlot(TimePlot):
                     for since, until, took in history.slowest_polls(node, grid.start, grid.end)
                 ),
             )
-            for place, node in enumerate(history.nodes[:MAX_NODE_LINES])
+            for place, node in enumerate(history.nodes)
         ]
         return Plot("ping: health check latency · ms, log", lines=lines, log_ms=True)
 

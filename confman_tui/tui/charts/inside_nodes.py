@@ -10,7 +10,7 @@ from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.text.log_lines import LogLevel, message_of
 from confman_tui.settings.values import MB
-from confman_tui.tui.charts.graphs import MAX_NODE_LINES, Plot, PlotView, Series, TimePlot
+from confman_tui.tui.charts.graphs import Plot, PlotView, Series, TimePlot
 from confman_tui.tui.charts.palette import member_role
 from confman_tui.tui.node_names import name_of
 
@@ -59,7 +59,8 @@ class UsagePlot(TimePlot):
         self._title, self._read = title, read
 
     def plot(self, view: PlotView) -> Plot:
-        grid, nodes = view.grid, view.history.nodes[:MAX_NODE_LINES]
+        grid = view.grid
+        nodes = view.history.nodes
         periods: dict[str, list[tuple[float, float, float | None]]] = {node: [] for node in nodes}
         for start, end, usage in view.history.inside_nodes.usage(grid.start, grid.end):
             if usage.node in periods and (size := self._read(usage)) is not None:

@@ -7,19 +7,23 @@ import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from rich.cells import cell_len
+
 from confman_tui.checks.reads.finding import format_age
 from confman_tui.cluster.polling_mode import PROBE_IDLE_S
 from confman_tui.cluster.states import ALARMING_STATES, NodeState
 from confman_tui.presentation.graphs.gap_reasons import GapReason, unpolled_periods
+from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import short_seconds
 from confman_tui.settings.faults.kinds import ALL_FAULTS
-from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cells
+from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cells, text_cells
 from confman_tui.tui.charts.columns import Grid
 from confman_tui.tui.charts.gaps import GAP_CELLS
 from confman_tui.tui.charts.graphs import PlotView
 from confman_tui.tui.charts.inside_nodes import lane_marks
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS
 from confman_tui.tui.charts.ticks import LinearScale
+from confman_tui.tui.text import clean, keep_end, pad
 from confman_tui.tui.time_series.reads import ReadStore
 from confman_tui.tui.time_series.store import History
 
@@ -58,6 +62,8 @@ class Lanes:
     moves. Without that lane they take the one of the writes, but only while a stale read is in view."""
     shows_probe_writes: bool = field(default=False, init=False)
     """Whether the latest drawing has cells in which only the probe wrote."""
+    labelled_outages: list[Outage] = field(default_factory=list, init=False)
+    """The outages whose length is written in the latest drawing."""
 
     def reset_scale(self) -> None:
         self.scale.reset()
@@ -97,7 +103,9 @@ class Lanes:
         ]
 
     def _writes_lane(self, view: PlotView) -> tuple[list[str], list[str]]:
-        axis, grid, history = view.axis, view.grid, view.history
+        axis = view.axis
+        grid = view.grid
+        history = view.history
         counts = history.acks_per_cell(grid.start, grid.cell_s, grid.cells)
         current = grid.cell_at(axis.now)
         if 0 <= current < grid.cells:
@@ -115,27 +123,26 @@ class Lanes:
                 cells[cell] = " "
         _mark_probe_writes(cells, roles, view)
         self.shows_probe_writes = PROBE_GLYPH in cells
+        self.labelled_outages = []
         for outage in outages:
             length = short_seconds(outage.seconds)
             texts = (f" write downtime {length} ", f" downtime {length} ", length, f"{outage.seconds:.1f}s")
             inside = grid.cells_of(outage.start, outage.end)
             _label_cells(cells, roles, inside.start, inside.stop, texts, "downtime-label bold")
+            if min(map(len, texts)) <= len(inside):
+                self.labelled_outages.append(outage)
         return cells, roles
 
 
 def label_width(names: Mapping[str, str], width: int) -> int:
     """Return the width of the label column, including the space after it."""
-    longest = max((len(name) for name in names.values()), default=0)
-    return min(max(longest, len("writes")), max(width // 5, 6)) + 1
+    longest = max(map(cell_len, names.values()), default=0)
+    return min(max(longest, len("writes")), max(width * 2 // 5, 6)) + 1
 
 
 def fit_label(text: str, width: int) -> str:
-    """Pad or cut a label to ``width``; a long label keeps its end, which has the port."""
-    shown = "".join(character if character.isprintable() and ord(character) < 0x300 else "?" for character in text)
-    room = width - 1
-    if len(shown) > room:
-        shown = "…" + shown[len(shown) - room + 1 :]
-    return shown.ljust(width)
+    """Pad or cut a label to ``width`` cells; a long label keeps its end, which has the port."""
+    return pad(keep_end(clean(text), width - 1), width)
 
 
 def _node_lane(grid: Grid, history: History, node: str, leader: str | None) -> tuple[list[str], list[str]]:
@@ -245,7 +252,8 @@ def _label_cells(cells: list[str], roles: list[str], first: int, after: int, tex
 
 
 def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[list[str], list[str]]:
-    cells, roles = [" "] * grid.cells, ["dim"] * grid.cells
+    cells = [" "] * grid.cells
+    roles = ["dim"] * grid.cells
     spans = history.timeline.roles.term.between(
         grid.start, min(grid.end, history.timeline.roles.known_until or grid.end)
     )
@@ -260,12 +268,13 @@ def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[
         leader = history.timeline.roles.leader_of.get(term)
         texts = [f"{term}"]
         if leader is not None:
-            texts.insert(0, f"{term} ★ {fit_label(names.get(leader, leader), 25).rstrip()}")
-        for text in texts:
+            texts.insert(0, f"{term} ★ {clean(names.get(leader, leader))}")
+        for label in (text_cells(text, role) for text in texts):
             # One blank before the next term, but none at the right edge.
-            if at + len(text) < following + (index + 1 == len(spans)):
-                for offset, character in enumerate(text):
-                    cells[at + offset], roles[at + offset] = character, role
+            if at + len(label) < following + (index + 1 == len(spans)):
+                for column, (glyph, _) in enumerate(label, at):
+                    cells[column] = glyph
+                    roles[column] = role
                 break
     return cells, roles
 

@@ -96,6 +96,10 @@ _DARK_AND_LIGHT_COLORS_BY_ROLE = {
     "p50": ("#4e74d4", "#067ff6"),
     "p95": ("#5fa9ea", "#122f3c"),
     "p99": ("#e3d0fb", "#540efe"),
+    "member-5": ("#d9b36c", "#8a5a00"),
+    "member-6": ("#9aa7b0", "#6b7780"),
+    "member-7": ("#b5c94a", "#5f7000"),
+    "member-8": ("#f29e8e", "#a8432f"),
     "p99.9": ("#6d49f4", "#210361"),
     "max": ("#b34a90", "#d05aa6"),
     "bar": ("#8fa3bd", "#5b708c"),
@@ -104,6 +108,10 @@ _DARK_AND_LIGHT_COLORS_BY_ROLE = {
     "member-2": ("#b34a90", "#d05aa6"),
     "member-3": ("#93dcc8", "#3d9c83"),
     "member-4": ("#6d49f4", "#540efe"),
+    "member-5": ("#d9b36c", "#8a5a00"),
+    "member-6": ("#9aa7b0", "#6b7780"),
+    "member-7": ("#b5c94a", "#5f7000"),
+    "member-8": ("#f29e8e", "#a8432f"),
     "before": ("#7b8494", "#828a97"),
     "after": ("#56b4e9", "#0076bd"),
     "refused": ("#ff6b3d", "#9c2a00"),
@@ -141,7 +149,7 @@ def term_color(term: int | None, dark: bool = True) -> str:
 
 
 def member_role(member_index: int) -> str:
-    return f"member-{member_index % 5}"
+    return f"member-{member_index % 9}"
 
 
 def role_colors(dark: bool = True) -> dict[str, str]:

@@ -1,17 +1,17 @@
-"""Lays out one `Plot`: a line with its title and legend, the ticks of both axes, and its series for the renderer."""
+"""Lays out one `Plot`: the ticks of both axes, and its series for the renderer."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Sequence
 
-from confman_tui.tui.charts.cells import BLANK, RULE, Cells, text_cells, write_text
+from rich.cells import cell_len
+
+from confman_tui.tui.charts.cells import BLANK, Cells, text_cells, write_text
 from confman_tui.tui.charts.graphs import Plot, Series
 from confman_tui.tui.charts.rendering.spec import Layer, Point
 from confman_tui.tui.charts.ticks import LinearScale, LogScale, RowScale
-from confman_tui.tui.text import clean
 
-LINE_GLYPH = "⠒"
 _SCALE_STEPS = 20
 """An axis grows and shrinks in about this many steps."""
 
@@ -36,36 +36,6 @@ class PlotScale:
         heights = [sum(filter(None, column)) for column in stacked]
         heights += [value for one in plot.lines for value in one.values if value]
         return RowScale.linear(self._linear.fit(max([*heights, plot.min_top]), _SCALE_STEPS, now), rows)
-
-
-def title_row(plot: Plot, width: int, cursor: int | None) -> Cells:
-    """Return the title and as much of the legend as fits. The legend has the values in the column ``cursor``."""
-    row = text_cells(f"{one_cell_each(plot.title)} "[:width], "label bold")
-    entries = [_legend_entry(plot, one, cursor) for one in plot.series if one.name or _is_only_bar(plot, one)]
-    legend: Cells = []
-    for entry in [*entries, *([text_cells(f" {plot.hint} ", "dim")] if entries and plot.hint else [])]:
-        if len(row) + len(legend) + len(entry) < width:
-            legend += entry
-    return row + [RULE] * (width - len(row) - len(legend)) + legend
-
-
-def _is_only_bar(plot: Plot, series: Series) -> bool:
-    return len(plot.bars) == 1 and series is plot.bars[0]
-
-
-def _legend_entry(plot: Plot, series: Series, cursor: int | None) -> Cells:
-    glyph = series.glyph or ("■" if any(series is bar for bar in plot.bars) else LINE_GLYPH)
-    value = None if cursor is None else series.values[cursor]
-    if cursor is None and plot.legend_column is not None:
-        value = series.values[plot.legend_column]
-    reading = "" if value is None else f" {value:,.0f}" if value >= 100 else f" {value:.3g}"
-    name = f" {one_cell_each(series.name)}".rstrip()
-    entry = [(glyph, series.role), *text_cells(name, "label"), *text_cells(reading, "strong bold")]
-    return [(" ", "label"), *entry, (" ", "label")]
-
-
-def one_cell_each(text: str) -> str:
-    return "".join(letter if ord(letter) < 0x300 or letter == "★" else "?" for letter in clean(text, 100))
 
 
 def tick_rows(scale: RowScale, margin: int, width: int) -> list[Cells]:
@@ -122,9 +92,9 @@ def _failure_cells(series: Series, filled: list[int], scale: RowScale) -> Iterat
 def placeholder_rows(texts: Sequence[str], width: int, height: int) -> list[Cells]:
     """Return rows with the first of the texts that fits, centred; or with those lines of the last text that fit."""
     options = [text.split("\n") for text in texts]
-    fitting = (lines for lines in options if len(lines) <= height and max(map(len, lines)) <= width)
-    lines = next(fitting, [line for line in options[-1] if len(line) <= width][:height])
+    fitting = (lines for lines in options if len(lines) <= height and max(map(cell_len, lines)) <= width)
+    lines = next(fitting, [line for line in options[-1] if cell_len(line) <= width][:height])
     rows = [[BLANK] * width for _ in range(height)]
     for row, line in zip(rows[(height - len(lines)) // 2 :], lines, strict=False):
-        write_text(row, (width - len(line)) // 2, line.rstrip(), "label")
+        write_text(row, (width - cell_len(line)) // 2, line.rstrip(), "label")
     return rows

@@ -4,13 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 
+from rich.cells import cell_len
+
 from confman_tui.presentation.graphs.graph import AxisUnit, Graph, Line, Point, milliseconds_label, rate_label
 from confman_tui.tui.charts.cells import BLANK, Cells, write_text
+from confman_tui.tui.charts.legend import LINE_GLYPH
 from confman_tui.tui.charts.marks import MarkSpec, draw_marks
 from confman_tui.tui.charts.picture import Picture
-from confman_tui.tui.charts.plot_rows import LINE_GLYPH, axis_row, one_cell_each, tick_rows
+from confman_tui.tui.charts.plot_rows import axis_row, tick_rows
 from confman_tui.tui.charts.rendering.spec import GraphSpec, Layer
 from confman_tui.tui.charts.ticks import RowScale
+from confman_tui.tui.text import clean
 
 Y_AXIS_WIDTH = 6
 """Width of the value labels and their ticks: constant, so that the graph does not shift sideways."""
@@ -25,9 +29,9 @@ _HEAVY_LINE_ROLE = "after"
 
 def picture_of(graph: Graph, width: int, height: int) -> Picture:
     rows = max(height - 1, 1)
-    scale = _scale_of(graph, rows - bool(graph.marks and rows >= _MIN_ROWS_FOR_LABEL_ROW))
+    scale = _scale_of(graph, rows - 1 if graph.marks and rows >= _MIN_ROWS_FOR_LABEL_ROW else rows)
     names = _line_end_labels(graph, scale) if width >= MIN_WIDTH_FOR_LINE_LABELS and graph.y.log else []
-    columns = max(width - Y_AXIS_WIDTH - max((len(text) for _, text, _ in names), default=0), 1)
+    columns = max(width - Y_AXIS_WIDTH - max((cell_len(text) for _, text, _ in names), default=0), 1)
     width = max(width, Y_AXIS_WIDTH + columns)
 
     def column_of(x: float) -> int:
@@ -105,5 +109,5 @@ def _line_end_labels(graph: Graph, scale: RowScale) -> list[tuple[int, str, str]
     found, above = [], scale.rows
     for below, (value, line) in zip(range(len(ends) - 1, -1, -1), ends, strict=True):
         above = max(min(int(scale.height(value)), above - 1), below)
-        found.append((above, f" {one_cell_each(line.short_name or line.name)}", line.role))
+        found.append((above, f" {clean(line.short_name or line.name)}", line.role))
     return found

@@ -5,14 +5,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import accumulate, pairwise
+from itertools import accumulate, chain, islice, pairwise, repeat
 
 from msgspec import structs
 
 from confman_tui.presentation.graphs.gap_reasons import GapReason
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis
-from confman_tui.tui.charts.cells import BLANK, Cells, text_cells, write_text
+from confman_tui.tui.charts.cells import BLANK, Cells, text_cells
 from confman_tui.tui.charts.columns import Grid, RequestColumns
 from confman_tui.tui.charts.gaps import (
     GAP_CELLS,
@@ -25,11 +25,13 @@ from confman_tui.tui.charts.gaps import (
 )
 from confman_tui.tui.charts.graphs import PlotView, TimePlot
 from confman_tui.tui.charts.lanes import Lanes, fit_label, label_width
+from confman_tui.tui.charts.legend import title_rows
 from confman_tui.tui.charts.marks import CURSOR_LINE, FAULT_LINE, LEADER_LINE, draw_vertical_line, shade
 from confman_tui.tui.charts.picture import Picture
-from confman_tui.tui.charts.plot_rows import PlotScale, axis_row, layers_of, placeholder_rows, tick_rows, title_row
+from confman_tui.tui.charts.plot_rows import PlotScale, axis_row, layers_of, placeholder_rows, tick_rows
 from confman_tui.tui.charts.rendering.spec import GraphSpec, Layer
 from confman_tui.tui.charts.ticks import time_ticks
+from confman_tui.tui.text import clean
 from confman_tui.tui.time_series.store import History
 
 MIN_GRAPH_ROWS = 3
@@ -74,14 +76,16 @@ class TimeStack:
         )
         lanes = self.lanes.rows(view)[:height]
         rows = [text_cells(fit_label(label, margin), role) + cells for label, role, cells in lanes]
-        room, spec = height - len(rows) - 1, GraphSpec(margin + grid.cells, height, [])
-        plots, gaps_by_row = self.plots[: max(room, 0) // MIN_GRAPH_ROWS], dict[int, ColumnGaps]()
-        weights = [*_GRAPH_WEIGHTS * self.lanes.writes, *[1.0] * len(plots)][: len(plots)]
+        room = height - len(rows) - 1
+        spec = GraphSpec(margin + grid.cells, height, [])
+        plots = self.plots[: max(room, 0) // MIN_GRAPH_ROWS]
+        gaps_by_row: dict[int, ColumnGaps] = {}
+        weights = list(islice(chain(_GRAPH_WEIGHTS if self.lanes.writes else (), repeat(1.0)), len(plots)))
         for plot, plot_height in zip(plots, _share_rows(weights, room), strict=True):
             graph_rows, layers, gaps = self._graph(plot, view, margin, plot_height, cursor)
             rows += graph_rows
             gaps_by_row[len(rows) - 1] = gaps
-            spec.layers += [structs.replace(one, left=margin, bottom=height - len(rows)) for one in layers]
+            spec.layers += [structs.replace(layer, left=margin, bottom=height - len(rows)) for layer in layers]
         self.gap_reasons = {reason for gaps in gaps_by_row.values() for reason in gaps}
         marks = _Marks(view, margin, range(len(lanes), len(rows)), gaps_by_row, cursor)
         return Picture([*rows, _time_axis_row(axis, grid, margin)] if room >= 0 else rows, spec, marks.draw)
@@ -90,15 +94,17 @@ class TimeStack:
         self, graph: TimePlot, view: PlotView, margin: int, height: int, cursor: int | None
     ) -> tuple[list[Cells], list[Layer], ColumnGaps]:
         """Return a graph's rows with its title and ticks, its series, and the reasons for its empty columns."""
-        plot, width = graph.plot(view), margin + view.grid.cells
+        plot = graph.plot(view)
+        width = margin + view.grid.cells
         if plot.log_ms and height <= _MAX_ROWS_WITHOUT_BARS:
             plot = replace(plot, bars=(), lines=(*plot.bars, *plot.lines))
-        title = title_row(plot, width, cursor)
+        title = title_rows(plot, width, cursor, max(height - (MIN_GRAPH_ROWS - 1), 1))
+        rows = height - len(title)
         if not (plot.series or (plot.of_requests and any(view.requests))):
-            return [title, *placeholder_rows(graph.placeholders_for(view), width, height - 1)], [], ()
-        scale = self._scales.setdefault((graph, plot.log_ms), PlotScale()).fit(plot, height - 1, view.axis.now)
-        gaps = plot.gaps or reading_gaps(view.grid, [one.values for one in plot.series], view.axis.now)
-        return [title, *tick_rows(scale, margin, width)], list(layers_of(plot, scale, view.grid.cells)), gaps
+            return [*title, *placeholder_rows(graph.placeholders_for(view), width, rows)], [], ()
+        scale = self._scales.setdefault((graph, plot.log_ms), PlotScale()).fit(plot, rows, view.axis.now)
+        gaps = plot.gaps or reading_gaps(view.grid, [series.values for series in plot.series], view.axis.now)
+        return [*title, *tick_rows(scale, margin, width)], list(layers_of(plot, scale, view.grid.cells)), gaps
 
 
 class _Marks:
@@ -128,9 +134,9 @@ class _Marks:
         rows = picture[: self._graph_rows.stop]
         graphs = rows[self._graph_rows.start :]
         for name, columns in self._scenarios if graphs else ():
-            text = fit_label(name, len(name) + 1)
-            if graphs[1][columns.start : columns.stop][: len(text)] == [BLANK] * len(text):
-                write_text(graphs[1], columns.start, text, "dim")
+            label = text_cells(f"{clean(name)} ", "dim")
+            if graphs[1][columns.start : columns.stop][: len(label)] == [BLANK] * len(label):
+                graphs[1][columns.start : columns.start + len(label)] = label
         for columns in self._downtimes:
             shade(rows, columns, GAP_CELLS[GapReason.DOWNTIME])
         for stall, columns in self._stalls:

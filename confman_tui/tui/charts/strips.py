@@ -6,13 +6,14 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import groupby
 from operator import itemgetter
 
+from rich.cells import cell_len
 from rich.segment import Segment
 from rich.style import Style
 from textual.geometry import Region
 from textual.strip import Strip
 
 Row = Sequence[str | int]
-"""Alternates between a piece of text and its index in a list of styles. Each character is one cell wide."""
+"""Alternates between a piece of text and its index in a list of styles."""
 
 _MAX_JOINED_GAP = 6
 """Up to this many unchanged cells between two changes are rewritten, since moving the cursor costs as many bytes."""
@@ -37,9 +38,11 @@ def changed_spans(old: Row, new: Row) -> Iterator[tuple[int, int]]:
     """Yield the (start, stop) cell ranges in which two rows look different, joining ranges that are close together."""
     if old == new:
         return
-    (before, styles_before), (after, styles) = _text_and_styles(old), _text_and_styles(new)
-    if len(before) != len(after):
-        yield 0, max(len(before), len(after))
+    before, styles_before = _text_and_styles(old)
+    after, styles = _text_and_styles(new)
+    widths = cell_len(before), cell_len(after)
+    if len({len(before), len(after), *widths}) > 1:  # also with wide characters, whose index is not their column
+        yield 0, max(widths)
         return
     begin: int | None = None
     last = 0

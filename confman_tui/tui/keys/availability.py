@@ -27,6 +27,10 @@ FAULTS_NOT_ALLOWED_TEXT = (
 _TIME_ACTIONS = frozenset(("hold", "graphs", "percentiles", "zoom_in", "zoom_out", "back", "forward", "copy"))
 """The actions on the timeline and the log, which are hidden without a cluster."""
 LOAD_AND_FAULT_ACTIONS = frozenset(action.id for action in ACTIONS if action.changes_cluster)
+_ACTIONS_BESIDE_A_COMMAND = LOAD_AND_FAULT_ACTIONS | {"demo", "retry"}
+"""What a session that runs one command, such as ``drill``, does not offer."""
+_LOAD_ACTIONS = ("suite", "workload", "capacity", "drill", "sweep", "overrides", "tier", "leftovers", "put_back")
+_FAULT_ACTIONS = ("kill", "pause", "isolate", "partition", "power_cut", "fault", "revive")
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,19 +58,18 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
         return None if action == "quit" else f"Quitting; {shown_key('quit', state.keymap)} quits at once."
     if state.watch_summary is not None and action in LOAD_AND_FAULT_ACTIONS:
         return READ_ONLY_TEXT
-    if (
-        state.command
-        and action != "stop"
-        and action in (*LOAD_AND_FAULT_ACTIONS, "experiment", "hunt", "demo", "retry")
-    ):
+    if state.command and action in _ACTIONS_BESIDE_A_COMMAND:
         return f"`confman-tui {state.command}` runs nothing else; start without `{state.command}` for that."
     if action in _TIME_ACTIONS and state.is_offline:
         return "No cluster is connected."
-    load_actions = ("suite", "workload", "capacity", "drill", "sweep", "overrides", "tier", "leftovers", "put_back")
-    if action.startswith(RUN_ACTION_PREFIX) or action in load_actions:
+    if action.startswith(RUN_ACTION_PREFIX) or action in _LOAD_ACTIONS:
         return _why_load_action_unavailable(action, state)
-    if action in ("kill", "pause", "isolate", "partition", "power_cut", "fault", "revive"):
+    if action in _FAULT_ACTIONS:
         return _why_fault_action_unavailable(action, state)
+    return _why_control_unavailable(action, state) or _why_view_unavailable(action, context)
+
+
+def _why_control_unavailable(action: str, state: UiState) -> str | None:
     match action:
         case "rate_down" | "rate_up":
             return _why_rate_change_unavailable(state)
@@ -83,7 +86,8 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
             return None
         case "retry" | "demo" if state.phase is not Phase.OFFLINE:
             return "This is only available while no cluster is connected."
-    return _why_view_unavailable(action, context)
+        case _:
+            return None
 
 
 def _why_view_unavailable(action: str, context: KeyContext) -> str | None:

@@ -43,6 +43,7 @@ def replay_options(settings: Settings, run: StoredRun) -> UiOptions:
         theme=settings.theme,
         keymap=settings.keys,
         remember_theme=themes.save_chosen_theme,
+        verbose=settings.verbose,
         read_only=run.manifest.kind == WATCH,
     )
 

@@ -11,11 +11,13 @@ from functools import partial
 from rich.cells import cell_len
 
 from confman_tui.core.errors import Reason
+from confman_tui.core.text.plural import plural_s
 from confman_tui.presentation.commands.run_listing import METRIC_COLUMNS, metric_text
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import EXPERIMENT, HUNT, collapsed_steps, step_count_text, step_setting_text
 from confman_tui.results.verdict import State, label_of
 from confman_tui.tui import numbers
+from confman_tui.tui.start_options import USUAL_TIER
 from confman_tui.tui.text import clean, fit
 
 
@@ -144,10 +146,8 @@ def _run_name(row: RunRow, width: int) -> str:
         return fit(clean(row.id, 80), width)
     name = clean(row.manifest.scenario or row.manifest.kind, 60)
     if row.step_count:
-        arrow, count = "▾ " if row.is_expanded else "▸ ", f" ({row.step_count})"
-        if cell_len(arrow + name + count) > width:
-            name = name.rpartition("-")[2]  # write-10u-capacity: capacity
-        return fit(arrow + name + count, width)
+        arrow = "▾" if row.is_expanded else "▸"
+        return fit(f"{arrow} {name} ({row.step_count})", width)
     if row.series is not None and (value := step_setting_text(row.manifest, row.series)):
         name = f"{value} {name}" if row.series.kind == "sweep" else value
     return fit(("· " if row.manifest.parent else "") + name, width)
@@ -183,35 +183,37 @@ COLUMNS: tuple[RunColumn, ...] = (
 )
 COLUMNS_BY_TITLE = {column.title: column for column in COLUMNS}
 _TEXT_COLUMNS = ("label", "verdict", "scenario", "cluster")
-_MIN_WIDTHS = {"when": 11, "label": 10, "scenario": 15, "cluster": 8, "verdict": 12}
+_MIN_WIDTHS = {"when": 11, "verdict": 12}
+"""The columns that can be narrowed; a name is shown whole or not at all."""
+_MAX_TEXT_WIDTH = 80
 
 
 def columns_for(width: int, rows: Sequence[RunRow] = ()) -> list[tuple[RunColumn, int]]:
-    """Return (column, width) of the columns that fit. Text columns are narrowed first, then columns are dropped."""
+    """Return (column, width) of the columns that fit. Time and verdict are narrowed first, then columns are dropped."""
+    full = _full_widths(rows)
+    widths = {title: min(cells, _MIN_WIDTHS.get(title, cells)) for title, cells in full.items()}
+
+    def spare() -> int:
+        return width - MARKER_COLUMN_WIDTH - sum(cells + 1 for cells in widths.values())
+
+    while len(widths) > 1 and spare() < 0:
+        del widths[max(widths, key=lambda title: (COLUMNS_BY_TITLE[title].drop_priority, title != "scenario"))]
+    if "verdict" in widths:
+        widths["verdict"] = min(full["verdict"], widths["verdict"] + spare())
+    # part of a time would be useless
+    room = widths["when"] + spare()
+    widths["when"] = max([widths["when"], *(cells for cells in _TIME_FORMATS_BY_WIDTH if cells <= room)])
+    if "label" in widths:
+        widths["label"] += min(spare(), 40)
+    return [(column, widths[column.title]) for column in COLUMNS if column.title in widths]
+
+
+def _full_widths(rows: Sequence[RunRow]) -> dict[str, int]:
     widths = {column.title: column.width for column in COLUMNS}
     for title in _TEXT_COLUMNS if rows else ():
-        column = COLUMNS_BY_TITLE[title]
-        widths[title] = max(len(title) + 1, *(cell_len(column.cell_text(row, column.width)) for row in rows))
-    full = dict(widths)
-
-    def needed() -> int:
-        return MARKER_COLUMN_WIDTH + sum(cells + 1 for cells in widths.values())
-
-    if needed() > width:
-        widths.update({title: min(cells, full[title]) for title, cells in _MIN_WIDTHS.items()})
-    while len(widths) > 1 and needed() > width:
-        del widths[max(widths, key=lambda title: COLUMNS_BY_TITLE[title].drop_priority)]
-    spare = width - needed()
-    for title, cells in (*((title, full[title]) for title in _TEXT_COLUMNS), ("when", 14), ("when", full["when"])):
-        more = min(max(cells - widths.get(title, cells), 0), max(spare, 0))
-        if title == "when" and widths[title] + more < cells:
-            more = 0  # part of a time would be useless
-        if more:
-            widths[title] += more
-            spare -= more
-    if "label" in widths and spare > 0:
-        widths["label"] += min(spare, 40)
-    return [(column, widths[column.title]) for column in COLUMNS if column.title in widths]
+        cell_text = COLUMNS_BY_TITLE[title].cell_text
+        widths[title] = max(len(title) + 1, *(cell_len(cell_text(row, _MAX_TEXT_WIDTH)) for row in rows))
+    return widths
 
 
 @dataclass(frozen=True, slots=True)
@@ -283,8 +285,21 @@ def details_line(row: RunRow) -> str:
         pieces.append(f"{metric_text(run, 'downtime')} write downtime")
     if metrics.client_stall_s is not None:
         pieces.append(f"client stall {numbers.short_seconds(metrics.client_stall_s)}")
-    users = "" if run.users is None else "1 user" if run.users == 1 else f"{run.users:,} users"
-    pieces += [run.kind if run.kind != "scenario" else "", users, f"tier {run.tier}" if run.tier else ""]
+    pieces += _setup_texts(run)
+    if run.has_newer_schema:
+        pieces.insert(0, "written by a newer version of this program: what is understood is shown")
+    return clean(" · ".join([run.id, *filter(None, pieces)]), 400)
+
+
+def _setup_texts(run: Manifest) -> list[str]:
+    """Return how the run was set up, without what is usual."""
+    pieces = []
+    if run.kind != "scenario":
+        pieces.append(run.kind)
+    if run.users:
+        pieces.append(f"{run.users:,} user{plural_s(run.users)}")
+    if run.tier and run.tier != USUAL_TIER:
+        pieces.append(f"tier {run.tier}")
     if run.rate is not None:
         pieces.append(f"at {numbers.format_target_rate(run.rate)}")
     if run.duration_s is not None:
@@ -294,6 +309,4 @@ def details_line(row: RunRow) -> str:
     if run.entries_before is not None:
         pieces.append(f"{numbers.count(run.entries_before)} keys at start")
     pieces.append(f"{run.git_branch} {run.git_commit[:7]}".strip())
-    if run.has_newer_schema:
-        pieces.insert(0, "written by a newer version of this program: what is understood is shown")
-    return clean(" · ".join([run.id, *(part for part in pieces if part)]), 400)
+    return pieces

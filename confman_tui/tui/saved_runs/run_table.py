@@ -154,8 +154,7 @@ class RunTable(DataTable[Text]):
     def _header_text(self, column: RunColumn, width: int) -> Text:
         title = column.title
         if column.title == self._order.column_title:
-            arrow = _SORT_ARROW_BY_REVERSE[self._order.descending]
-            title = f"{title}{arrow}" if cell_len(title) < width else f"{title[: width - 1]}{arrow}"
+            title += _SORT_ARROW_BY_REVERSE[self._order.descending]  # in the gap, if the title fills the column
         return Text(title.ljust(width) if column.left_aligned else title.rjust(width))
 
     def _preload_near(self, row: int) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from itertools import compress
 from typing import ClassVar
 
+from rich.cells import cell_len
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Container
@@ -27,18 +28,17 @@ from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 from confman_tui.tui.widgets import offline
 from confman_tui.tui.widgets.cards import NodeCards
-from confman_tui.tui.widgets.elections_pane import ElectionsPane
 from confman_tui.tui.widgets.graphs.graph import LiveHistogram
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 from confman_tui.tui.widgets.header import Header
 from confman_tui.tui.widgets.keybar import KeyBar
-from confman_tui.tui.widgets.last_run import LastRun
 from confman_tui.tui.widgets.log_pane import EventLogPane, LastEvent
 from confman_tui.tui.widgets.members_pane import MembersPane
 from confman_tui.tui.widgets.running_row import RunningRow, running_or_last_row
 from confman_tui.tui.widgets.scenario_menu import menus
 from confman_tui.tui.widgets.scenario_table import ScenarioTable
 from confman_tui.tui.widgets.threshold_row import ThresholdRow
+from confman_tui.tui.widgets.verdict_line import VerdictLine
 
 _OFFLINE_ACTIONS = ("demo", "retry", "stop", "quit")
 
@@ -66,14 +66,16 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.timeline = ClusterTimeline(window, renderer, show_writes=not self._read_only, id="timeline")
         self.members = MembersPane(id="members")
         self.threshold_row = ThresholdRow(id="thresholds")
-        self.last_run = LastRun(id="last-run")
         self._ping = HealthPlot()
-        self.throughput, self.latency, self.heartbeats = ThroughputPlot(), LatencyPlot(self._ping), HeartbeatPlot()
+        self.throughput = ThroughputPlot()
+        self.latency = LatencyPlot(self._ping)
+        self.heartbeats = HeartbeatPlot()
         if not (state.is_replay or state.command):
             self.throughput.placeholders = menus(state, scenario_keys)
         self.latency.percentiles_key = shown_key("percentiles", state.keymap)
         self._stream_plots = stream_plots()
-        self._usage_plots, self._has_node_usage = usage_plots(), False
+        self._usage_plots = usage_plots()
+        self._has_node_usage = False
         self._has_watchers_and_leases = (False, False)
         self._health_plots = tuple(map(HealthMetricPlot, HEALTH_METRICS))
         self._reported_health_plots: tuple[HealthMetricPlot, ...] = ()
@@ -85,17 +87,15 @@ class Dashboard(ScreenUnderDialogs[None]):
         """The panel that is shown while the program has no cluster to use."""
         self.key_bar = KeyBar(id="keys")
         self.histogram = LiveHistogram(renderer, empty_text="no request yet", id="histogram")
-        self.elections = ElectionsPane(id="elections")
+        self.verdict = VerdictLine(id="verdict-line")
         self._table_and_log = Container(self.table, self.histogram, self.log_pane, id="bottom")
-        self._picture = Container(self.timeline, self.elections, self.threshold_row, id="picture")
+        self._picture = Container(self.timeline, self.verdict, self.threshold_row, id="picture")
         self._body = Container(self._picture, self._table_and_log, id="body")
         self.plan: LayoutPlan | None = None
         self._contents = Contents(0, thresholds=bool(options.thresholds), read_only=self._read_only)
         self.timeline.lanes.expects_reads = options.checks_reads and not self._read_only
         self.timeline.lanes.reads_borrow_lane = True
         self._table_rows = 0
-        self._thresholds_replace_elections = False
-        """Whether thresholds that had no row from the start borrow that of the elections, while there are none."""
         self._is_offline = False
         self._chosen_page: tuple[TimePlot, ...] | None = None
         """The page of graphs that the user chose; None for the first page."""
@@ -103,7 +103,6 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     def compose(self) -> ComposeResult:
         yield self.header
-        yield self.last_run
         yield self.cards
         yield self.members
         yield self._body
@@ -205,14 +204,12 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.post_message(self.LayoutChanged())
 
     def _apply_plan(self, layout: LayoutPlan) -> None:
-        borrowed = layout.elections * self._thresholds_replace_elections
         rows = {
-            self.last_run: layout.last_run,
             self.cards: 0 if self._contents.members else layout.cards,
             self.members: layout.cards if self._contents.members else 0,
             self.timeline: layout.timeline + layout.graphs,
-            self.elections: layout.elections - borrowed,
-            self.threshold_row: layout.thresholds + borrowed,
+            self.verdict: layout.verdict,
+            self.threshold_row: layout.thresholds,
             self.table: layout.table,
             self.histogram: layout.histogram,
             self.log_pane: layout.log,
@@ -220,7 +217,7 @@ class Dashboard(ScreenUnderDialogs[None]):
             self.running_row: layout.running_row,
             self.last_event: layout.last_event,
         }
-        rows[self._picture] = rows[self.timeline] + layout.elections + layout.thresholds
+        rows[self._picture] = rows[self.timeline] + layout.verdict + layout.thresholds
         rows[self._body] = rows[self._picture] + (0 if layout.side_column else layout.table_and_log_rows)
         if self._is_offline:
             rows = dict.fromkeys(rows, 0)
@@ -232,7 +229,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.cards.styles.grid_rows = f"{layout.card_lines}" if layout.card_lines else None
         self.timeline.set_class(layout.framed, "framed")
         self.timeline.plots = self._current_page if layout.graph_count else ()
-        self.timeline.lanes.terms, self.timeline.lanes.reads = layout.term_lane, layout.graph_count > 0
+        self.timeline.lanes.terms = layout.term_lane
+        self.timeline.lanes.reads = layout.graph_count > 0
         self._body.set_class(layout.side_column > 0, "beside")
         self._table_and_log.set_class(layout.table_width > 0, "beside")
         self._table_and_log.styles.width = layout.side_column or "1fr"
@@ -243,7 +241,7 @@ class Dashboard(ScreenUnderDialogs[None]):
     def _place_toasts(self, layout: LayoutPlan) -> None:
         """Let toasts cover old data on the left of the graphs, but neither the present nor the log."""
         self.set_class(self._body.display, "notes-left")
-        under = layout.key_bar + layout.last_event + layout.running_row + layout.elections + layout.thresholds
+        under = layout.key_bar + layout.last_event + layout.running_row + layout.verdict + layout.thresholds
         under += 0 if layout.side_column else layout.table_and_log_rows
         for rack in self.query("ToastRack"):
             rack.styles.margin = (0, 0, layout.key_bar if self._is_offline else under, 0)
@@ -256,7 +254,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.key_bar.show(key_hints)
         if self.cards.display:
             self.cards.show(frame, live.history.nodes, self.plan.card_style)
-        lines = (self.elections, self.threshold_row, self.last_run, self.running_row, self.last_event)
+        lines = (self.verdict, self.threshold_row, self.running_row, self.last_event)
         for pane in (self.members, self.table, self.log_pane, *lines):
             if pane.display:
                 pane.show(frame)
@@ -267,12 +265,14 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     def _update_contents(self, frame: Frame, live: Frame) -> None:
         """Find out what there is to show, and arrange the panes anew if that has changed."""
-        state, history = frame.state, live.history
+        state = frame.state
+        history = live.history
         members = self._contents.members
         if self._read_only and (health := state.health) is not None:
-            members, known = len(health.members), self._reported_health_plots
+            members = len(health.members)
+            known = self._reported_health_plots
             self._reported_health_plots = tuple(
-                one for one in self._health_plots if one in known or one.metric.is_reported(health)
+                plot for plot in self._health_plots if plot in known or plot.metric.is_reported(health)
             )
         if state.unsupported != self._unsupported and not (state.is_replay or state.command):
             self._unsupported = state.unsupported
@@ -287,15 +287,14 @@ class Dashboard(ScreenUnderDialogs[None]):
         self._table_rows = len(state.shown_rows)
         self._contents = Contents(
             nodes=len(history.nodes),
+            name_width=max(map(cell_len, state.names.values()), default=0),
             reads_lane=self.timeline.lanes.expects_reads,
             node_metrics=history.metrics.has_metrics,
-            thresholds=self._contents.thresholds or (state.is_replay and bool(state.thresholds)),
+            thresholds=self._contents.thresholds or bool(state.thresholds),
             read_only=self._read_only,
             members=members,
         )
-        has_no_row = bool(state.thresholds) and not self._contents.thresholds
-        self._thresholds_replace_elections = has_no_row and not (state.elections or state.ongoing_election)
-        inputs = self._contents, self._is_offline, self._plots, self.table_is_a_page, self._thresholds_replace_elections
+        inputs = self._contents, self._is_offline, self._plots, self.table_is_a_page
         if inputs != self._layout_inputs:
             self._layout_inputs = inputs
             self.update_layout(force=True)

@@ -14,7 +14,7 @@ from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.tables import run_tables as tables
-from confman_tui.presentation.tables.table import Table
+from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.formatting import count, format_target_rate, milliseconds
 from confman_tui.results.timeline.run_timeline import generator_bound_text
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
@@ -38,10 +38,11 @@ MAX_ELECTION_CARDS = 20
 class DetailsDialog(ResultDialog):
     """Shows a scenario's metrics: of the current run so far, or of the last finished run."""
 
-    def __init__(self, row: Row, names: Mapping[str, str], renderer: ChartRenderer) -> None:
+    def __init__(self, row: Row, names: Mapping[str, str], renderer: ChartRenderer, *, verbose: bool = False) -> None:
         super().__init__(renderer)
         self._row = row
         self._names = names
+        self._verbose = verbose
 
     def compose(self) -> ComposeResult:
         with Box(self._row.scenario.name, self.border_keys, wide=True, id="details-text"):
@@ -81,20 +82,24 @@ class DetailsDialog(ResultDialog):
         return []
 
     def _show_run_so_far(self) -> None:
-        row, name = self._row, partial(name_of, names=self._names)
+        row = self._row
+        name = partial(name_of, names=self._names)
         bound = row.generator_bound
         self.write("verdict", text_block((generator_bound_text(bound) if bound is not None else "", "warn")))
         used = GeneratorUseTotals()
         if row.last_sample is not None:
             used.add(row.last_sample, row.generator_sample)
         generator = tables.resource_usage_table(used.summary(), name, "Generator, last second")
+        has_diagnostics = self._verbose or bound is not None
         has_operations = row.scenario.workload.keys or row.scenario.workload.name
         self.write(
             "metrics",
             _live_counts_table(row),
             tables.live_operations_table(row.last_sample if has_operations else None),
-            tables.thresholds_table([("", one) for one in row.thresholds]),
-            replace(generator, heading=(), rows=[one[:2] for one in generator.rows]),
+            tables.thresholds_table([("", threshold) for threshold in row.thresholds]),
+            replace(generator, heading=(), rows=[cells[:2] for cells in generator.rows])
+            if has_diagnostics
+            else NO_TABLE,
         )
         self.write(
             "rest",

@@ -18,6 +18,7 @@ from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import STATE_HELP, ThemeStyles
 from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_ACTION_PREFIX, KeyTable
 from confman_tui.tui.screens.dialog import Box, Dialog
+from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import wrap
 
 _METRIC_HELP = (
@@ -46,17 +47,50 @@ _METRIC_HELP = (
     ("load generator", "▲ when this program, not the cluster, limits throughput; the run gets a warning"),
 )
 
-_FIRST_STEPS = (
+FirstSteps = tuple[tuple[str, str], ...]
+"""The keys that most people need, as (action ID, text)."""
+_BENCHMARK_STEPS: FirstSteps = (
     ("run.write-10u", "Run a load: ten users who write"),
     ("kill", "Kill the leader, and watch the election"),
     ("revive", "Restart it, and undo any other fault"),
     ("stop", "Stop the run"),
     ("details", "Open the results of the selected run"),
+    ("suite", "Run all default scenarios"),
+    ("capacity", "Find the cluster's limit"),
     ("drill", "Measure several elections in a drill"),
+    ("overrides", "Change the settings: users, rate, duration"),
+    ("history", "Open, replay or compare saved runs"),
     ("palette", "Find any command by name"),
     ("quit", "Quit, and print the summary"),
 )
-"""The actions that a newcomer needs, as (action ID, text)."""
+_WATCH_STEPS: FirstSteps = (
+    ("members", "Members, their health, and what to do"),
+    ("filter", "Open or filter the events"),
+    ("graphs", "Show the next graph"),
+    ("back", "Go back in time"),
+    ("forward", "Go forward in time"),
+    ("zoom_in", "Show less time"),
+    ("zoom_out", "Show more time"),
+    ("hold", "Freeze the view"),
+    ("history", "Open, replay or compare saved runs"),
+    ("picture", "Save a screenshot"),
+    ("palette", "Find any command by name"),
+    ("quit", "Quit, and print the verdict"),
+)
+_REPLAY_STEPS: FirstSteps = (
+    ("replay.pause", "Pause or resume"),
+    ("replay.next", "Go to the next election"),
+    ("replay.previous", "Go to the election before"),
+    ("replay.back", "Go back by 5 s"),
+    ("replay.forward", "Go forward by 5 s"),
+    ("replay.slower", "Half the speed"),
+    ("replay.faster", "Twice the speed"),
+    ("replay.tenth0", "Go to the start"),
+    ("details", "Open the results of the selected run"),
+    ("graphs", "Show the next graph"),
+    ("palette", "Find any command by name"),
+    ("quit", "Leave the replay"),
+)
 
 _PANE_KEYS = (
     ("tab", "the next pane: timeline, table, events"),
@@ -75,6 +109,12 @@ TWO_COLUMN_WIDTH = 110
 KEY_INDENT, GLOSSARY_INDENT = 11, 26
 
 
+def first_steps_of(state: UiState) -> FirstSteps:
+    if state.is_replay:
+        return _REPLAY_STEPS
+    return _BENCHMARK_STEPS if state.watch_summary is None else _WATCH_STEPS
+
+
 class HelpDialog(Dialog[None]):
     """Lists the keys of a key table, and explains metrics and node states."""
 
@@ -91,11 +131,15 @@ class HelpDialog(Dialog[None]):
         *,
         unavailable: Collection[str] = (),
         unsupported: Collection[str] = (),
+        first_steps: FirstSteps = (),
     ) -> None:
         """The actions whose IDs are ``unavailable`` are greyed out, and the ``unsupported`` scenarios are left out."""
         super().__init__()
         self._unavailable = unavailable
-        self._actions = [one for one in table.actions if one.id.removeprefix(RUN_ACTION_PREFIX) not in unsupported]
+        self._first_steps = first_steps
+        self._actions = [
+            action for action in table.actions if action.id.removeprefix(RUN_ACTION_PREFIX) not in unsupported
+        ]
         self._shown_key = shown_key
         self._table = table
 
@@ -119,9 +163,9 @@ class HelpDialog(Dialog[None]):
 
     def _key_lines(self, width: int) -> list[Content]:
         columns = _DefinitionList(self.look, width, KEY_INDENT)
-        if all(action in self._table.by_id for action, _ in _FIRST_STEPS):
+        if self._first_steps:
             columns.add_heading("Start here")
-            for action_id, text in _FIRST_STEPS:
+            for action_id, text in self._first_steps:
                 self._add_key(columns, action_id, text)
         section = ""
         for action in self._actions:

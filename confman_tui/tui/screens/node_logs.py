@@ -6,6 +6,7 @@ from bisect import bisect_right
 from collections.abc import Callable, Mapping, Sequence
 from typing import ClassVar, cast
 
+from rich.cells import cell_len
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.content import Content
@@ -59,7 +60,7 @@ class _LogLines(Lines):
         return Content.assemble(
             (start, f"bold {look.accent}" if chosen else look.dim),
             (
-                text + fit(clean(message_of(line.text), width), width - len(start) - len(text)),
+                text + fit(clean(message_of(line.text), width), width - cell_len(start + text)),
                 f"bold {style}" if chosen or line.marked else style,
             ),
         )

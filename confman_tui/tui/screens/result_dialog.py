@@ -53,16 +53,22 @@ class ResultDialog(Dialog[None]):
         self.call_after_refresh(self._update_if_changed)
 
     def _update_if_changed(self) -> None:
-        stamp = (self.content_version(), [place.size.width for place in self.query(Static)])
+        stamp = (self.content_version(), self.size.width, [place.size.width for place in self.query(Static)])
         if stamp != self._last_drawn_inputs and self.is_attached:
             self._last_drawn_inputs = stamp
             self.update_content()
 
     def write(self, id: str, *blocks: Block) -> None:
         """Show the blocks below one another in the `Static` with this id."""
-        place, look = self.query_one(f"#{id}", Static), self.look
-        width = place.content_size.width or 60
-        parts = [one(width, look) if callable(one) else table_lines(one, width, look) for one in blocks]
+        place = self.query_one(f"#{id}", Static)
+        look = self.look
+        box = place.parent if isinstance(place.parent, Box) else None
+        width = (place.content_size.width if box is None else box.scrollable_content_region.width) or 60
+        parts = [block(width, look) if callable(block) else table_lines(block, width, look) for block in blocks]
+        if box is not None:
+            # a command or a row that is too wide is not wrapped: the box scrolls sideways
+            widest = max((line.cell_length for lines in parts for line in lines), default=0)
+            place.styles.min_width = widest if widest > width else None
         place.update(Content("\n\n").join(Content("\n").join(lines) for lines in parts if lines))
 
     def draw(self, graphs: Sequence[Graph | None]) -> None:

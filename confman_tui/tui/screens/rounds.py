@@ -9,6 +9,7 @@ from typing import ClassVar
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Container
+from textual.content import Content
 from textual.widgets import Static
 
 from confman_tui.presentation.building.run_pages import drill_page
@@ -16,10 +17,13 @@ from confman_tui.presentation.graphs.of_rounds import round_graphs
 from confman_tui.presentation.tables.drill_table import recovery_table, rounds_table
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_card import bars_on_common_scale
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.result_dialog import ResultDialog, caveats_block, head_block, sections_in, text_block
+from confman_tui.tui.screens.result_dialog import ResultDialog, caveats_block, head_block, sections_in
 from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.text import Part, fit_line
+from confman_tui.tui.widgets.so_far import drill_progress_parts
 
 MAX_ROUND_GRAPHS = 10
 """Only the latest rounds get a graph: more would be too small to read."""
@@ -41,17 +45,22 @@ class RoundsDialog(ResultDialog):
 
     def content_version(self) -> object:
         """Return a value that changes when a round or the drill ends, so that the dialog is filled again."""
-        return len(self._state.drill_rounds), self._state.drill_ended
+        return len(self._state.drill_rounds), self._state.drill_ended, drill_progress_parts(self._state, self.look)
+
+    def _verdict_so_far(self, width: int, look: ThemeStyles) -> list[Content]:
+        pending = Part("lost writes: not checked yet", look.dim, 1, "lost: not checked yet", 6)
+        return [fit_line(width, [*drill_progress_parts(self._state, look), pending], gap=" · ")]
 
     def update_content(self) -> None:
         state = self._state
-        done, names = state.drill_rounds, NodeNames(state.names)
-        if any(one.rolling for one in done):
+        done = state.drill_rounds
+        names = NodeNames(state.names)
+        if any(round_.rolling for round_ in done):
             self.query_one(Box).border_title = "rolling restart"
-        conclusive = [(str(one.number), one.election) for one in done if one.judged and one.election is not None]
+        conclusive = [(str(round_.number), round_.election) for round_ in done if round_.judged and round_.election]
         bars = partial(bars_on_common_scale, conclusive)
         if state.drill_ended is None:
-            self.write("verdict", text_block((f"{len(done)} of {done[-1].total if done else 0} rounds done", "plain")))
+            self.write("verdict", self._verdict_so_far)
             self.write("rounds", rounds_table(done, names), recovery_table(done, names), bars)
             self.write("rest")
         else:

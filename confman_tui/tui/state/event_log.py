@@ -7,6 +7,8 @@ from collections import deque
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
+from confman_tui.checks.client_stall import CHECK as STALL_CHECK
+from confman_tui.checks.downtime import CHECK as DOWNTIME_CHECK
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import FactKind
 from confman_tui.results.shown_names import NodeNames
@@ -17,6 +19,8 @@ from confman_tui.session.event_text import Topic as Topic
 from confman_tui.session.events import (
     CheckEnded,
     DeferredRunDropped,
+    DrillEnded,
+    DrillRoundEnded,
     ElectionMeasured,
     Event,
     FactObserved,
@@ -24,13 +28,17 @@ from confman_tui.session.events import (
     LeftoversFound,
     Level,
     NoticeGiven,
+    ReadsJudged,
     RunDeferred,
+    ScenarioEnded,
+    SeriesEnded,
+    VerificationEnded,
     WindowClosed,
     WindowRevised,
 )
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui import numbers
-from confman_tui.tui.election_card import election_duration_s
+from confman_tui.tui.election_card import election_duration_s, headline_text
 from confman_tui.tui.election_card import election_summary_text as election_text
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean
@@ -48,6 +56,10 @@ class LogLine(EventLine):
     """Set only for a step of an election, such as a new term: the failed node's base URL, or "" if it names none."""
     source_event: FactObserved | None = None
     """The source event of a line about a node, to reword the line once the member's name is known."""
+    brief: str = ""
+    """The text without the numbers that the verdict line has; empty if it has none of them."""
+    is_routine: bool = False
+    """Whether the line only says that a check has passed."""
 
     @property
     def time_centiseconds(self) -> int:
@@ -167,7 +179,9 @@ def next_topic(topic: Topic | None) -> Topic | None:
 def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> LogLine:
     at = election.origin + election_duration_s(election)
     text = election_text(election, names, ongoing=ongoing)
-    return LogLine(at, "◔", text, Topic.CLUSTER, event_text.election_log_level(election), election, ongoing)
+    brief = headline_text(election, names, ongoing=ongoing)
+    level = event_text.election_log_level(election)
+    return LogLine(at, "◔", text, Topic.CLUSTER, level, election, ongoing, brief="" if election.stalled else brief)
 
 
 def log_line_for(
@@ -198,7 +212,32 @@ def log_line_for(
         line.level,
         election_step_node=_election_step_node(event),
         source_event=fact,
+        brief=clean(shown.resolve(_text_without_numbers(event))),
+        is_routine=isinstance(event, CheckEnded | VerificationEnded | ReadsJudged) and line.level is Level.INFO,
     )
+
+
+def _text_without_numbers(event: Event) -> str:
+    """Word an event without the numbers that the verdict line has; return "" for an event that has none of them."""
+    match event:
+        case WindowClosed(window) if window.reason is not None:
+            return f"writes resumed: {'; '.join(filter(None, (window.reason.text, window.reason.advice)))}"
+        case WindowClosed():
+            return "writes resumed"
+        case WindowRevised(is_downtime=True):
+            return "write downtime corrected, now that all its writes are reported"
+        case CheckEnded(scenario, finding) if finding.check in (DOWNTIME_CHECK, STALL_CHECK):
+            return f"{scenario}: {finding.check} {finding.status}"
+        case DrillRoundEnded(ended) if ended.judged and not ended.no_return:
+            return f"drill round {ended.number} of {ended.total} checked"
+        case ScenarioEnded(result):
+            return " · ".join(filter(None, (f"{result.name} ended", result.note)))
+        case DrillEnded():
+            return "drill ended"
+        case SeriesEnded(series) if series.capacity is not None:
+            return f"{series.title} ended"
+        case _:
+            return ""
 
 
 def deferred_run_message(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:

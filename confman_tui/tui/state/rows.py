@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter, deque
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
+from statistics import fmean
 
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import Cause, SecondSample
@@ -33,6 +34,9 @@ class Row:
     scenario: Scenario
     status: RowStatus = RowStatus.NOT_RUN
     start_event: ScenarioStarted | None = None
+    started_at: float | None = None
+    """The zero of the run's time axis: the start of its first second, or of the run until that is known."""
+    has_stale_reads: bool = False
     last_sample: SecondSample | None = None
     generator_sample: GeneratorSample | None = None
     """The load generator's CPU use and event-loop lag in the run's latest second."""
@@ -55,6 +59,8 @@ class Row:
     def start(self, event: ScenarioStarted) -> None:
         self.status = RowStatus.RUNNING
         self.start_event = event
+        self.started_at = event.at
+        self.has_stale_reads = False
         self.last_sample = None
         self.generator_sample = None
         self.result = self.verdict = None
@@ -71,6 +77,8 @@ class Row:
         self.thresholds = ()
 
     def add(self, sample: SecondSample) -> None:
+        if self.last_sample is None and self.result is None:
+            self.started_at = sample.start
         if self.last_sample is None or has_a_rate(sample):
             self.last_sample = sample
         self.requests += sample.ok + sample.failures
@@ -102,6 +110,22 @@ class Row:
             requests_per_member=Counter(self.requests_per_member),
             recent_latencies=deque(self.recent_latencies, maxlen=LIVE_HISTOGRAM_WINDOW_S),
         )
+
+    @property
+    def is_paced_by_think_time(self) -> bool:
+        """Whether the users spend most of their time in think time, so that throughput is not the cluster's limit."""
+        if self.rate is not None:
+            return False
+        if self.result is not None:
+            users = self.result.users
+            rps = self.result.outcome.rps
+        elif (sample := self.last_sample) is not None:
+            users = sample.users
+            rps = sample.ok / max(sample.end - sample.start, 1e-3)
+        else:
+            return False
+        thinking_users = rps * fmean(self.scenario.wait_s)  # Little's law
+        return thinking_users > users / 2
 
     @property
     def failures(self) -> int:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
@@ -14,6 +15,7 @@ from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import SecondSample
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult, ThresholdOutcome
+from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import (
     ConfigurationChanged,
     NoticeGiven,
@@ -68,6 +70,10 @@ class UiState:
     """The rows of the results table, by scenario name."""
     drill_row: Row = field(default_factory=lambda: Row(DRILL_SCENARIO))
     keymap: Mapping[str, str] = field(default_factory=dict)
+    verbose: bool = False
+    """Whether usual states and this program's own diagnostics are shown too."""
+    downtime_limit_s: float | None = None
+    """The write downtime that a round of a drill may have."""
     launches: bool = False
     """Whether the cluster is that of ``--launch``."""
     command: str = ""
@@ -120,6 +126,8 @@ class UiState:
     batch: Batch = field(default_factory=Batch)
     last_result: ScenarioResult | None = None
     """The last run's result, until something new runs."""
+    verdict_at: float = 0.0
+    """When the last run's result came."""
     thresholds: tuple[ThresholdOutcome, ...] = ()
     series: RunSeries | None = None
     leftovers: tuple[str, ...] = ()
@@ -207,6 +215,37 @@ class UiState:
         outcome = self.last_result.outcome
         began = row.start_event.at if row is not None and row.start_event is not None else outcome.started
         return began, outcome.ended
+
+    @property
+    def unjudged_since(self) -> float:
+        """The time from which no verdict covers what happens: the running scenario's start, or the last verdict."""
+        if (row := self.running_row) is not None and row.started_at is not None:
+            return row.started_at
+        return self.verdict_at
+
+    @property
+    def has_failed_verdict(self) -> bool:
+        """Whether what ran last has failed or is inconclusive. Nothing but a new run replaces such a verdict."""
+        if self.last_result is None:
+            return False
+        return any(
+            verdict_of(result).exit_code for result in (self.last_drill or self.last_result, *self.batch.results)
+        )
+
+    @property
+    def verdict_line_since(self) -> float:
+        """The time from which the verdict line has the numbers of what happened."""
+        later = [election.origin for election in self.elections[-1:] if election.origin >= self.unjudged_since]
+        if later and self.running_row is None:
+            return math.inf if self.has_failed_verdict else later[0]
+        span = self.last_run_span
+        return self.unjudged_since if span is None else span[0]
+
+    @property
+    def drill_is_running(self) -> bool:
+        """Whether a drill has begun and has no verdict yet, even if its load has ended."""
+        name = self.running_scenario if self.last_result is None else self.last_result.name
+        return name == DRILL_SCENARIO.name and self.drill_ended is None and self.busy
 
     @property
     def last_drill(self) -> DrillEnded | None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from confman_tui.cluster.elections import Election
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.tree import with_run
@@ -30,6 +31,7 @@ from confman_tui.session.events import (
     PhaseChanged,
     ProgressMade,
     RateChanged,
+    RegistersRead,
     RunAmended,
     RunDeferred,
     SampleRecorded,
@@ -83,10 +85,12 @@ def apply(state: UiState, event: Event, now: float) -> bool:
     if isinstance(event, HealthChanged):
         if state.watch_summary is not None:
             state.watch_summary.health.add(event.health)
-        known, state.health = state.health, event.health
+        known = state.health
+        state.health = event.health
         if known is not None and not event.news:
             return False
-        state.names = display_names([one.endpoint for one in event.health.members if one.endpoint], event.health)
+        endpoints = [member.endpoint for member in event.health.members if member.endpoint]
+        state.names = display_names(endpoints, event.health)
         if known is None:
             state.log.rename_nodes(state.names)
     if _apply_reading(state, event):
@@ -99,6 +103,8 @@ def apply(state: UiState, event: Event, now: float) -> bool:
     if line is not None:
         state.log.add(line)
     state.event_count += 1
+    if isinstance(event, ScenarioEnded):
+        state.verdict_at = max(now, event.result.outcome.ended)
     _apply_event(state, event)
     return not isinstance(event, SampleRecorded)
 
@@ -154,26 +160,45 @@ def _apply_event(state: UiState, event: Event) -> None:
         case PhaseChanged():
             _change_phase(state, event)
         case ConfigurationChanged():
-            state.config = event
-            state.names = display_names(event.nodes, state.health)
-            if state.view is None or tuple(node.node for node in state.view.nodes) != event.nodes:
-                state.view = None
+            _apply_configuration(state, event)
         case NoticeGiven(node=node) if node:
             state.crashed_nodes[node] = event
         case FaultCaused(fault):
             state.last_fault_by_node[fault.node] = fault
         case ElectionMeasured(election):
-            if state.ongoing_election is not None and state.ongoing_election.origin <= election.origin:
-                state.ongoing_election = None
-            state.elections = [known for known in state.elections if known.origin != election.origin]
-            state.elections = [*state.elections, election][-MAX_ELECTIONS:]
+            _record_election(state, election)
+        case LeftoversFound(namespaces):
+            state.leftovers = namespaces
+        case RegistersRead(first=stale_read) if stale_read is not None and state.running_row is not None:
+            state.running_row.has_stale_reads = True
+        case _:
+            _apply_result_event(state, event)
+
+
+def _apply_configuration(state: UiState, event: ConfigurationChanged) -> None:
+    state.config = event
+    state.names = display_names(event.nodes, state.health)
+    if state.view is not None and tuple(node.node for node in state.view.nodes) != event.nodes:
+        state.view = None
+
+
+def _record_election(state: UiState, election: Election) -> None:
+    if state.ongoing_election is not None and state.ongoing_election.origin <= election.origin:
+        state.ongoing_election = None
+    others = [known for known in state.elections if known.origin != election.origin]
+    state.elections = [*others, election][-MAX_ELECTIONS:]
+
+
+def _apply_result_event(state: UiState, event: Event) -> None:
+    match event:
         case RunAmended(run):
             _replace_run(state, run)
         case LateWritesFound(name, keys=keys, is_amended=False) if state.last_result and state.last_result.name == name:
             _replace_run(state, amended_by_late_writes(state.last_result, keys))
         case DrillRoundEnded(ended):
             before = state.drill_rounds if state.drill_ended is None else ()
-            state.drill_rounds, state.drill_ended = (*before, ended), None
+            state.drill_rounds = (*before, ended)
+            state.drill_ended = None
         case DrillEnded():
             state.drill_rounds = event.rounds
             state.drill_ended = replace(event, load=event.load or state.drill_row.result)
@@ -181,8 +206,6 @@ def _apply_event(state: UiState, event: Event) -> None:
             state.series = series
         case SeriesEnded(series):
             _end_series(state, series)
-        case LeftoversFound(namespaces):
-            state.leftovers = namespaces
         case _:
             _apply_run_event(state, event)
 

@@ -2,9 +2,19 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.results.model import ScenarioResult
-from confman_tui.session.events import Event, FactObserved, FaultCaused, Phase, PhaseChanged, ScenarioStarted
+from confman_tui.session.events import (
+    Event,
+    FactObserved,
+    FaultCaused,
+    Phase,
+    PhaseChanged,
+    SampleRecorded,
+    ScenarioStarted,
+)
 from confman_tui.tui.charts.axis import CurrentRun, TimeWindow
 from confman_tui.tui.state.ui_state import UiState
 
@@ -13,6 +23,7 @@ class WindowFitter:
     def __init__(self, window: TimeWindow) -> None:
         self._window = window
         self.last_fitted_result: ScenarioResult | None = None
+        self._awaits_first_sample = False
 
     def apply(self, event: Event, state: UiState) -> None:
         """Adjust the window for an event already applied to ``state``. A window that shows a finished run returns to
@@ -20,6 +31,9 @@ class WindowFitter:
         if isinstance(event, ScenarioStarted):
             planned_s = event.duration_s and event.warmup_s + event.duration_s
             self._window.current_run = CurrentRun(event.name, event.at, planned_s)
+            self._awaits_first_sample = True
+        elif isinstance(event, SampleRecorded):
+            self._count_from_first_request(event.sample.start)
         elif isinstance(event, PhaseChanged) and event.phase in (Phase.IDLE, Phase.OFFLINE, Phase.SEEDING):
             self._window.current_run = None
         match event:
@@ -32,3 +46,9 @@ class WindowFitter:
                 self.last_fitted_result = last
                 if (span := state.last_run_span) is not None:
                     self._window.fit(last.name, *span)
+
+    def _count_from_first_request(self, sample_start: float) -> None:
+        """Move the axis' zero to that of the result's times: a run is announced before its users have started."""
+        if self._awaits_first_sample and self._window.current_run is not None:
+            self._window.current_run = replace(self._window.current_run, start=sample_start)
+        self._awaits_first_sample = False

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
+from rich.cells import cell_len
 from textual.containers import Grid
 from textual.content import Content
 
@@ -22,7 +23,7 @@ from confman_tui.tui.colours import STATE_HELP, ThemeStyles
 from confman_tui.tui.layout import CardStyle
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.frame import Frame
-from confman_tui.tui.text import Part, clean, fit, fit_line
+from confman_tui.tui.text import Part, clean, fit, fit_line, pad
 from confman_tui.tui.widgets.lines import Lines
 
 _STATE_LABEL_OVERRIDES = {NodeState.LEADER: "LEADER"}
@@ -94,7 +95,8 @@ class NodeCard(Lines):
             self.tooltip = Content(tooltip)
 
     def _update_border(self, frame: Frame) -> None:
-        view, look = self._node_view(frame), self.look
+        view = self._node_view(frame)
+        look = self.look
         color = look.state(view.state)
         loud = view.state not in (NodeState.FOLLOWER, NodeState.UNKNOWN)
         title = Content.assemble((f" {_heading(view, frame)} ", f"bold {color}" if loud else f"bold {look.text}"))
@@ -105,7 +107,7 @@ class NodeCard(Lines):
         named = name_of(self.node, frame.state.names) not in address
         parts = [*_usage_parts(frame, self.node, look, 0), Part(clean(address, 60) if named else "", look.dim, 2)]
         subtitle = " · ".join(part.text for part in parts if part.text)
-        if len(subtitle) > self.outer_size.width - _BORDER_LABEL_MARGIN and len(parts) > 1:
+        if cell_len(subtitle) > self.outer_size.width - _BORDER_LABEL_MARGIN and len(parts) > 1:
             subtitle = " · ".join(part.text for part in parts[:-1])  # the tooltip has the address
         if subtitle != self._subtitle:
             self._subtitle = subtitle
@@ -163,7 +165,7 @@ class NodeCard(Lines):
         done = _last_fault_text(frame, self.node)
         head = _heading(view, frame)
         if width >= ALIGNED_WIDTH:
-            head = head.ljust(HEADING_WIDTH)
+            head = pad(head, HEADING_WIDTH)
         parts = [Part(head, f"bold {look.state(view.state)}", 0)]
         parts += [Part(part.text, part.style, part.rank + 1, part.short) for part in _status_parts(frame, view, look)]
         if (notice := frame.state.crashed_nodes.get(view.node)) is not None:
@@ -214,7 +216,8 @@ def _status_parts(frame: Frame, view: NodeView, look: ThemeStyles) -> list[Part]
         return parts
     if view.state is NodeState.UNKNOWN:
         return [Part("not polled yet", look.dim)]
-    parts.append(Part("ready" if view.ready else "not ready", look.text if view.ready else look.warn, 2))
+    if not view.ready:
+        parts.append(Part("not ready", look.warn, 2))
     parts.append(term)
     if view.state is NodeState.FOLLOWER_OF_DEAD and view.names_leader:
         parts.append(Part(f"follows {name_of(view.names_leader, frame.state.names)}", look.state(view.state), 1))

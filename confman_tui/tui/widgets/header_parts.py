@@ -10,14 +10,16 @@ from confman_tui.load.metrics.saturation import CPU_LIMIT, GeneratorLimit, excee
 from confman_tui.load.run_model import REFUSAL_CAUSES, SecondSample
 from confman_tui.presentation.tables.result_notes import read_routing_text
 from confman_tui.results.formatting import name_list
-from confman_tui.session.events import Phase
+from confman_tui.session.events import ConfigurationChanged, Phase
 from confman_tui.settings.options.demo import timeout_range_text, timing_text
 from confman_tui.settings.options.run_parameters import NextRuns
+from confman_tui.settings.values import KB
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.node_names import name_of
+from confman_tui.tui.start_options import USUAL_TIER
 from confman_tui.tui.state.frame import Frame, ReplayPosition
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.ui_state import UiState
@@ -58,17 +60,15 @@ _UNREACHABLE = "unreachable from here"
 
 def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
     """Return the coloured label that says whether writes succeed, stall or are down, or that nothing writes."""
-    state, now = frame.state, frame.now
+    state = frame.state
+    now = frame.now
     if state.open_downtime is not None:
-        seconds = now - state.open_downtime.start
-        lasted = numbers.short_seconds(seconds) if seconds < 60 else numbers.minutes_and_seconds(seconds)
         reason = state.open_downtime.reason
         why = f": writes {reason.kind}" if reason is not None and reason.had_leader else ""
-        return Part(f" ✕ WRITE DOWNTIME {lasted}{why} ", look.badge(look.alarm), 0, f" ✕ DOWNTIME {lasted} ", 4)
+        return Part(f" ✕ WRITE DOWNTIME{why} ", look.badge(look.alarm), 0, " ✕ DOWNTIME ", 4)
     if state.running_scenario is not None and (sample := state.sample) is not None and sample.still_stalled:
         users = f"{sample.still_stalled:,} user{plural_s(sample.still_stalled)}"
-        lasted = numbers.short_seconds(sample.client_stall_s or 0.0)
-        return Part(f" ▲ client stall {lasted} · {users} ", look.badge(look.warn), 0, f" ▲ stall {lasted} ", 4)
+        return Part(f" ▲ client stall · {users} ", look.badge(look.warn), 0, " ▲ stall ", 4)
     if state.last_ack is None or now - state.last_ack > MAX_ACK_AGE_S + 0.5:
         if _load_is_refused(state):
             return Part(" ▲ requests throttled or denied ", look.badge(look.warn), 0, " ▲ refused ", 4)
@@ -121,7 +121,7 @@ def election_counts(summary: WatchSummary, look: ThemeStyles) -> Part:
     total = sum(counts.values())
     causes = ", ".join(f"{count} {cause.text}" for cause, count in counts.items())
     if not total:
-        return Part("no election seen", look.dim, 1)
+        return Part("")
     text = numbers.counted(total, "election")
     full_text = f"{text}: {causes} · longest without a leader {numbers.short_seconds(summary.longest_leaderless_s)}"
     return Part(full_text, look.warn, 1, text)
@@ -240,7 +240,8 @@ def _next_scenario_parts(state: UiState, look: ThemeStyles) -> list[Part]:
 def _run_progress_parts(frame: Frame, row: Row, look: ThemeStyles, width: int) -> list[Part]:
     state = frame.state
     assert row.start_event is not None
-    elapsed, planned = max(0.0, frame.now - row.start_event.at), row.start_event.duration_s
+    elapsed = max(0.0, frame.now - (row.started_at or row.start_event.at))
+    planned = row.start_event.duration_s
     parts = [Part(f"▸ {row.scenario.name}", f"bold {look.accent}", 1)]
     if position := state.batch.position(row.scenario.name):
         parts.append(Part(position, look.accent, 2))
@@ -275,7 +276,7 @@ def _run_progress_parts(frame: Frame, row: Row, look: ThemeStyles, width: int) -
 
 
 def generator_status(frame: Frame, look: ThemeStyles) -> list[Part]:
-    """Return the load generator's status: ok, busy (overloaded in the last second), or the run's bottleneck."""
+    """Return the load generator's status if it is busy (overloaded in the last second) or the run's bottleneck."""
     sample: SecondSample | None = frame.state.sample
     limit = frame.state.generator_bound
     if limit is not None:
@@ -286,6 +287,11 @@ def generator_status(frame: Frame, look: ThemeStyles) -> list[Part]:
         return parts
     if sample is not None and exceeded_limit(sample, frame.state.generator_sample) is not None:
         return [Part("generator ● busy", look.warn, 4), Part(_generator_overload_reason(frame), look.warn, 7)]
+    return _generator_diagnostics(frame, look) if frame.state.verbose else []
+
+
+def _generator_diagnostics(frame: Frame, look: ThemeStyles) -> list[Part]:
+    sample = frame.state.sample
     if frame.tui_lag_s >= TUI_LAG_LIMIT_S:
         return [Part(f"generator ● ok, dashboard lag {frame.tui_lag_s * 1000:.0f} ms", look.warn, 4)]
     parts = [Part("load generator ● ok", look.good, 4, "generator ● ok", 7)]
@@ -316,11 +322,11 @@ def _generator_overload_reason(frame: Frame) -> str:
 
 def polling_interval(state: UiState, look: ThemeStyles) -> list[Part]:
     mode = state.polling_mode
-    if mode is None:
+    if mode is None or not (mode.alert or state.verbose):
         return []
     every = numbers.short_interval(mode.pace.poll_interval_s(mode.alert))
-    style, rank = (look.warn, 7) if mode.alert else (look.dim, 11)
-    return [Part(f"polling every {every}", style, rank)]
+    text = f"polling every {every}"
+    return [Part(text, look.warn, 7) if mode.alert else Part(text, look.dim, 11)]
 
 
 def replay_badge(position: ReplayPosition, look: ThemeStyles) -> Part:
@@ -355,6 +361,12 @@ def _chosen_parameter_texts(config: NextRuns) -> list[str]:
     return changed
 
 
+def _data_part(config: ConfigurationChanged, look: ThemeStyles) -> Part:
+    size = numbers.size(config.payload_bytes)
+    keys = numbers.count(config.namespaces * config.keys_per_namespace)
+    return Part(f"tier {config.tier}: seeds {keys} keys · {size}", look.text, 5, f"tier {config.tier} · {size}", 8)
+
+
 def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
     """Return pieces that describe the cluster, its seeded data, and the settings of the next runs."""
     config = state.config
@@ -377,9 +389,8 @@ def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
         parts.append(Part(timing, look.dim, 7, timeout and f"timeout {timeout} ms", 9))
     if state.watch_summary is not None:
         return parts
-    tier, size = f"tier {config.tier}", numbers.size(config.payload_bytes)
-    keys = numbers.count(config.namespaces * config.keys_per_namespace)
-    parts.append(Part(f"{tier}: seeds {keys} keys · {size}", look.text, 5, f"{tier} · {size}", 8))
+    if state.verbose or config.tier != USUAL_TIER or config.payload_bytes != KB:
+        parts.append(_data_part(config, look))
     if changed := _chosen_parameter_texts(config):
         parts.append(Part(f"next runs: {', '.join(changed)}", look.warn, 4))
     return parts

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import ClassVar
 
 from textual.binding import Binding, BindingType
@@ -17,7 +17,7 @@ from confman_tui.tui.election_card import brief_card_lines, card_lines
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.event_log import LogLine, Topic, next_topic
 from confman_tui.tui.state.frame import Frame
-from confman_tui.tui.text import MAX_CHARACTERS, fit, wrap
+from confman_tui.tui.text import MAX_CHARACTERS, clean, fit, wrap
 from confman_tui.tui.widgets.lines import Lines
 
 _MAX_ROWS = 3
@@ -63,12 +63,15 @@ class EventLogPane(Lines, can_focus=True):
         self._names: dict[str, str] = {}
         self._now = 0.0
         self._filter_key = ""
+        self._verdict_line_since = 0.0
 
     def show(self, frame: Frame) -> None:
         self._filter_key = shown_key("filter", frame.state.keymap)
         log = frame.state.log
         stamp = (log.revision, self.topic)
-        self._names, self._now = frame.state.names, frame.now
+        self._names = frame.state.names
+        self._now = frame.now
+        self._verdict_line_since = frame.state.verdict_line_since
         if stamp == self._last_revision_and_topic and frame.state.ongoing_election is not None:
             self.redraw()  # its card keeps growing
         if stamp == self._last_revision_and_topic:
@@ -77,6 +80,8 @@ class EventLogPane(Lines, can_focus=True):
         before = self._entries
         self._last_revision_and_topic = stamp
         self._entries = log.newest_first(self.topic)
+        if self.topic is None and not frame.state.verbose:
+            self._entries = tuple(entry for entry in self._entries if not entry.is_routine)
         if not same_topic:
             self.cursor = self._first_visible = self._selected_rows_hidden_above = 0
         elif before and (self.cursor > 0 or self._first_visible > 0 or self._selected_rows_hidden_above > 0):
@@ -197,9 +202,20 @@ class EventLogPane(Lines, can_focus=True):
     def _entry_rows(
         self, entry: LogLine, width: int, pane_height: int, look: ThemeStyles, max_rows: int = _MAX_ROWS
     ) -> list[Content]:
+        if not pane_height:
+            entry = _said_once(entry, self._verdict_line_since)
         return entry_or_card_lines(
             entry, width, look, self._names, pane_height=pane_height, now=self._now, max_rows=max_rows
         )
+
+
+def _said_once(entry: LogLine, verdict_line_since: float) -> LogLine:
+    """Return the entry without its numbers while the verdict line has them."""
+    if entry.brief and entry.at >= verdict_line_since:
+        election = entry.election
+        evidence = election.evidence if election is not None and election.fault is None else ""
+        return replace(entry, text="; ".join(filter(None, (entry.brief, clean(evidence)))), election=None)
+    return entry
 
 
 def entry_or_card_lines(
@@ -253,10 +269,12 @@ class LastEvent(Lines):
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
         self._line: LogLine | None = None
+        self._verdict_line_since = 0.0
 
     def show(self, frame: Frame) -> None:
-        lines = frame.state.log.lines
-        newest = lines[-1] if lines else None
+        state = frame.state
+        newest = next((line for line in reversed(state.log.lines) if state.verbose or not line.is_routine), None)
+        self._verdict_line_since = state.verdict_line_since
         if newest is not self._line:
             self._line = newest
             # the tooltip has the full text if it does not fit
@@ -272,5 +290,5 @@ class LastEvent(Lines):
             return (Content.assemble(("no event yet", look.dim)),)
         clock = numbers.time_of_day(entry.at, 0)
         color = look.level(entry.level)
-        text = fit(entry.text, width - len(clock) - 3)
+        text = fit(_said_once(entry, self._verdict_line_since).text, width - len(clock) - 3)
         return (Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {color}"), (text, color)),)

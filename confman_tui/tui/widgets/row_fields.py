@@ -7,8 +7,10 @@ from confman_tui.results.model import Change, ScenarioResult
 from confman_tui.session.events import Phase
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
+from confman_tui.tui.state.ui_state import UiState
 
 MAX_SHOWN_PERCENT = 999
 """A change above this percentage is shown as ``>+999 %``."""
@@ -21,14 +23,22 @@ def shown_users(row: Row) -> int:
     return row.scenario.users if row.result is None or row.status is RowStatus.QUEUED else row.result.users
 
 
+def pace_text(state: UiState, row: Row) -> str:
+    """Say that think time limits the row's throughput and, after the run, which key finds the cluster's limit."""
+    if row.status is RowStatus.RUNNING or state.is_replay or state.command:
+        return "paced by think time"
+    return f"paced by think time; {shown_key('capacity', state.keymap)} finds the limit"
+
+
 def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     """Return the row's formatted values by column title (``req/s``, ``p99``, …); unknown values may be missing."""
-    started, sample = row.start_event, row.last_sample
+    started = row.start_event
+    sample = row.last_sample
     fields = {"users": str(shown_users(row)), "time": numbers.UNKNOWN_TEXT, "failed": ""}
     if row.status is RowStatus.QUEUED:
         fields["time"] = "queued"
     elif row.status is RowStatus.RUNNING and started is not None:
-        elapsed = frame.now - started.at - started.warmup_s
+        elapsed = frame.now - (row.started_at or started.at) - started.warmup_s
         if elapsed < 0:
             fields["time"] = f"warm {numbers.minutes_and_seconds(started.warmup_s + elapsed)}"
         elif started.duration_s is not None:
@@ -54,7 +64,8 @@ def row_fields(frame: Frame, row: Row) -> dict[str, str]:
             fields["waiting"] = numbers.count(sample.not_started) if sample.not_started else ""
             fields["max"] = numbers.milliseconds(row.max_latency_us)
     elif row.result is not None and row.verdict is not None:
-        result, outcome = row.result, row.result.outcome
+        result = row.result
+        outcome = result.outcome
         fields["time"] = f"{badge_of(row.verdict).glyph} {result.duration_s:.1f} s"
         fields["keys"] = numbers.count(result.entries_before)
         fields["failed"] = numbers.count(outcome.failures)

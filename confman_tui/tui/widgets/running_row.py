@@ -15,10 +15,10 @@ from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part, fit_line, wrap_pieces
 from confman_tui.tui.verdict import verdict_style
-from confman_tui.tui.widgets.last_run import batch_parts, result_parts
 from confman_tui.tui.widgets.lines import FrameLines
-from confman_tui.tui.widgets.row_fields import change_style, row_fields, shown_users, throughput_change_of
+from confman_tui.tui.widgets.row_fields import change_style, pace_text, row_fields, shown_users, throughput_change_of
 from confman_tui.tui.widgets.scenario_menu import other_run_menu_entries
+from confman_tui.tui.widgets.verdict_line import is_verdict_of_last_run
 
 
 def running_or_last_row(state: UiState) -> Row | None:
@@ -26,7 +26,7 @@ def running_or_last_row(state: UiState) -> Row | None:
 
 
 class RunningRow(FrameLines):
-    """Two lines with the current or last run's metrics; before the first run, how to start one."""
+    """One line with the current or last run's metrics; before the first run, how to start one."""
 
     def __init__(self, scenario_keys: str, *, id: str | None = None) -> None:
         super().__init__(id=id)
@@ -42,27 +42,11 @@ class RunningRow(FrameLines):
         if row is None:
             return self._start_hotkey_lines(frame.state, width, height, look)
         fields = row_fields(frame, row)
-        running = row.status is RowStatus.RUNNING
-        style = f"bold {look.accent}" if running else look.text
-        marked = f"{'▸' if running else ' '} {row.scenario.name}"
-        users = counted(shown_users(row), "user")
-        time_style = look.text if row.verdict is None else verdict_style(badge_of(row.verdict), look)
-        head = [Part(marked, style), Part(fields["time"], time_style, 1), Part(users, look.dim, 3)]
-        if rate := fields.get("rate"):
-            head.append(Part(f"at {rate}", look.text, 2, rate))
-        right = _count_parts(row, fields, look)
-        metrics = _metric_parts(row, fields, style, look)
-        if running and frame.state.phase is Phase.VERIFYING:
-            text = f"{fields['requests']} requests; results follow after verification"
-            return (fit_line(width, head, right), fit_line(width, [Part(" "), Part(text, look.dim)], gap=""))[:height]
-        if row.result is not None:
-            summary = fit_line(
-                width, batch_parts(frame.state, look) or result_parts(frame.state, row.result, look), gap=" · "
-            )
-            return (summary, fit_line(width, [*head[1:], *metrics, Part("ms", look.dim, 5)], right))[:height]
-        if not metrics:
-            return (fit_line(width, head, right),)
-        return (fit_line(width, head, right), fit_line(width, [Part(" "), *metrics, Part("ms", look.dim, 5)]))[:height]
+        if row.status is RowStatus.RUNNING and frame.state.phase is Phase.VERIFYING:
+            metrics = [Part(f"{fields['requests']} requests; results follow after verification", look.dim)]
+        else:
+            metrics = _metric_parts(frame.state, row, fields, look)
+        return (fit_line(width, [*_head_parts(frame, row, fields, look), *metrics], _count_parts(row, fields, look)),)
 
     def _start_hotkey_lines(self, state: UiState, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         scenarios = [(row.scenario.key, row.scenario.name) for row in state.supported_rows]
@@ -76,25 +60,48 @@ class RunningRow(FrameLines):
         return lines
 
 
+def _head_parts(frame: Frame, row: Row, fields: Mapping[str, str], look: ThemeStyles) -> list[Part]:
+    """Return what ran. The header names a running scenario, and the verdict line usually the last one."""
+    parts = []
+    if row.verdict is not None and not is_verdict_of_last_run(frame):
+        badge = badge_of(row.verdict)
+        name = f"{badge.glyph} {row.scenario.name}"
+        parts.append(Part(f"{name} {badge.state}", verdict_style(badge, look), 0, name, 2))
+    if users := shown_users(row):
+        parts.append(Part(counted(users, "user"), look.dim, 5))
+    if rate := fields.get("rate"):
+        parts.append(Part(f"at {rate}", look.text, 2, rate))
+    return parts
+
+
 def _count_parts(row: Row, fields: Mapping[str, str], look: ThemeStyles) -> list[Part]:
-    failed = f"{fields['failed']} failed"
-    right = [Part(failed, f"bold {look.alarm}" if row.failures else look.dim, 2)] if fields["failed"] else []
+    parts = []
+    if keys := fields.get("keys"):
+        parts.append(Part(f"{keys} keys at start", look.dim, 7))
     if waiting := fields.get("waiting"):
         word = "waiting" if row.status is RowStatus.RUNNING else "never sent"
-        right.insert(0, Part(f"{waiting} {word}", f"bold {look.warn}", 2))
-    if entries := fields.get("keys"):
-        right.insert(0, Part(f"{entries} keys at start", look.dim, 4))
-    return right
+        parts.append(Part(f"{waiting} {word}", f"bold {look.warn}", 0))
+    if row.failures:
+        parts.append(Part(f"{fields['failed']} failed", f"bold {look.alarm}", 0))
+    return parts
 
 
-def _metric_parts(row: Row, fields: Mapping[str, str], style: str, look: ThemeStyles) -> list[Part]:
-    metrics = [
-        Part(f"{fields[title]} req/s" if title == "req/s" else f"{title} {fields[title]}", style, rank)
-        for title, rank in (("req/s", 0), ("p50", 2), ("p95", 4), ("p99", 1), ("max", 3))
-        if title in fields
+def _metric_parts(state: UiState, row: Row, fields: Mapping[str, str], look: ThemeStyles) -> list[Part]:
+    if "req/s" not in fields:
+        return []
+    style = f"bold {look.accent}" if row.status is RowStatus.RUNNING else look.text
+    parts = [Part(f"{fields['req/s']} req/s", style)]
+    if row.is_paced_by_think_time:
+        pace = pace_text(state, row)
+        parts.append(Part(f"({pace})", look.dim, 1, f"({pace.removeprefix('paced by ')})", 3, ("(think time)",)))
+    if (change := throughput_change_of(row.result)) is not None:
+        parts.append(Part(fields["change"], change_style(change, look), 3))
+    parts += [
+        Part(f"p50 {fields['p50']}", style, 3),
+        Part(f"p95 {fields['p95']}", style, 6),
+        Part(f"p99 {fields['p99']} ms", style, 1),
+        Part(f"max {fields['max']}", style, 4),
     ]
-    if metrics and (change := throughput_change_of(row.result)) is not None:
-        metrics.insert(1, Part(fields["change"], change_style(change, look), 2))
-    if metrics and (reply := fields.get("reply")):
-        metrics.append(Part(f"p99 reply time {reply}", look.text, 3, f"reply {reply}"))
-    return metrics
+    if reply := fields.get("reply"):
+        parts.append(Part(f"p99 reply time {reply}", look.text, 3, f"reply {reply}", 8))
+    return parts

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
 from functools import lru_cache
 from itertools import accumulate
 from typing import ClassVar
@@ -21,10 +21,10 @@ from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import GAP, fit
+from confman_tui.tui.text import GAP, Part, fit_line
 from confman_tui.tui.verdict import verdict_style
 from confman_tui.tui.widgets.lines import FrameLines
-from confman_tui.tui.widgets.row_fields import change_style, row_fields, throughput_change_of
+from confman_tui.tui.widgets.row_fields import change_style, pace_text, row_fields, throughput_change_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,19 +57,25 @@ OPEN_LOOP_COLUMNS = {"keys": ScenarioColumn("rate", 7, 2), "p99": ScenarioColumn
 CHANGE_COLUMN = {"req/s": ScenarioColumn("change", 8, 3)}
 """The column of the throughput change since an earlier run, by the title of the column that it follows."""
 _HOTKEY_COLUMN_WIDTH = 3
+_RUNNING_MARKER = "▸ "
 CURSOR = "›"
 MORE = ""
 """In place of a scenario's name: the entry that opens the list of all scenarios."""
 
 
-def columns_for(width: int, *, open_loop: bool = False, with_change: bool = False) -> tuple[ScenarioColumn, ...]:
-    """Return the columns that fit in ``width`` cells. ``with_change`` adds `CHANGE_COLUMN`."""
-    chosen = list(COLUMNS)
+def columns_for(
+    width: int, *, open_loop: bool = False, with_change: bool = False, names: Iterable[str] = ()
+) -> tuple[ScenarioColumn, ...]:
+    """Return the columns that fit in ``width`` cells beside the whole ``names``. ``with_change`` adds
+    `CHANGE_COLUMN`."""
+    name_column, *others = COLUMNS
+    name_width = max([name_column.width, *(cell_len(_RUNNING_MARKER + name) for name in names)])
+    chosen = [replace(name_column, width=name_width), *others]
     for wanted, columns in ((open_loop, OPEN_LOOP_COLUMNS), (with_change, CHANGE_COLUMN)):
         for before, column in columns.items() if wanted else ():
             chosen.insert(next(place for place, other in enumerate(chosen, 1) if other.title == before), column)
-    while chosen and _HOTKEY_COLUMN_WIDTH + sum(column.width + 1 for column in chosen) > width:
-        chosen.remove(max(chosen, key=lambda column: column.rank))
+    while len(chosen) > 1 and _HOTKEY_COLUMN_WIDTH + sum(column.width + 1 for column in chosen) > width:
+        chosen.remove(max(chosen[1:], key=lambda column: column.rank))
     return tuple(chosen)
 
 
@@ -106,7 +112,8 @@ class ScenarioTable(FrameLines, can_focus=True):
         self._selected_name: str | None = None
 
     def show(self, frame: Frame) -> None:
-        selected, self._frame = self._selected_name, frame
+        selected = self._selected_name
+        self._frame = frame
         # rows come and go above the cursor
         names = self._scenario_names
         self.cursor = names.index(selected) if selected in names else min(self.cursor, max(len(names) - 1, 0))
@@ -125,12 +132,21 @@ class ScenarioTable(FrameLines, can_focus=True):
         ):
             self.cursor = self._scenario_names.index(running)
         self._last_auto_selected = running
-        verdicts = (row.verdict for row in frame.state.rows.values() if row.verdict)
+        self.redraw()
+
+    def _update_hint(self, state: UiState, width: int) -> None:
+        """Put the first warning into the lower border, and what limits the selected row's throughput."""
+        verdicts = (row.verdict for row in state.rows.values() if row.verdict)
         reasons = [label_of(verdict.main_reason) for verdict in verdicts if verdict.main_reason]
-        hint = f"▲ {reasons[0]}: {shown_key('details', frame.state.keymap)} for details" if reasons else ""
+        parts = [
+            Part(f"▲ {reason}: {shown_key('details', state.keymap)} for details", short=f"▲ {reason}", short_rank=2)
+            for reason in reasons[:1]
+        ]
+        if (row := self.selected_row) is not None and row.is_paced_by_think_time:
+            parts.append(Part(f"req/s: {pace_text(state, row)}", rank=1, short="req/s: think time"))
+        hint = fit_line(width - 2, parts, gap=" · ").plain
         if hint != (self.border_subtitle or ""):
             self.border_subtitle = hint
-        self.redraw()
 
     @property
     def _scenario_names(self) -> list[str]:
@@ -163,15 +179,18 @@ class ScenarioTable(FrameLines, can_focus=True):
             self.post_message(self.RowStarted(clicked[0]))
 
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+        self._update_hint(frame.state, width)
         columns = columns_for(
             width,
             open_loop=any(row.rate is not None for row in frame.state.rows.values()),
             with_change=any(throughput_change_of(row.result) is not None for row in frame.state.rows.values()),
+            names=self._scenario_names,
         )
         self._gap = "  " if _HOTKEY_COLUMN_WIDTH + sum(column.width + 2 for column in columns) <= width else " "
         titles = ("key", *(column.title for column in columns))
         lines = [_table_line(titles, columns, look.dim, look.dim, self._gap)]
-        self._scenario_by_line, self._key_areas = self._scenario_names, []
+        self._scenario_by_line = self._scenario_names
+        self._key_areas = []
         self._selected_name = self.selected_row.scenario.name if self.selected_row else None
         for index, row in enumerate(frame.state.shown_rows):
             lines.append(self._row_line(frame, row, columns, look, width, at_cursor=index == self.cursor))
@@ -187,7 +206,7 @@ class ScenarioTable(FrameLines, can_focus=True):
     def _line_of_keys(self, state: UiState, line: int, width: int, look: ThemeStyles) -> Content:
         """Return the keys and names of the scenarios without a row, as many as fit, and of the default scenarios."""
         others = [row.scenario for row in state.supported_rows if row.scenario.name not in self._scenario_names]
-        entries = [(one.key, fit(one.name, COLUMNS[0].width), one.name) for one in others]
+        entries = [(scenario.key, scenario.name, scenario.name) for scenario in others]
         last: list[tuple[str, str, str | None]] = [(shown_key("suite", state.keymap), "all defaults", None)]
 
         def ends() -> list[int]:
@@ -231,9 +250,8 @@ class ScenarioTable(FrameLines, can_focus=True):
     ) -> Content:
         fields = row_fields(frame, row)
         running = row.status is RowStatus.RUNNING
-        marker = "▸ " if running else "  "
-        name = f"{marker}{fit(row.scenario.name, COLUMNS[0].width - 2)}"
-        fields["scenario"] = name
+        marker = _RUNNING_MARKER if running else "  "
+        fields["scenario"] = marker + row.scenario.name
         values = (
             f"{CURSOR if at_cursor else ' '}{row.scenario.key}",
             *(fields.get(column.title, "") for column in columns),

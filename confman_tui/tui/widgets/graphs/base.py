@@ -8,13 +8,14 @@ from functools import partial
 from itertools import count
 from typing import Any, NamedTuple, Self
 
+from rich.cells import cell_len
 from rich.style import Style
 from textual.content import Content
 from textual.geometry import Region, Size
 from textual.strip import Strip
 from textual.style import Style as VisualStyle
 
-from confman_tui.tui.charts.cells import write_text
+from confman_tui.tui.charts.cells import with_whole_wide_glyphs, write_text
 from confman_tui.tui.charts.palette import faint_colors, role_colors
 from confman_tui.tui.charts.picture import Picture
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
@@ -113,7 +114,8 @@ class ChartWidget(DirectCellsWidget):
         rows = shown.picture.with_series(series or [])
         if series is None and len(rows) > 1 and len(rows[-2]) > len(_NO_SERIES_TEXT):
             write_text(rows[-2], (len(rows[-2]) - len(_NO_SERIES_TEXT)) // 2, _NO_SERIES_TEXT, "dim")
-        self._rows, self._painted_size = [row_of(row, self.role_number) for row in rows], shown.size
+        self._rows = [row_of(with_whole_wide_glyphs(row), self.role_number) for row in rows]
+        self._painted_size = shown.size
         changed = self._strip_cache.update(self._rows, self._current_styles(), self.size.width)
         if changed is None:
             super().refresh()
@@ -162,9 +164,10 @@ class ChartWidget(DirectCellsWidget):
 
     def parts_that_fit(self, parts: Sequence[TitlePart], gap: str) -> list[TitlePart]:
         """Return the first parts that have room in the border, with ``gap`` between them."""
-        shown, room = list[TitlePart](), self.outer_size.width - 6 + len(gap)
+        shown: list[TitlePart] = []
+        room = self.outer_size.width - 6 + len(gap)
         for text, role in parts:
-            if (room := room - len(gap + text)) < 0:
+            if (room := room - cell_len(gap + text)) < 0:
                 break
             shown += (gap, ""), (text, role)
         return shown[1:]

@@ -47,7 +47,11 @@ class ResultGraph(ChartWidget):
             self.show_picture(empty, [(self.TITLE, "")], [])
             return
         legend = [(f"{glyph} {word}", role) for glyph, word, role in legend_of(graph)]
-        self.show_picture(picture_of(graph, *self.size), [(graph.heading, "")], self.parts_that_fit(legend, "  "))
+        below = self.parts_that_fit(legend, "  ")
+        # the upper border takes what the lower one has no room for
+        heading = (graph.heading, "")
+        above = self.parts_that_fit([heading, *(entry for entry in legend if entry not in below)], "  ")
+        self.show_picture(picture_of(graph, *self.size), above or [heading], below)
 
 
 class LiveHistogram(ResultGraph):

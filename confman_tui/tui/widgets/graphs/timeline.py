@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import ClassVar
 
 from textual import events
@@ -15,7 +15,7 @@ from confman_tui.results.timeline.run_timeline import outage_cause
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, format_clock
 from confman_tui.tui.charts.columns import Grid
-from confman_tui.tui.charts.gaps import GAP_CELLS
+from confman_tui.tui.charts.gaps import GAP_CELLS, has_room_for_seconds
 from confman_tui.tui.charts.graphs import TimePlot
 from confman_tui.tui.charts.inside_nodes import mark_look
 from confman_tui.tui.charts.lanes import PROBE_GLYPH, PROBE_TEXT, STALE_GLYPH, Lanes, label_width
@@ -29,6 +29,9 @@ from confman_tui.tui.text import clean
 from confman_tui.tui.time_series.store import History, Moment
 from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
 
+_USUAL_STATES = (NodeState.LEADER, NodeState.FOLLOWER, NodeState.REFUSED)
+_MAX_NAMED_NODES = 2
+"""At the cursor, more nodes than these in one state are counted, so that the border has room for all."""
 _LEGEND_MIN_SHARE = 0.01
 """The legend names a node state only if it covers this share of the axis."""
 
@@ -184,11 +187,13 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         assert self._stack.view is not None
         if cursor is None:
             # blanks, since a dot is one of the glyphs
-            parts, gap = [*self._subtitle_for_visible_period(axis, history), *_glyph_legend(self._stack)], "  "
+            parts = [*self._subtitle_for_visible_period(axis, history), *_glyph_legend(self._stack)]
+            gap = "  "
         else:
             moment = history.moment_at(grid.cell_midpoint_time(cursor), axis.now)
             reason = self._stack.view.request_gaps[cursor] if self.lanes.writes else None
-            parts, gap = self._subtitle_at_cursor(moment, reason), " · "
+            parts = self._subtitle_at_cursor(moment, reason, axis)
+            gap = " · "
         self.show_picture(picture, [(f"cluster · {self._window.title}", "")], self.parts_that_fit(parts, gap))
 
     def _subtitle_for_visible_period(self, axis: TimeAxis, history: History) -> list[TitlePart]:
@@ -196,15 +201,28 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         parts: list[TitlePart] = []
         if changes:
             parts.append((f"{changes} leader change{'s' if changes > 1 else ''}", ""))
-        longest = max((one.seconds for one in history.timeline.outages(axis.start, axis.end, axis.now)), default=None)
-        if longest is not None:
-            parts.append((f"{DOWNTIME_GLYPH} max write downtime {short_seconds(longest)}", "alarm"))
+        # the border has a number only if the picture has no room for it
+        assert self._stack.view is not None
+        grid = self._stack.view.grid
+        outages = history.timeline.outages(axis.start, axis.end, axis.now)
+        if outages:
+            longest = max(outages, key=lambda outage: outage.seconds)
+            is_labelled = longest in self.lanes.labelled_outages
+            text = "downtime" if is_labelled else f"max write downtime {short_seconds(longest.seconds)}"
+            parts.append((f"{DOWNTIME_GLYPH} {text}", "alarm"))
         if stalls := history.timeline.waits.stalls_between(axis.start, min(axis.end, axis.now)):
-            parts.append((f"{STALL_GLYPH} stall {short_seconds(max(one.seconds for one in stalls))}", "warn"))
+            worst = max(stalls, key=lambda stall: stall.seconds)
+            columns = grid.cells_of(worst.start, min(worst.end, axis.now))
+            is_labelled = bool(self.plots) and has_room_for_seconds(worst, columns)
+            text = "stall" if is_labelled else f"stall {short_seconds(worst.seconds)}"
+            parts.append((f"{STALL_GLYPH} {text}", "warn"))
         return parts
 
-    def _subtitle_at_cursor(self, moment: Moment, gap: GapReason | None) -> list[TitlePart]:
-        parts: list[TitlePart] = [(format_clock(moment.at, tenths=True), "text bold")]
+    def _subtitle_at_cursor(self, moment: Moment, gap: GapReason | None, axis: TimeAxis) -> list[TitlePart]:
+        when = format_clock(moment.at, tenths=True)
+        if axis.origin is not None:
+            when = f"{moment.at - axis.origin:.1f} s, {when}"
+        parts: list[TitlePart] = [(when, "text bold")]
         parts += [
             (f"{FAULT_GLYPH} {fault.kind.value} {name_of(fault.node, self._names)}", "warn") for fault in moment.faults
         ]
@@ -220,23 +238,33 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             parts.append((f"{moment.acks_per_s:.0f} writes/s", "good"))
         if gap is not None and gap is not GapReason.DOWNTIME:
             parts.append((gap.value, "warn" if gap is GapReason.STALL else "dim"))
-        for node, state in moment.states.items():
-            if node != moment.leader:
-                parts.append((f"{STATE_GLYPHS[state]} {name_of(node, self._names)} {STATE_TEXT[state]}", ""))
+        parts += [(text, "") for text in self._other_nodes_texts(moment)]
         return parts if len(parts) > 1 else [*parts, ("no data", "dim")]
+
+    def _other_nodes_texts(self, moment: Moment) -> Iterator[str]:
+        """Yield the states of the nodes that do not lead, with the followers last."""
+        others = {node: state for node, state in moment.states.items() if node != moment.leader}
+        for state in sorted(dict.fromkeys(others.values()), key=lambda state: state is NodeState.FOLLOWER):
+            names = [name_of(node, self._names) for node in others if others[node] is state]
+            for name in names if len(names) <= _MAX_NAMED_NODES else [f"{len(names)} ×"]:
+                yield f"{STATE_GLYPHS[state]} {name} {STATE_TEXT[state]}"
+
+
+def _state_labels(axis: TimeAxis, history: History) -> list[str]:
+    roles = history.timeline.roles
+    periods = [period for node in history.nodes for period in roles.states(node, axis.start, axis.end)]
+    seen = {state for start, end, (state, _) in periods if end - start >= axis.span * _LEGEND_MIN_SHARE}
+    ranked = dict.fromkeys((*_USUAL_STATES, NodeState.SILENT, *NodeState))
+    return [f"{LANE_GLYPHS[state]} {STATE_TEXT[state]}" for state in ranked if state in seen - {NodeState.UNKNOWN}]
 
 
 def _glyph_legend(stack: TimeStack) -> list[TitlePart]:
     """Name the glyphs in the picture, first those that don't explain themselves."""
     assert stack.view is not None
-    axis, history = stack.view.axis, stack.view.history
+    axis = stack.view.axis
+    history = stack.view.history
     account = history.timeline
-    periods = [period for node in history.nodes for period in account.roles.states(node, axis.start, axis.end)]
-    seen = {state for start, end, (state, _) in periods if end - start >= axis.span * _LEGEND_MIN_SHARE}
-    usual = (NodeState.LEADER, NodeState.FOLLOWER, NodeState.REFUSED)
-    ranked = dict.fromkeys((*usual, NodeState.SILENT, *NodeState))
-    states = [state for state in ranked if state in seen - {NodeState.UNKNOWN}]
-    labels = [f"{LANE_GLYPHS[state]} {STATE_TEXT[state]}" for state in states]
+    labels = _state_labels(axis, history)
     labels += dict.fromkeys(
         f"{FAULT_GLYPH} fault" if fault.kind in ALL_FAULTS else f"{FAULT_UNDONE_GLYPH} fault undone"
         for fault in account.faults_between(axis.start, axis.end)
@@ -244,11 +272,13 @@ def _glyph_legend(stack: TimeStack) -> list[TitlePart]:
     if account.roles.leader_changes(axis.start, axis.end):
         labels.append(f"{LEADER_LINE} new leader")
     if history.reads.has_reads:
-        labels.insert(len(usual), f"reads: {STALE_GLYPH} stale, × failed")
+        labels.insert(len(_USUAL_STATES), f"reads: {STALE_GLYPH} stale, × failed")
     logged = dict(sorted(map(mark_look, history.inside_nodes.marks(axis.start, axis.end))))
     labels[:0] = (f"{glyph} {name}" for glyph, name in logged.items())
-    labels += [f"{PROBE_GLYPH} {PROBE_TEXT}"] * stack.lanes.shows_probe_writes
-    stalled = history.timeline.waits.stalls_between(axis.start, axis.end)
-    named = {GapReason.DOWNTIME, *[GapReason.STALL] * bool(stalled)}
+    if stack.lanes.shows_probe_writes:
+        labels.append(f"{PROBE_GLYPH} {PROBE_TEXT}")
+    named = {GapReason.DOWNTIME}
+    if history.timeline.waits.stalls_between(axis.start, axis.end):
+        named.add(GapReason.STALL)
     labels += [f"{GAP_CELLS[reason][0]} {reason}" for reason in GapReason if reason in stack.gap_reasons - named]
     return [(word, "dim") for word in labels]

@@ -1,0 +1,140 @@
+"""Words what has no verdict yet: the elections, write downtime and client stall so far, and a drill's rounds."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from confman_tui.checks.client_stall import ClientStall, worst_stall
+from confman_tui.cluster.elections import Election
+from confman_tui.results.disruptions import Outage
+from confman_tui.results.statistics.drill_rounds import downtimes, drill_headline_metrics
+from confman_tui.tui import numbers
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.election_card import headline_text
+from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.text import Part
+
+_DOWNTIME_LEAD_S = 0.5
+"""A write downtime belongs to an election if it ends no more than this long before the election begins."""
+
+
+@dataclass(frozen=True, slots=True)
+class Incidents:
+    """What has happened in the running scenario or, outside a run, since the last election; falsy if nothing."""
+
+    election: Election | None
+    """The election in progress, or else the last one."""
+    outages: tuple[Outage, ...]
+    stall: ClientStall | None
+    """The longest client stall."""
+
+    def __bool__(self) -> bool:
+        return self.election is not None or bool(self.outages) or self.stall is not None
+
+
+def incidents_since(frame: Frame) -> Incidents:
+    """Return the incidents that no verdict covers yet."""
+    state = frame.state
+    since = state.unjudged_since
+    elections = [election for election in state.elections if election.origin >= since and not election.stalled]
+    last = state.ongoing_election or max(elections, key=lambda election: election.origin, default=None)
+    if last is not None and last.origin < since and state.running_row is None:
+        last = None
+    timeline = frame.history.timeline
+    if state.running_row is not None:
+        stalls = [ClientStall(stall.seconds, stall.users) for stall in timeline.waits.stalls_between(since, frame.now)]
+        longest = max(filter(None, (*stalls, worst_stall(elections))), default=None)
+        return Incidents(last, timeline.outages(since, frame.now), longest)
+    recent = timeline.outages(since if last is None else last.origin - _DOWNTIME_LEAD_S, frame.now)
+    outages = tuple(outage for outage in recent if outage.start >= since)
+    if (last is not None or outages) and state.has_failed_verdict:
+        return Incidents(None, (), None)
+    return Incidents(last, outages, None if last is None else worst_stall([last]))
+
+
+def incident_parts(frame: Frame, look: ThemeStyles) -> list[Part]:
+    """Return the last election, the write downtime and the client stall, as far as no verdict covers them."""
+    incidents = incidents_since(frame)
+    if not incidents and frame.state.last_result is not None:
+        return []
+    parts = [] if incidents.election is None else _election_parts(frame, incidents.election, look)
+    parts += _downtime_parts(frame, incidents, look)
+    if (stall := incidents.stall) is not None:
+        length = numbers.short_seconds(stall.seconds)
+        style = f"bold {look.warn}" if stall.users else look.text
+        parts.append(Part(f"client stall {length}", style, 2, f"stall {length}", 5))
+    return parts
+
+
+def _election_parts(frame: Frame, election: Election, look: ThemeStyles) -> list[Part]:
+    state = frame.state
+    is_ongoing = election is state.ongoing_election
+    row = state.running_row
+    when = numbers.time_of_day(election.origin, 0)
+    if row is not None and row.started_at is not None:
+        when = f"{election.origin - row.started_at:.1f} s"  # as on the time axis
+    head = headline_text(election, state.names, ongoing=is_ongoing)
+    parts = [Part(f"at {when}", look.dim, 8), Part(head, look.strong, 6, head.rpartition(", ")[0], 7)]
+    if election.serving_s is not None:
+        parts.append(Part(f"elected {numbers.short_seconds(election.serving_s)}", f"bold {look.good}", 3))
+    return parts
+
+
+def _downtime_parts(frame: Frame, incidents: Incidents, look: ThemeStyles) -> list[Part]:
+    """Return the write downtime that is going on, or else the longest."""
+    lengths = [outage.seconds for outage in incidents.outages]
+    election = incidents.election
+    if (ongoing := frame.state.open_downtime) is not None:
+        length = f"≥ {numbers.short_seconds(frame.now - ongoing.start)}"
+    elif lengths:
+        length = numbers.short_seconds(max(lengths))
+        if len(lengths) > 1:
+            length = f"max {length}"
+    elif election is not None and election.without_writes_s is not None:
+        length = numbers.short_seconds(election.without_writes_s)
+    elif election is not None and election.first_write_s is not None:
+        return [Part("no write downtime", look.text, 1)]
+    else:
+        return []
+    return [Part(f"write downtime {length}", f"bold {look.alarm}", 1, f"downtime {length}", 4)]
+
+
+def drill_progress_parts(state: UiState, look: ThemeStyles) -> list[Part]:
+    """Return a running drill's verdict so far, and its rounds. Nothing has passed before the writes are checked."""
+    if failure := _failure_so_far(state):
+        verdict = Part(f"✗ drill so far: {failure}", f"bold {look.alarm}", 0, f"✗ {failure}", 5)
+    elif warning := _warning_so_far(state):
+        verdict = Part(f"▲ drill so far: {warning}", f"bold {look.warn}", 0, f"▲ {warning}", 5)
+    elif state.is_replay:  # a recording does not have the limit of the write downtime
+        verdict = Part("▸ drill: no verdict yet", look.text, 0, "▸ no verdict yet", 5)
+    else:
+        verdict = Part("▸ drill: no failure so far", look.text, 0, "▸ no failure yet", 5)
+    rounds = state.drill_rounds
+    if not rounds:
+        return [verdict, Part("round 1", look.text, 0)]
+    progress = drill_headline_metrics(rounds)[0].text
+    return [verdict, Part(progress, look.text, 0, f"{len(rounds)}/{rounds[-1].total} rounds", 5)]
+
+
+def _failure_so_far(state: UiState) -> str:
+    rounds = state.drill_rounds
+    if unrecovered := [round_ for round_ in rounds if round_.no_return]:
+        return f"no recovery in round {unrecovered[0].number}"
+    if any(threshold.failed for threshold in state.thresholds):
+        return "threshold failed"
+    limit_s = state.downtime_limit_s
+    if limit_s is None:
+        return ""
+    if any(seconds > limit_s for seconds in downtimes(rounds)):
+        return "downtime over the limit"
+    return "" if all(round_.judged for round_ in rounds) else "downtime not checked"
+
+
+def _warning_so_far(state: UiState) -> str:
+    rounds = state.drill_rounds
+    if state.drill_row.has_stale_reads:
+        return "stale reads"
+    if inconclusive := sum(not round_.judged for round_ in rounds):
+        return f"{numbers.counted(inconclusive, 'round')} inconclusive"
+    return ""

@@ -1,0 +1,139 @@
+"""The line below the picture: the verdict, what faults cost the clients, and whether writes were lost."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from operator import is_
+
+from textual.content import Content
+
+from confman_tui.core.errors import EXIT_OK, Reason
+from confman_tui.history.finding import Finding
+from confman_tui.presentation.building.headline import headline_of, scenarios_headline
+from confman_tui.presentation.page import Headline, HeadlineTopic
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.text import Part, clean, fit_line
+from confman_tui.tui.verdict import LOST_TILE, LOST_WRITES_RANK, verdict_parts
+from confman_tui.tui.widgets.lines import FrameLines
+from confman_tui.tui.widgets.so_far import drill_progress_parts, incident_parts, incidents_since
+
+_TILES_OF_THE_ROW = ("throughput", "p99", "failed")
+"""The tiles whose numbers are in the run's row, right below the verdict."""
+_last_built: list[tuple[Sequence[object], Headline]] = []
+
+
+def _headline(build: Callable[[], Headline], *sources: object) -> Headline:
+    """Return what ``build`` makes of the ``sources``. It is built only if they have changed, not for each frame."""
+    if not any(len(known) == len(sources) and all(map(is_, known, sources)) for known, _ in _last_built):
+        _last_built[:] = [(sources, build())]
+    return _last_built[0][1]
+
+
+def _unchecked_writes_part(why: str, look: ThemeStyles) -> Part:
+    return Part(f"lost writes: {why}", look.dim, LOST_WRITES_RANK, f"lost: {why}", HeadlineTopic.OTHER + 1)
+
+
+def _parts_with_lost_writes(head: Headline, name: str, look: ThemeStyles) -> list[Part]:
+    parts = verdict_parts(head, name, look)
+    lost = next((tile for tile in head.tiles if tile.name == LOST_TILE), None)
+    if lost is not None and lost.phrase is not None:
+        return parts
+    why = lost.details[0] if lost is not None and lost.details else "not checked"
+    return [*parts, _unchecked_writes_part(why, look)]
+
+
+def _without_numbers_of_the_row(head: Headline) -> Headline:
+    in_row = [tile.phrase.text for tile in head.tiles if tile.phrase and tile.name in _TILES_OF_THE_ROW]
+    return replace(head, phrases=tuple(phrase for phrase in head.phrases if phrase.text not in in_row))
+
+
+def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
+    """Return the text parts with the overall verdict and metrics of scenarios started together; empty until all end."""
+    batch = state.batch
+    if not (batch.finished and batch.results):
+        return []
+    whole = batch.ended_count == len(batch.names)
+    outside = () if whole else [Finding.of_reason(EXIT_OK, Reason.STOPPED_EARLY, "")]
+    head = _headline(lambda: scenarios_headline(batch.results, outside), *batch.results, whole)
+    name = f"all {batch.ended_count} scenarios" if whole else f"{batch.ended_count} of {len(batch.names)} scenarios"
+    if head.badge.reason:
+        name += ":"
+    if len(batch.results) > 1:  # a headline of several starts with their number
+        head = replace(head, phrases=head.phrases[1:])
+    return _parts_with_lost_writes(head, name, look)
+
+
+def result_parts(state: UiState, result: ScenarioResult, look: ThemeStyles) -> list[Part]:
+    """Return the text parts with the verdict and metrics of a run, or of the drill whose load it was."""
+    if (drill := state.last_drill) is not None:
+        return _drill_parts(drill, result.name, look)
+    head = _headline(lambda: headline_of(result), result)
+    if len(result.repeats) < 2:  # the row has only the last repeat
+        head = _without_numbers_of_the_row(head)
+    return _parts_with_lost_writes(head, result.name, look)
+
+
+def _drill_parts(drill: DrillEnded, name: str, look: ThemeStyles) -> list[Part]:
+    head = _without_numbers_of_the_row(_headline(lambda: headline_of(drill), drill))
+    verdict, rounds, *others = _parts_with_lost_writes(head, name, look)
+    return [verdict, replace(rounds, rank=HeadlineTopic.CAPACITY), *others]
+
+
+def _ended_search(state: UiState) -> RunSeries | None:
+    """Return the capacity search that the last run has ended, if any."""
+    series = state.series
+    if series is None or series.capacity is None or not series.points or state.searching_capacity:
+        return None
+    last = state.last_result
+    return series if last is not None and series.results[-1].outcome.started == last.outcome.started else None
+
+
+def _ended_parts(state: UiState, last: ScenarioResult, look: ThemeStyles) -> list[Part]:
+    if together := batch_parts(state, look):
+        return together
+    if (search := _ended_search(state)) is not None:
+        return _parts_with_lost_writes(_headline(lambda: headline_of(search), search), "capacity", look)
+    return result_parts(state, last, look)
+
+
+def is_verdict_of_last_run(frame: Frame) -> bool:
+    """Return whether the line has the last run's own verdict, and not that of several runs or a later incident."""
+    state = frame.state
+    is_of_several = (state.batch.finished and state.batch.results) or _ended_search(state) is not None
+    return state.last_result is not None and not is_of_several and not incidents_since(frame)
+
+
+def verdict_line_parts(frame: Frame, look: ThemeStyles) -> list[Part]:
+    state = frame.state
+    incidents = incident_parts(frame, look)
+    if state.watch_summary is not None:
+        return incidents or [Part("no election yet", look.dim)]
+    if state.drill_is_running:
+        return [*drill_progress_parts(state, look), *incidents, _unchecked_writes_part("not checked yet", look)]
+    if state.running_scenario is not None:
+        waiting = Part(f"{clean(state.running_scenario, 40)}: no verdict yet", look.dim, 1, "no verdict yet")
+        return [*(incidents or [waiting]), _unchecked_writes_part("not checked yet", look)]
+    if incidents or state.last_result is None:
+        return [*(incidents or [Part("no verdict yet", look.dim)]), _unchecked_writes_part("not checked", look)]
+    return _ended_parts(state, state.last_result, look)
+
+
+class VerdictLine(FrameLines):
+    """Shows the run so far, then its verdict, and then any election or downtime that follows outside a run."""
+
+    _last_drawn_inputs: object = None
+
+    def show(self, frame: Frame) -> None:
+        state = frame.state
+        stamp = (state.event_count, state.open_downtime, state.ongoing_election, tuple(state.names.values()))
+        is_counting = state.open_downtime is not None or state.ongoing_election is not None
+        if is_counting or stamp != self._last_drawn_inputs:
+            self._last_drawn_inputs = stamp
+            super().show(frame)
+
+    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+        return (fit_line(width, verdict_line_parts(frame, look), gap=" · "),)
