@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.presentation.page import Badge, Headline, HeadlineTopic, Tile
-from confman_tui.results.number import format_number
+from confman_tui.results.number import Certainty, format_number
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import Part, clean
 
@@ -43,6 +43,10 @@ def _badge_part(badge: Badge, name: str, look: ThemeStyles) -> Part:
 
 
 def _terse_texts(tile: Tile) -> tuple[str, ...]:
+    if tile.name == "capacity" and tile.number.certainty is not Certainty.NOT_MEASURED:
+        return (", ".join((f"sustains {tile.value}", *tile.details)),)
+    if tile.name == "capacity":
+        return tile.details[:1]
     name = _TERSE_NAMES.get(tile.name)
     if name is None:
         return ()

@@ -63,9 +63,9 @@ async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size, tmp
         assert "no request yet" not in text
         assert text.count("█") > 20, "the area of its requests"
         assert "✓ write-10u passed" in text
-        assert ("0 of 3,088 acknowledged writes lost" if size[0] >= 200 else "0 lost") in text
-        assert f"1.62{' ± 0.05' * (size[0] >= 200)} s write downtime" in text or size == (60, 20)
-        assert "p99 120" in text
+        assert ("0 of 3,088 acknowledged writes lost" if size[0] >= 120 else "0 lost") in text
+        assert ("1.62 ± 0.05 s write downtime" if size[0] >= 120 else "1.62 s write downtime") in text
+        assert re.search(r"p99 120|38\.2 +(71\.5 +)?120", text), "in the row or in the table"
         axis = board.app.window.axis(board.clock.now)
         assert START + 40 < axis.start < START + 46
         assert END < axis.end < END + 5
@@ -75,8 +75,8 @@ async def test_minutes_after_a_run_the_graphs_hold_it_with_its_verdict(size, tmp
 async def test_the_verdict_comes_first_and_what_can_be_done_next_is_offered(tmp_path):
     async with open_screen(tmp_path, found=False) as board:
         await after(board, 60.0)
-        said = "✓ write-10u passed · 205.9 req/s · p99 120 ms · 1 election · 1.62 s write downtime · 12 failed · 0 lost"
-        assert board.lines()[2].strip().startswith(said), "below the header"
+        said = "✓ write-10u passed · 1 election (killed by you) · 1.62 ± 0.05 s write downtime · 0 of 3,088"
+        assert board.lines()[board.app.dashboard.verdict.region.y].strip().startswith(said)
         assert "h runs, report, compare" in board.lines()[-1]
 
 
@@ -175,7 +175,7 @@ async def test_a_drills_verdict_is_its_own(tmp_path):
         assert "✓ drill passed · 0 of 0 rounds checked · 1.62 ± 0.05 s write downtime" in board.text()
         await board.pilot.resize_terminal(200, 50)
         await board.drawn()
-        assert "0 of 10 acknowledged writes lost" in board.lines()[2]
+        assert "0 of 10 acknowledged writes lost" in board.lines()[board.app.dashboard.verdict.region.y]
         assert "■ drill" in board.text(), "the histogram of a large screen holds it too"
 
 
@@ -238,10 +238,10 @@ def test_leaving_when_nothing_ran_says_nothing(farewell):
     assert farewell(ran=False) == ""
 
 
-def test_at_80_columns_a_warning_leaves_room_for_downtime_and_stall():
+def test_at_80_columns_a_warning_leaves_room_for_downtime_stall_and_lost_writes():
     election = screen_story.election(Fault(FaultKind.KILL, screen_story.NODES[0], START + 50.3), START)
     made = screen_story.result("write-10u", 10, START + 46, END)
     outcome = replace(made.outcome, client_stall_s=23.39, stalled_users=10, stopped_early=True)
     made = replace(made, outcome=outcome, elections=(election,), outages=outages_from_elections((election,)))
     said = fit_line(78, verdict.verdict_parts(headline_of(made), made.name, ThemeStyles(True)), gap=" · ").plain
-    assert said.strip() == "■ write-10u passed (warnings) · 1.62 s write downtime · client stall 23.39 s"
+    assert said.strip() == "■ write-10u passed (warnings) · 1.62 s write downtime · stall 23.39 s · 0 lost"

@@ -70,7 +70,7 @@ def test_its_report_begins_with_the_rate():
     assert (first.title, first.value, first.detail_lines) == ("Capacity", "100 writes/s", ("at p99 < 50 ms",))
 
 
-def test_a_narrow_line_keeps_the_rate_and_drops_what_follows_it():
+def test_a_narrow_line_keeps_the_rate_and_the_lost_writes():
     ended = search([100, 100, 200], None)
     said = fit_line(58, verdict.verdict_parts(headline_of(ended), "capacity", ThemeStyles(True)), gap=" · ").plain
-    assert said.strip() == "✓ capacity passed · sustains 100 writes/s at p99 < 50 ms"
+    assert said.strip() == "✓ capacity passed · sustains 100 writes/s · 0 lost"

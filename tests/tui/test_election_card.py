@@ -188,7 +188,7 @@ async def test_a_drill_has_a_bar_for_each_round_to_one_scale(tmp_path):
 @pytest.mark.heavy
 async def test_a_large_screen_has_the_last_election_and_a_histogram(tmp_path):
     async with open_screen(tmp_path, (200, 50)) as board:
-        assert "no election yet" in board.text()
+        assert "no verdict yet" in board.text()
         await board.play(screen_story.election_run(T))
         await board.drawn()
         text = board.text()

@@ -82,7 +82,7 @@ async def test_a_generator_bottleneck_is_shown_at_once(tmp_path, size):
 
 
 async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
-    async with open_screen(tmp_path, (160, 40)) as board:
+    async with open_screen(tmp_path, (160, 40), verbose=True) as board:
         now = board.clock.now
         await board.emit(*started(now), second(now, engine_cpu=0.2, hub_lag_s=0.004))
         assert "generator ● ok  cpu 20 %  event-loop lag 4.0 ms" in board.lines()[0]
@@ -99,7 +99,7 @@ async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
 
 
 async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path):
-    async with open_screen(tmp_path) as board:
+    async with open_screen(tmp_path, verbose=True) as board:
         await saturated(board)
         assert "▲ generator-bound" not in board.text(), "the header's badge says it"
         now = board.clock.now
@@ -133,7 +133,7 @@ async def test_the_details_say_why_and_the_means(tmp_path):
 
 @pytest.mark.heavy
 async def test_the_details_of_a_run_that_goes_on_give_the_last_second(tmp_path):
-    async with open_screen(tmp_path, (120, 60)) as board:
+    async with open_screen(tmp_path, (120, 60), verbose=True) as board:
         now = board.clock.now
         late = second(now, engine_cpu=0.44, in_flight=7, oldest_in_flight_s=1.25, worker_cpu={"worker-1": 0.5})
         await board.emit(*started(now), late)
@@ -148,7 +148,7 @@ async def test_the_details_of_a_run_that_goes_on_give_the_last_second(tmp_path):
 
 
 async def test_a_wide_header_shows_the_requests_in_flight(tmp_path):
-    async with open_screen(tmp_path, (200, 50)) as board:
+    async with open_screen(tmp_path, (200, 50), verbose=True) as board:
         now = board.clock.now
         await board.emit(*started(now), second(now, in_flight=7, oldest_in_flight_s=1.25))
         assert "7 in flight, oldest 1.25 s" in board.lines()[0]
@@ -176,6 +176,6 @@ def slow_screen(monkeypatch):
 
 
 async def test_a_slow_screen_is_reported_but_does_not_limit_the_load(tmp_path, slow_screen):
-    async with open_screen(tmp_path) as board:
+    async with open_screen(tmp_path, verbose=True) as board:
         await board.emit(*started(board.clock.now), second(board.clock.now))
         assert "generator ● ok, dashboard lag 300 ms" in board.lines()[0]

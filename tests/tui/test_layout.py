@@ -20,7 +20,7 @@ def test_no_plan_exceeds_the_screen(width, height, shown):
     assert made.header >= 1
     if height >= shown.nodes + 4:
         assert made.timeline >= shown.nodes + 1
-        assert made.running_row or made.table or shown.read_only
+        assert made.verdict or shown.read_only
     assert made.graphs >= made.graph_count * MIN_GRAPH_ROWS
     assert made.log == 0 or made.log >= MIN_LOG_ROWS
 
@@ -29,8 +29,9 @@ def test_no_plan_exceeds_the_screen(width, height, shown):
 def test_essential_panes_are_shown_from_the_minimum_size(width, height, shown):
     made = plan_layout(width, height, shown)
     assert made.rows == height
-    assert min(made.cards, made.graph_count, made.key_bar, made.elections) >= 1
+    assert min(made.cards, made.graph_count, made.key_bar, made.verdict) >= 1
     assert made.log or made.last_event
+    assert made.running_row or made.table or shown.read_only
     assert made.thresholds == shown.thresholds
 
 
@@ -52,20 +53,21 @@ def test_every_node_has_a_card_and_a_lane_on_the_least_screen(nodes):
 
 def test_a_small_terminal_has_both_graphs_and_single_lines_for_the_rest():
     made = plan_layout(80, 24, Contents(3))
-    assert (made.graph_count, made.table, made.running_row, made.last_event) == (2, 0, 2, 1)
+    assert (made.graph_count, made.table, made.running_row, made.last_event) == (2, 0, 1, 1)
+    assert made.graphs == 10
 
 
 def test_the_table_grows_only_with_rows_that_the_graphs_can_spare():
     low, high = (plan_layout(120, height, Contents(3)) for height in (40, 46))
     assert (low.card_style, low.side_column) == (CardStyle.FULL, 0)
-    assert [(made.table, made.graphs) for made in (low, high)] == [(6, 17), (10, 19)]
+    assert [(made.table, made.graphs) for made in (low, high)] == [(6, 18), (10, 20)]
 
 
 def test_a_wide_terminal_has_a_column_beside_the_graphs():
     made = plan_layout(200, 50, Contents(3))
     assert made.side_column
     assert made.table == 10
-    assert made.table_and_log_rows == made.timeline + made.graphs + made.elections
+    assert made.table_and_log_rows == made.timeline + made.graphs + made.verdict
 
 
 @pytest.mark.parametrize(("size", "more"), [((80, 24), 0), ((100, 40), 0), ((120, 30), 0), ((120, 40), 1)])

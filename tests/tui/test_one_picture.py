@@ -134,7 +134,8 @@ async def test_the_election_stays_pinned_and_one_cursor_crosses_all_panes(tmp_pa
         await board.pilot.hover(board.app.dashboard.timeline, offset=(20, 7))
         await board.drawn()
         picture, pinned = Picture(board), board.lines()[board.app.dashboard.verdict.region.y]
-    assert all(part in pinned for part in ("kill :6100 → :6200", "elected 1.50 s", "downtime 1.62 s", "stall 1.70 s"))
+    assert all(part in pinned for part in ("elected 1.50 s", "downtime 1.62 s", "stall 1.70 s", "not checked yet"))
+    assert "kill :6100 → :6200" in pinned or size == (80, 24)
     assert all(columns_where(pane, lambda glyph, *_: glyph == "┃") == [20 - 1 - MARGIN] for pane in picture.panes)
     assert any("writes 200" in line or "writes 199" in line or "writes 201" in line for line in picture.lines)
 

@@ -113,10 +113,10 @@ async def test_a_live_drill_has_its_verdict_so_far_and_its_rounds(tmp_path):
         )
         assert verdict_line(board) == "▸ drill: no failure so far · round 1 · lost writes: not checked yet"
         await board.emit(*story.drill(now, rounds=4)[:2])
-        assert verdict_line(board) == "✗ downtime over the limit · 2/5 rounds · lost: not checked yet"
+        assert verdict_line(board) == "✗ drill so far: downtime over the limit · 2/5 rounds · lost: not checked yet"
         await board.press("v")
         await board.drawn()
-        assert "✗ downtime over the limit · 2" in board.lines()[1]
+        assert "downtime over the limit · 2/5 rounds" in board.lines()[1]
 
 
 @pytest.mark.heavy

@@ -130,11 +130,12 @@ async def test_waits_show_their_progress_and_the_way_out(tmp_path):
         assert "10/200 keys" in board.text()
 
 
-async def test_the_header_shows_the_polling_interval(tmp_path):
-    async with open_screen(tmp_path, size=(160, 40)) as board:
+@pytest.mark.parametrize("verbose", [False, True])
+async def test_the_header_shows_the_usual_polling_interval_only_if_verbose(tmp_path, verbose):
+    async with open_screen(tmp_path, size=(160, 40), verbose=verbose) as board:
         now = board.clock.now
         await board.emit(WatchModeChanged(False, now, "", MonitoringIntervals()))
-        assert "polling every 250 ms" in board.text()
+        assert ("polling every 250 ms" in board.text()) is verbose
         await board.emit(WatchModeChanged(True, now, "a request failed: refused", MonitoringIntervals()))
         assert "polling every 50 ms" in board.text()
 

@@ -174,9 +174,9 @@ _text_column = partial(RunColumn, left_aligned=True, sorts_ascending_first=True)
 MARKER_COLUMN_WIDTH = 3
 COLUMNS: tuple[RunColumn, ...] = (
     RunColumn("when", 19, 0, _start_time_text, lambda row: row.started, left_aligned=True),
-    _text_column("label", 18, 8, _label_cell, lambda row: _label_cell(row, 200).casefold()),
-    _text_column("scenario", 26, 1, _run_name, lambda row: _run_name(replace(row, step_count=0), 80)),
-    _text_column("cluster", 15, 9, _cluster_cell, lambda row: _cluster_cell(row, 200)),
+    _text_column("label", 10, 8, _label_cell, lambda row: _label_cell(row, 200).casefold()),
+    _text_column("scenario", 15, 1, _run_name, lambda row: _run_name(replace(row, step_count=0), 80)),
+    _text_column("cluster", 8, 9, _cluster_cell, lambda row: _cluster_cell(row, 200)),
     *(_metric_column("req/s", 7, 1), _metric_column("p99 ms", 7, 2), _metric_column("failed", 7, 4)),
     *(_metric_column("elections", 9, 7), _metric_column("downtime", 9, 6), _metric_column("lost", 5, 3)),
     _text_column("verdict", 22, 5, _verdict_cell, lambda row: row.verdict),

@@ -114,7 +114,7 @@ class Row:
     @property
     def is_paced_by_think_time(self) -> bool:
         """Whether the users spend most of their time in think time, so that throughput is not the cluster's limit."""
-        if self.rate is not None:
+        if self.rate is not None or self.generator_bound is not None:
             return False
         if self.result is not None:
             users = self.result.users

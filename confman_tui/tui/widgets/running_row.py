@@ -95,7 +95,7 @@ def _metric_parts(state: UiState, row: Row, fields: Mapping[str, str], look: The
         pace = pace_text(state, row)
         parts.append(Part(f"({pace})", look.dim, 1, f"({pace.removeprefix('paced by ')})", 3, ("(think time)",)))
     if (change := throughput_change_of(row.result)) is not None:
-        parts.append(Part(fields["change"], change_style(change, look), 3))
+        parts.append(Part(fields["change"], change_style(change, look), 1))
     parts += [
         Part(f"p50 {fields['p50']}", style, 3),
         Part(f"p95 {fields['p95']}", style, 6),

@@ -78,6 +78,8 @@ def _election_parts(frame: Frame, election: Election, look: ThemeStyles) -> list
     parts = [Part(f"at {when}", look.dim, 8), Part(head, look.strong, 6, head.rpartition(", ")[0], 7)]
     if election.serving_s is not None:
         parts.append(Part(f"elected {numbers.short_seconds(election.serving_s)}", f"bold {look.good}", 3))
+    elif is_ongoing and state.open_downtime is None and state.watch_summary is None:  # which count the time themselves
+        parts.append(Part(f"for {numbers.short_seconds(frame.now - election.origin)}", f"bold {look.alarm}", 3))
     return parts
 
 

@@ -278,9 +278,9 @@ def test_lanes_have_the_width_asked_for(width, span):
         assert len(line) == width
 
 
-def test_labels_of_wide_names_are_plain_cells():
+def test_labels_count_cells():
     assert fit_label("\x1b[2J:6100", 8) == "…J:6100 "
-    assert fit_label("日本", 8) == "??      "
+    assert fit_label("日本", 8) == "日本    "
 
 
 def test_every_state_has_its_own_glyph_in_cards():

@@ -5,6 +5,7 @@ import re
 from dataclasses import replace
 
 import pytest
+from rich.cells import cell_len
 from textual.app import App
 from textual.geometry import Region
 from textual.widget import Widget
@@ -268,7 +269,7 @@ async def test_names_of_nodes_are_text_and_never_markup():
         assert "[red]boom" in border
         assert "\x1b" not in border
         assert "\u202e" not in border
-        assert {len(line) for line in lines(timeline)} == {timeline.size.width}
+        assert {cell_len(line) for line in lines(timeline)} == {timeline.size.width}
 
 
 async def test_up_to_nine_nodes_have_a_lane_each():

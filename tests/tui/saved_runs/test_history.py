@@ -14,7 +14,7 @@ from confman_tui.session.events import Phase, PhaseChanged, ScenarioStarted
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.tui.saved_runs import reading
 from confman_tui.tui.saved_runs.history_screen import HistoryScreen
-from confman_tui.tui.saved_runs.listing import COLUMNS_BY_TITLE
+from confman_tui.tui.saved_runs.listing import columns_for
 from confman_tui.tui.saved_runs.prompts import LabelDialog
 from confman_tui.tui.saved_runs.run_table import CHUNK_ROWS, RunTable
 from confman_tui.tui.screens.confirm import ConfirmDialog
@@ -71,7 +71,7 @@ async def test_h_shows_the_runs_newest_first_and_what_is_asked_is_seen_whole(siz
             screen = await opened(board, 3)
             assert shown_ids(screen) == ids
             text = board.text()
-            for words in ("runs · 3", "newest first", "enter open", "esc close", "tier small"):
+            for words in ("runs · 3", "newest first", "enter open", "esc close"):
                 assert words in text
             assert text.count("write-10u") >= 3
             if size[0] >= 120:
@@ -349,4 +349,5 @@ async def test_a_search_is_one_row_that_the_arrows_open_and_close(tmp_path):
         await board.press("down", "down", "left")
         assert shown_ids(screen) == [search.id]
         assert screen.table.run_at_cursor.id == search.id
-    assert COLUMNS_BY_TITLE["scenario"].cell_text(screen.table.listed_rows[0], 15) == "▸ capacity (2)"
+    widths = {column.title: cells for column, cells in columns_for(57, screen.table.listed_rows)}
+    assert widths["scenario"] == len("▸ write-10u-capacity (2)")

@@ -101,12 +101,12 @@ def test_the_line_below_adds_to_the_columns():
         "1 election",
         "1.62 s write downtime",
         "10 users",
-        "tier small",
         "at 200/s",
         "15.0 s",
         "main 0123456",
     ):
         assert words in said
+    assert "tier small" not in said
     assert details_line(DAMAGED) == DAMAGED.read_error
     assert "newer version" in details_line(row(schema_version=99))
 
