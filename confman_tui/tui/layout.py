@@ -188,6 +188,8 @@ def _compact(plan: LayoutPlan, width: int, height: int, nodes: int, contents: Co
             plan = replace(plan, cards=rows, card_style=CardStyle.CHIP, card_columns=columns, card_lines=1)
     if height - plan.rows < PREFERRED_GRAPH_ROWS - 2:
         plan = replace(plan, timeline=plan.timeline - 1, term_lane=False)
+    if contents.name_width > USUAL_NAME_WIDTH and not contents.members and height - plan.rows < 2 * MIN_GRAPH_ROWS:
+        plan = replace(plan, cards=0)  # the lanes have the names and states too
     if contents.members and plan.rows - plan.verdict - plan.last_event > height:
         plan = replace(plan, timeline=0)
     # a watch has no verdict, and needs its members most
@@ -195,6 +197,18 @@ def _compact(plan: LayoutPlan, width: int, height: int, nodes: int, contents: Co
     for pane in (*giving_way, "cards", "timeline"):
         plan = replace(plan, **{pane: max(getattr(plan, pane) - max(plan.rows - height, 0), 0)})
     return plan
+
+
+def with_borrowed_threshold_row(base: LayoutPlan) -> LayoutPlan:
+    """Return the layout with a row for thresholds that had none from the start, if possible not from the graphs."""
+    if base.thresholds or not base.graphs:
+        return base
+    plan = replace(base, thresholds=1)
+    if base.last_event:
+        return replace(plan, last_event=0)
+    if base.side_column or not base.table:
+        return replace(plan, graphs=base.graphs - 1)
+    return replace(plan, table=base.table - 1, log=base.log - 1 if base.table_width else base.log)
 
 
 def with_table(base: LayoutPlan) -> LayoutPlan:

@@ -44,7 +44,7 @@ def check_boxes(board, width, height, nodes):
     for at, name in enumerate(names):
         for other in names[at + 1 :]:
             assert not boxes[name].overlaps(boxes[other]), f"{name} and {other} overlap at {width}×{height}"
-    wanted = {"header", "timeline", "keys"}
+    wanted = {"header", "timeline", "verdict-line", "keys"}
     wanted |= {"table"} if made.table else {"running"}
     wanted |= {"log"} if made.log else {"last-event"}
     for title in ("throughput · ", "latency · ms, log")[: made.graph_count]:
@@ -138,7 +138,7 @@ async def test_below_the_least_size_lanes_and_the_running_row_are_left(tmp_path)
         await board.play(screen_story.election_run(screen_story.START))
         board.app.draw(Panes.ALL)
         await board.pilot.pause()
-        assert set(panes(board)) == {"header", "timeline", "running", "keys"}
+        assert set(panes(board)) == {"header", "timeline", "verdict-line", "running", "keys"}
         assert "write-10u" in board.text()
         assert "req/s" in board.text()
 

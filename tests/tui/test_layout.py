@@ -73,3 +73,8 @@ def test_a_wide_terminal_has_a_column_beside_the_graphs():
 @pytest.mark.parametrize(("size", "more"), [((80, 24), 0), ((100, 40), 0), ((120, 30), 0), ((120, 40), 1)])
 def test_cards_get_a_line_for_metrics_where_there_is_room(size, more):
     assert plan_layout(*size, Contents(3, node_metrics=True)).cards - plan_layout(*size, Contents(3)).cards == more
+
+
+def test_cards_of_long_names_give_way_to_the_graphs():
+    made = plan_layout(80, 24, Contents(5, name_width=30))
+    assert (made.cards, made.graph_count) == (0, 2)

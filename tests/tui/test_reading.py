@@ -115,12 +115,13 @@ async def test_the_row_says_that_it_is_verified_and_shows_no_single_second(tmp_p
     async with open_screen(tmp_path, size) as board:
         await board.emit(PhaseChanged(Phase.RUNNING, T + 4), ScenarioStarted("write-10u", T + 4, 10, 15.0, 100, 1024))
         last = replace(screen_story.sample(T + 18, 137), p99_us=777_000)
-        await board.emit(SampleRecorded("write-10u", last, None, 6))
+        first = screen_story.sample(T + 4, 137)
+        await board.emit(SampleRecorded("write-10u", first, None, 6), SampleRecorded("write-10u", last, None, 6))
         assert "777" in board.text()
         board.clock.now = T + 25
         await board.emit(PhaseChanged(Phase.VERIFYING, T + 19))
         text = board.text()
-        assert "verifying" in text
+        assert ("verifying" if size == (120, 40) else "results follow after verification") in text
         assert "777" not in text
         assert "00:21/00:15" not in text
         board.clock.now = T + 26

@@ -155,7 +155,8 @@ async def test_writes_are_checked_by_acknowledgements_not_by_readiness(tmp_path)
         board.clock.now = now + 1.62
         window = WriteWindow(now, None, 0.05)
         await board.emit(WritesAcknowledged((), now + 1.62, window))
-        assert "✕ WRITE DOWNTIME 1.62 s" in board.text()
+        assert "✕ WRITE DOWNTIME" in board.lines()[1]
+        assert "write downtime ≥ 1.62 s" in board.lines()[board.app.dashboard.verdict.region.y]
         assert "★ :6100 leads" in board.text(), "a leader stands there all the while"
 
 
@@ -268,15 +269,16 @@ async def test_a_run_that_lost_a_write_gets_no_tick(size, tmp_path):
     async with open_screen(tmp_path, size) as board:
         now = board.clock.now
         kept = screen_story.result("write-10u", 10, now, now + 30)
+        marked = "write-10u" if size == (80, 24) else "30.0 s"  # in the verdict line, or in the table
         for lost, phantom, mark in ((0, 0, "✓"), (1, 0, "✗"), (0, 1, "✗")):
             verified = Verification(acknowledged=3088, checked=3088, lost=lost, phantom=phantom)
             await board.emit(ScenarioEnded(replace(kept, verification=verified)))
-            assert f"{mark} 30.0 s" in board.text()
+            assert f"{mark} {marked}" in board.text()
         verified = Verification(acknowledged=3088, checked=3088, diverged=1, nodes_read=3, nodes=3)
         await board.emit(ScenarioEnded(replace(kept, verification=verified)))
-        assert "✗ 30.0 s" in board.text()
+        assert f"✗ {marked}" in board.text()
         await board.emit(ScenarioEnded(screen_story.result("write-10u", 10, now, now + 30, failures=3100)))
-        assert "✗ 30.0 s" in board.text()
+        assert f"✗ {marked}" in board.text()
 
 
 async def test_the_header_says_that_the_demo_cluster_waits_for_its_disks(tmp_path):

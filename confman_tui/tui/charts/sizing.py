@@ -47,7 +47,8 @@ def picture_of(graph: Graph, width: int, height: int) -> Picture:
     frame.append(axis_row([(column_of(value), label) for value, label in ticks], width))
     layers = [layer for line in graph.lines for layer in _layers_of_line(line, place)]
     for layer in layers:
-        layer.left, layer.bottom = Y_AXIS_WIDTH, 1
+        layer.left = Y_AXIS_WIDTH
+        layer.bottom = 1
     marks = [MarkSpec(column_of(mark.x), (mark.text, *mark.short_labels), mark.role) for mark in graph.marks]
 
     def add_marks(drawn: list[Cells]) -> None:
@@ -106,7 +107,8 @@ def _line_end_labels(graph: Graph, scale: RowScale) -> list[tuple[int, str, str]
     lines = [line for line in graph.lines if line.name and any(line.points)]
     ends = [(max(filter(None, line.points))[1], line) for line in reversed(lines)]
     ends = sorted(ends, key=lambda end: -end[0])[-scale.rows :]
-    found, above = [], scale.rows
+    found = []
+    above = scale.rows
     for below, (value, line) in zip(range(len(ends) - 1, -1, -1), ends, strict=True):
         above = max(min(int(scale.height(value)), above - 1), below)
         found.append((above, f" {clean(line.short_name or line.name)}", line.role))

@@ -208,5 +208,5 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         """Close the app; recorded results don't affect the exit code."""
         self.exit(EXIT_OK if self.signal_exit_code is None else self.signal_exit_code)
 
-    def exit_message(self) -> str:
+    def exit_message(self, *, has_verdict: bool = False) -> str:
         return ""

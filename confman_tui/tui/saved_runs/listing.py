@@ -293,7 +293,7 @@ def details_line(row: RunRow) -> str:
 
 def _setup_texts(run: Manifest) -> list[str]:
     """Return how the run was set up, without what is usual."""
-    pieces = []
+    pieces: list[str] = []
     if run.kind != "scenario":
         pieces.append(run.kind)
     if run.users:

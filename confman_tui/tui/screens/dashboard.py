@@ -20,7 +20,7 @@ from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys import hints
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import shown_key
-from confman_tui.tui.layout import Contents, LayoutPlan, plan_layout, with_table
+from confman_tui.tui.layout import Contents, LayoutPlan, plan_layout, with_borrowed_threshold_row, with_table
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row
@@ -96,6 +96,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.timeline.lanes.expects_reads = options.checks_reads and not self._read_only
         self.timeline.lanes.reads_borrow_lane = True
         self._table_rows = 0
+        self._borrows_threshold_row = False
         self._is_offline = False
         self._chosen_page: tuple[TimePlot, ...] | None = None
         """The page of graphs that the user chose; None for the first page."""
@@ -194,8 +195,9 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     def update_layout(self, width: int | None = None, height: int | None = None, *, force: bool = False) -> None:
         size = self.app.size
-        width, height = width or size.width, height or size.height
-        wanted = plan_layout(width, height, self._contents)
+        wanted = plan_layout(width or size.width, height or size.height, self._contents)
+        if self._borrows_threshold_row:
+            wanted = with_borrowed_threshold_row(wanted)
         if wanted == self.plan and not force:
             return
         self.plan = wanted
@@ -243,6 +245,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.set_class(self._body.display, "notes-left")
         under = layout.key_bar + layout.last_event + layout.running_row + layout.verdict + layout.thresholds
         under += 0 if layout.side_column else layout.table_and_log_rows
+        under += max(self.app.size.height - layout.rows, 0)  # rows that are too few for a graph
         for rack in self.query("ToastRack"):
             rack.styles.margin = (0, 0, layout.key_bar if self._is_offline else under, 0)
 
@@ -290,11 +293,12 @@ class Dashboard(ScreenUnderDialogs[None]):
             name_width=max(map(cell_len, state.names.values()), default=0),
             reads_lane=self.timeline.lanes.expects_reads,
             node_metrics=history.metrics.has_metrics,
-            thresholds=self._contents.thresholds or bool(state.thresholds),
+            thresholds=self._contents.thresholds or (state.is_replay and bool(state.thresholds)),
             read_only=self._read_only,
             members=members,
         )
-        inputs = self._contents, self._is_offline, self._plots, self.table_is_a_page
+        self._borrows_threshold_row = bool(state.thresholds) or state.searching_capacity
+        inputs = self._contents, self._is_offline, self._plots, self.table_is_a_page, self._borrows_threshold_row
         if inputs != self._layout_inputs:
             self._layout_inputs = inputs
             self.update_layout(force=True)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.results.model import Change, ScenarioResult
-from confman_tui.session.events import Phase
+from confman_tui.session.events import Phase, ScenarioStarted
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
@@ -32,61 +32,74 @@ def pace_text(state: UiState, row: Row) -> str:
 
 def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     """Return the row's formatted values by column title (``req/s``, ``p99``, …); unknown values may be missing."""
-    started = row.start_event
-    sample = row.last_sample
     fields = {"users": str(shown_users(row)), "time": numbers.UNKNOWN_TEXT, "failed": ""}
     if row.status is RowStatus.QUEUED:
-        fields["time"] = "queued"
-    elif row.status is RowStatus.RUNNING and started is not None:
-        elapsed = frame.now - (row.started_at or started.at) - started.warmup_s
-        if elapsed < 0:
-            fields["time"] = f"warm {numbers.minutes_and_seconds(started.warmup_s + elapsed)}"
-        elif started.duration_s is not None:
-            ended = min(elapsed, started.duration_s)
-            fields["time"] = f"{numbers.minutes_and_seconds(ended)}/{numbers.minutes_and_seconds(started.duration_s)}"
-        else:
-            fields["time"] = numbers.minutes_and_seconds(elapsed)
-        fields["keys"] = numbers.count(started.entries_before)
-        fields["failed"] = numbers.count(row.failures)
-        if row.rate is not None:
-            fields["rate"] = numbers.format_target_rate(row.rate)
-        fields["requests"] = numbers.count(row.requests)
-        if frame.state.phase is Phase.VERIFYING:
-            # The load has ended, but its metrics are not final yet: the last second's would be mistaken for them.
-            fields["time"] = "verifying"
-        elif sample is not None:
-            seconds = max(sample.end - sample.start, 1e-3)
-            fields["req/s"] = numbers.rate(sample.ok / seconds)
-            fields["p50"] = numbers.milliseconds(sample.p50_us)
-            fields["p95"] = numbers.milliseconds(sample.p95_us)
-            fields["p99"] = numbers.milliseconds(sample.p99_us)
-            fields["reply"] = numbers.milliseconds(sample.uncorrected_p99_us) if row.rate is not None else ""
-            fields["waiting"] = numbers.count(sample.not_started) if sample.not_started else ""
-            fields["max"] = numbers.milliseconds(row.max_latency_us)
+        return fields | {"time": "queued"}
+    if row.status is RowStatus.RUNNING and row.start_event is not None:
+        fields |= _running_fields(frame, row, row.start_event)
     elif row.result is not None and row.verdict is not None:
-        result = row.result
-        outcome = result.outcome
-        fields["time"] = f"{badge_of(row.verdict).glyph} {result.duration_s:.1f} s"
-        fields["keys"] = numbers.count(result.entries_before)
-        fields["failed"] = numbers.count(outcome.failures)
-        fields["req/s"] = numbers.rate(outcome.rps)
-        fields["p50"] = numbers.milliseconds(outcome.p50_us)
-        fields["p95"] = numbers.milliseconds(outcome.p95_us)
-        fields["p99"] = numbers.milliseconds(outcome.p99_us)
-        if row.rate is not None:
-            fields["rate"] = numbers.format_target_rate(row.rate)
-        if outcome.uncorrected is not None:
-            fields["reply"] = numbers.milliseconds(outcome.uncorrected.p99_us)
-            fields["waiting"] = numbers.count(outcome.not_started) if outcome.not_started else ""
-        fields["max"] = numbers.milliseconds(outcome.max_us)
-        fields["p99.9"] = numbers.milliseconds(outcome.p999_us)
-        fields["requests"] = numbers.count(outcome.requests)
-        if (change := throughput_change_of(result)) is not None:
-            fields["change"] = format_change(change)
-        verified = result.verification
-        if verified is not None:
-            known = verified.conclusive or verified.failed
-            fields["lost"] = numbers.count(verified.lost) if known else numbers.UNKNOWN_TEXT
+        fields["time"] = f"{badge_of(row.verdict).glyph} {row.result.duration_s:.1f} s"
+        fields |= _result_fields(row.result)
+    else:
+        return fields
+    if row.rate is not None:
+        fields["rate"] = numbers.format_target_rate(row.rate)
+    return fields
+
+
+def _elapsed_text(started: ScenarioStarted, since_start_s: float) -> str:
+    if since_start_s < started.warmup_s:
+        return f"warm {numbers.minutes_and_seconds(since_start_s)}"
+    elapsed = since_start_s - started.warmup_s
+    if started.duration_s is None:
+        return numbers.minutes_and_seconds(elapsed)
+    return "/".join(map(numbers.minutes_and_seconds, (min(elapsed, started.duration_s), started.duration_s)))
+
+
+def _running_fields(frame: Frame, row: Row, started: ScenarioStarted) -> dict[str, str]:
+    fields = {
+        "time": _elapsed_text(started, max(frame.now - (row.started_at or started.at), 0.0)),
+        "keys": numbers.count(started.entries_before),
+        "failed": numbers.count(row.failures),
+        "requests": numbers.count(row.requests),
+    }
+    if frame.state.phase is Phase.VERIFYING:
+        # The load has ended, but its metrics are not final yet: the last second's would be mistaken for them.
+        return fields | {"time": "verifying"}
+    if (sample := row.last_sample) is None:
+        return fields
+    return fields | {
+        "req/s": numbers.rate(sample.ok / max(sample.end - sample.start, 1e-3)),
+        "p50": numbers.milliseconds(sample.p50_us),
+        "p95": numbers.milliseconds(sample.p95_us),
+        "p99": numbers.milliseconds(sample.p99_us),
+        "reply": numbers.milliseconds(sample.uncorrected_p99_us) if row.rate is not None else "",
+        "waiting": numbers.count(sample.not_started) if sample.not_started else "",
+        "max": numbers.milliseconds(row.max_latency_us),
+    }
+
+
+def _result_fields(result: ScenarioResult) -> dict[str, str]:
+    outcome = result.outcome
+    fields = {
+        "keys": numbers.count(result.entries_before),
+        "failed": numbers.count(outcome.failures),
+        "requests": numbers.count(outcome.requests),
+        "req/s": numbers.rate(outcome.rps),
+        "p50": numbers.milliseconds(outcome.p50_us),
+        "p95": numbers.milliseconds(outcome.p95_us),
+        "p99": numbers.milliseconds(outcome.p99_us),
+        "p99.9": numbers.milliseconds(outcome.p999_us),
+        "max": numbers.milliseconds(outcome.max_us),
+    }
+    if outcome.uncorrected is not None:
+        fields["reply"] = numbers.milliseconds(outcome.uncorrected.p99_us)
+        fields["waiting"] = numbers.count(outcome.not_started) if outcome.not_started else ""
+    if (change := throughput_change_of(result)) is not None:
+        fields["change"] = format_change(change)
+    if (verified := result.verification) is not None:
+        is_known = verified.conclusive or verified.failed
+        fields["lost"] = numbers.count(verified.lost) if is_known else numbers.UNKNOWN_TEXT
     return fields
 
 
