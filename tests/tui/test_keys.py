@@ -682,7 +682,7 @@ async def test_the_drill_has_a_row_while_it_runs_and_afterwards(tmp_path):
             sample = SampleRecorded("drill", screen_story.sample(now, 200), screen_story.NODES[0], 6)
             await board.emit(PhaseChanged(Phase.DRILL, now), started, sample)
             rate = f"{screen_story.sample(now, 200).ok:.1f}"
-            assert ("▸ drill  " if size == (120, 40) else "▸ drill: no failure so far") in board.text()
+            assert ("▸ drill  " if size == (120, 40) else "▸ no failure yet · round 1") in board.text()
             assert rate in board.text()
             ended = replace(screen_story.result("drill", 10, now, now + 1), name="drill")
             await board.emit(ScenarioEnded(ended), PhaseChanged(Phase.IDLE, now + 1))

@@ -264,7 +264,7 @@ def _run_progress_parts(frame: Frame, row: Row, look: ThemeStyles, width: int) -
             parts.append(Part(f"{numbers.count(state.sample.not_started)} waiting", f"bold {look.warn}", 4))
     if state.phase is Phase.STOPPING:
         flight = f", {state.sample.in_flight} in flight" if state.sample and state.sample.in_flight else ""
-        parts.append(Part(f"stopping{flight}", f"bold {look.warn}", 2, "stopping"))
+        parts.append(Part(f"stopping{flight}", f"bold {look.warn}", 2, "stopping", 4))
     parts += _next_scenario_parts(state, look)
     if row.start_event.step:
         parts.append(Part(clean(row.start_event.step, 60), look.dim, 6))
