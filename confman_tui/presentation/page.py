@@ -66,6 +66,10 @@ class Tile:
         return format_number(self.number)
 
     @property
+    def value_without_margin(self) -> str:
+        return format_number(self.number, with_margin=False)
+
+    @property
     def detail_lines(self) -> tuple[str, ...]:
         return tuple(filter(None, (self.number.counts, *self.details)))
 
