@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from confman_tui.presentation.page import Badge, Headline, HeadlineTopic, Tile
-from confman_tui.results.number import Certainty, format_number
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import Part, clean
 
@@ -43,11 +42,11 @@ def _badge_part(badge: Badge, name: str, look: ThemeStyles) -> Part:
 
 
 def _terse_texts(tile: Tile) -> tuple[str, ...]:
-    if tile.name == "capacity" and tile.number.certainty is not Certainty.NOT_MEASURED:
-        return (", ".join((f"sustains {tile.value}", *tile.details)),)
-    if tile.name == "capacity":
+    if tile.name == "capacity" and tile.tone == "bad":
         return tile.details[:1]
+    if tile.name == "capacity":
+        return (", ".join((f"sustains {tile.value}", *tile.details)),)
     name = _TERSE_NAMES.get(tile.name)
     if name is None:
         return ()
-    return (f"{name} {format_number(tile.number, with_margin=False)}",)
+    return (f"{name} {tile.value_without_margin}",)
