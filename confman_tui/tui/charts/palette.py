@@ -104,6 +104,10 @@ _DARK_AND_LIGHT_COLORS_BY_ROLE = {
     "member-2": ("#b34a90", "#d05aa6"),
     "member-3": ("#93dcc8", "#3d9c83"),
     "member-4": ("#6d49f4", "#540efe"),
+    "member-5": ("#9aa7b0", "#6b7780"),
+    "member-6": ("#7cc25a", "#3f7d1e"),
+    "member-7": ("#f0a6d8", "#7a1f6b"),
+    "member-8": ("#2fb5c4", "#00707d"),
     "before": ("#7b8494", "#828a97"),
     "after": ("#56b4e9", "#0076bd"),
     "refused": ("#ff6b3d", "#9c2a00"),
@@ -141,7 +145,7 @@ def term_color(term: int | None, dark: bool = True) -> str:
 
 
 def member_role(member_index: int) -> str:
-    return f"member-{member_index % 5}"
+    return f"member-{member_index % 9}"
 
 
 def role_colors(dark: bool = True) -> dict[str, str]:
