@@ -1,4 +1,8 @@
-"""Two-sample tests: Welch's, and Mann-Whitney with the Hodges-Lehmann shift.
+"""By how much does a metric differ between old and new runs, and could that be chance? Two methods give a `Shift`:
+
+- `welch`: Welch's t-test, for the difference of the means. The two sides may have different variances.
+- `mann_whitney`: the Mann-Whitney U test (Wilcoxon's rank-sum test), which uses only the order of the values. Its
+  estimate is the Hodges-Lehmann shift: the median of the differences between each new and each old value.
 
 A sample has one value per run, never per request: with 100,000 dependent values every test finds a difference. scipy
 is too large a dependency, so it is used only in unit tests, to check these functions.
@@ -13,7 +17,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import lru_cache
 from itertools import accumulate
-from statistics import NormalDist, fmean, variance
+from statistics import NormalDist, fmean, median_high, variance
 
 CONFIDENCE = 0.95
 _MAX_EXACT_VALUES = 50
@@ -63,27 +67,29 @@ def _incomplete_beta(a: float, b: float, one_minus_x: float) -> float:
         return 0.0
     if one_minus_x <= 0:
         return 1.0
-    log_front = (
+    log_prefactor = (
         math.lgamma(a + b) - math.lgamma(a) - math.lgamma(b) + a * math.log1p(-one_minus_x) + b * math.log(one_minus_x)
     )
-    front = math.exp(log_front)
+    prefactor = math.exp(log_prefactor)
     if x < (a + 1) / (a + b + 2):
-        return front * _beta_continued_fraction(a, b, x) / a
-    return 1 - front * _beta_continued_fraction(b, a, one_minus_x) / b
+        return prefactor * _beta_continued_fraction(a, b, x) / a
+    return 1 - prefactor * _beta_continued_fraction(b, a, one_minus_x) / b
 
 
 def _beta_continued_fraction(a: float, b: float, x: float) -> float:
-    tiny = 1e-300
-    above, below = 1.0, 1 / ((1 - (a + b) * x / (a + 1)) or tiny)
-    value = below
+    """Evaluate the incomplete beta's continued fraction (DLMF 8.17.23) by the modified Lentz method."""
+    tiny = 1e-300  # replaces a zero divisor
+    numerator_ratio = 1.0
+    denominator_ratio = 1 / ((1 - (a + b) * x / (a + 1)) or tiny)
+    value = denominator_ratio
     for m in range(1, 10_000):
-        even = m * (b - m) * x / ((a + 2 * m - 1) * (a + 2 * m))
-        odd = -(a + m) * (a + b + m) * x / ((a + 2 * m) * (a + 2 * m + 1))
-        for term in (even, odd):
-            below = 1 / ((1 + term * below) or tiny)
-            above = (1 + term / above) or tiny
-            value *= above * below
-        if abs(above * below - 1) < 1e-15:
+        even_term = m * (b - m) * x / ((a + 2 * m - 1) * (a + 2 * m))
+        odd_term = -(a + m) * (a + b + m) * x / ((a + 2 * m) * (a + 2 * m + 1))
+        for term in (even_term, odd_term):
+            denominator_ratio = 1 / ((1 + term * denominator_ratio) or tiny)
+            numerator_ratio = (1 + term / numerator_ratio) or tiny
+            value *= numerator_ratio * denominator_ratio
+        if abs(numerator_ratio * denominator_ratio - 1) < 1e-15:
             break
     return value
 
@@ -108,18 +114,28 @@ def t_quantile(dof: float, confidence: float = CONFIDENCE) -> float:
 def error_of_means(old: Sequence[float], new: Sequence[float]) -> MeanError | None:
     """Return Welch's standard error (Biometrika 34, 1947); None if a side is empty or both have a single value. A
     single value on one side is assumed to have the other side's variance."""
-    sides = [(variance(values) / len(values), len(values)) for values in (old, new) if len(values) > 1]
-    if not sides or not old or not new:
+    if not old or not new or len(old) == len(new) == 1:
         return None
-    if len(sides) == 1:
-        share, count = sides[0]
-        # v/n of the one side, and v of the single run on the other
-        return MeanError(math.sqrt(share + share * count), count - 1)
-    error = sum(share for share, _ in sides)
-    below = sum(share * share / (count - 1) for share, count in sides)
-    # the ratio lies between the lesser and the sum of the two degrees of freedom, whatever rounding makes of it
-    fewest, most = min(count for _, count in sides) - 1, sum(count - 1 for _, count in sides)
-    return MeanError(math.sqrt(error), most if below == 0 else min(max(error * error / below, fewest), most))
+    if len(old) == 1 or len(new) == 1:
+        repeated = max(old, new, key=len)
+        variance_of_mean = variance(repeated) / len(repeated)
+        variance_of_single_run = variance_of_mean * len(repeated)
+        return MeanError(math.sqrt(variance_of_mean + variance_of_single_run), len(repeated) - 1)
+    old_variance = variance(old) / len(old)
+    new_variance = variance(new) / len(new)
+    degrees = _welch_satterthwaite(old_variance, len(old) - 1, new_variance, len(new) - 1)
+    return MeanError(math.sqrt(old_variance + new_variance), degrees)
+
+
+def _welch_satterthwaite(old_variance: float, old_degrees: int, new_variance: float, new_degrees: int) -> float:
+    """Return the degrees of freedom of the sum of two means' variances."""
+    max_degrees = old_degrees + new_degrees
+    denominator = old_variance * old_variance / old_degrees + new_variance * new_variance / new_degrees
+    if denominator == 0:
+        return max_degrees
+    total = old_variance + new_variance
+    # Only rounding can take the ratio outside these bounds.
+    return min(max(total * total / denominator, min(old_degrees, new_degrees)), max_degrees)
 
 
 def welch(old: Sequence[float], new: Sequence[float]) -> Shift:
@@ -127,13 +143,14 @@ def welch(old: Sequence[float], new: Sequence[float]) -> Shift:
     if not old or not new:
         raise ValueError("at least one value on each side")
     size = fmean(new) - fmean(old)
-    known = error_of_means(old, new)
-    if known is None:
+    uncertainty = error_of_means(old, new)
+    if uncertainty is None:
         return Shift(size, None, None, None)
-    if known.error == 0:
+    if uncertainty.error == 0:
         return Shift(size, size, size, 1.0 if size == 0 else 0.0)
-    half = t_quantile(known.degrees_of_freedom) * known.error
-    return Shift(size, size - half, size + half, t_two_sided_p(size / known.error, known.degrees_of_freedom))
+    margin = t_quantile(uncertainty.degrees_of_freedom) * uncertainty.error
+    p_value = t_two_sided_p(size / uncertainty.error, uncertainty.degrees_of_freedom)
+    return Shift(size, size - margin, size + margin, p_value)
 
 
 def mann_whitney(old: Sequence[float], new: Sequence[float]) -> Shift:
@@ -143,64 +160,83 @@ def mann_whitney(old: Sequence[float], new: Sequence[float]) -> Shift:
         raise ValueError("at least one value on each side")
     differences = _Differences(old, new)
     pairs = len(old) * len(new)
-    k = _interval_rank(len(old), len(new))
-    low, high = (differences.at(k - 1), differences.at(pairs - k)) if k else (None, None)
-    middle = fmean((differences.at((pairs - 1) // 2), differences.at(pairs // 2)))
-    return Shift(middle, low, high, rank_sum_p(old, new))
+    median = fmean((differences.at((pairs - 1) // 2), differences.at(pairs // 2)))
+    p_value = rank_sum_p(old, new)
+    rank = _interval_rank(len(old), len(new))
+    if rank == 0:
+        return Shift(median, None, None, p_value)
+    return Shift(median, differences.at(rank - 1), differences.at(pairs - rank), p_value)
 
 
 class _Differences:
-    """Finds the k-th smallest new-minus-old difference by bisection, without computing millions of pairs."""
+    """The sorted differences between each new and each old value, without computing millions of them.
+
+    Think of a table with a row for each old value and a column for each new one: every row is sorted. `at` narrows each
+    row to the columns that may hold the wanted difference, until few enough are left to sort them."""
 
     def __init__(self, old: Sequence[float], new: Sequence[float]) -> None:
-        # whole numbers, because sums of floats are rounded
-        ratios = [[float(value).as_integer_ratio() for value in sorted(side)] for side in (old, new)]
-        self._common_denominator = max(below for side in ratios for _, below in side)
-        self._old, self._new = (
-            [above * (self._common_denominator // below) for above, below in side] for side in ratios
-        )
+        # The values are scaled to integers, because sums of floats are rounded. All denominators are powers of two.
+        self._scale = max(float(value).as_integer_ratio()[1] for value in (*old, *new))
+        self._old = sorted(map(self._scaled, old))
+        self._new = sorted(map(self._scaled, new))
+
+    def _scaled(self, value: float) -> int:
+        numerator, denominator = float(value).as_integer_ratio()
+        return numerator * (self._scale // denominator)
 
     def at(self, index: int) -> float:
         """Return the difference at this index in ascending order, counted from 0."""
-        old, new = self._old, self._new
-        # for each old value, the part of the new ones with which it may form the difference
-        first, end = [0] * len(old), [len(new)] * len(old)
-        while sum(end) - sum(first) > _MAX_DIFFERENCES_TO_SORT:
-            middles = sorted(
-                new[(low + high) // 2] - before for before, low, high in zip(old, first, end, strict=True) if low < high
-            )
-            middle = middles[len(middles) // 2]
-            below = [bisect_left(new, before + middle) for before in old]
-            if index < sum(below):
-                end = list(map(min, end, below))
+        starts = [0] * len(self._old)
+        ends = [len(self._new)] * len(self._old)
+        while sum(ends) - sum(starts) > _MAX_DIFFERENCES_TO_SORT:
+            pivot = self._pivot(starts, ends)
+            below_pivot = [bisect_left(self._new, old + pivot) for old in self._old]
+            if index < sum(below_pivot):
+                ends = list(map(min, ends, below_pivot))
                 continue
-            up_to = [bisect_right(new, before + middle) for before in old]
-            if index < sum(up_to):
-                return middle / self._common_denominator
-            first = list(map(max, first, up_to))
-        left = sorted(
-            after - before for before, low, high in zip(old, first, end, strict=True) for after in new[low:high]
-        )
-        return left[index - sum(first)] / self._common_denominator
+            up_to_pivot = [bisect_right(self._new, old + pivot) for old in self._old]
+            if index < sum(up_to_pivot):
+                return pivot / self._scale
+            starts = list(map(max, starts, up_to_pivot))
+        rows = zip(self._old, starts, ends, strict=True)
+        remaining = sorted(new - old for old, start, end in rows for new in self._new[start:end])
+        return remaining[index - sum(starts)] / self._scale
+
+    def _pivot(self, starts: Sequence[int], ends: Sequence[int]) -> int:
+        """Return the median of the middle differences of the rows that have columns left."""
+        rows = zip(self._old, starts, ends, strict=True)
+        return median_high(self._new[(start + end) // 2] - old for old, start, end in rows if start < end)
 
 
 def rank_sum_p(old: Sequence[float], new: Sequence[float]) -> float:
     """Return Mann-Whitney's two-sided p: exact up to 50 values, else normal with tie and continuity correction."""
-    count, other = len(old), len(new)
     ranks = _double_ranks([*old, *new])
-    found = sum(ranks[:count])
-    if count + other <= _MAX_EXACT_VALUES:
-        sums, totals = _rank_sums(tuple(sorted(ranks)), count)
-        at = bisect_right(sums, found)
-        below = totals[at - 1] if at else 0
-        # those below the sum that was found, without those equal to it
-        less = totals[at - 2] if at > 1 else 0
-        return min(1.0, 2 * min(below, totals[-1] - less) / totals[-1])
-    whole = count + other
-    ties = sum(many**3 - many for many in Counter(ranks).values())
-    spread = math.sqrt(count * other / 12 * (whole + 1 - ties / (whole * (whole - 1))))
-    away = abs(found / 2 - count * (whole + 1) / 2) - 0.5
-    return min(1.0, 2 * NormalDist().cdf(-max(0.0, away) / spread)) if spread > 0 else 1.0
+    if len(ranks) <= _MAX_EXACT_VALUES:
+        return _exact_rank_sum_p(ranks, len(old))
+    return _approximate_rank_sum_p(ranks, len(old))
+
+
+def _exact_rank_sum_p(double_ranks: Sequence[int], old_count: int) -> float:
+    """Count the ways to pick ``old_count`` ranks whose sum is at least as extreme as that of the first ones."""
+    sums, cumulative_counts = _rank_sum_distribution(tuple(sorted(double_ranks)), old_count)
+    observed = bisect_left(sums, sum(double_ranks[:old_count]))
+    subsets = cumulative_counts[-1]
+    at_most_observed = cumulative_counts[observed]
+    at_least_observed = subsets - (cumulative_counts[observed - 1] if observed > 0 else 0)
+    return min(1.0, 2 * min(at_most_observed, at_least_observed) / subsets)
+
+
+def _approximate_rank_sum_p(double_ranks: Sequence[int], old_count: int) -> float:
+    count = len(double_ranks)
+    new_count = count - old_count
+    tie_correction = sum(tied**3 - tied for tied in Counter(double_ranks).values()) / (count * (count - 1))
+    standard_deviation = math.sqrt(old_count * new_count / 12 * (count + 1 - tie_correction))
+    if standard_deviation == 0:
+        return 1.0
+    observed_sum = sum(double_ranks[:old_count]) / 2
+    expected_sum = old_count * (count + 1) / 2
+    distance = max(0.0, abs(observed_sum - expected_sum) - 0.5)  # with the continuity correction
+    return min(1.0, 2 * NormalDist().cdf(-distance / standard_deviation))
 
 
 def _double_ranks(values: Sequence[float]) -> list[int]:
@@ -210,29 +246,35 @@ def _double_ranks(values: Sequence[float]) -> list[int]:
 
 
 @lru_cache(maxsize=512)
-def _rank_sums(ranks: tuple[int, ...], subset_size: int) -> tuple[list[int], list[int]]:
-    """Return each sum that ``subset_size`` of the ranks can have, ascending, and how many subsets have at most that
-    sum. The counts are computed as polynomial coefficients packed into one large integer."""
-    width = math.comb(len(ranks), subset_size).bit_length() + 1
-    counts = [1] + [0] * subset_size
+def _rank_sum_distribution(ranks: tuple[int, ...], subset_size: int) -> tuple[list[int], list[int]]:
+    """Return each sum that ``subset_size`` of the ranks can have, ascending, and how many subsets sum to at most that.
+
+    For speed, the counts of all sums are the digits of one large integer: digit s counts the subsets with the sum s. To
+    add a rank to all those subsets is then to shift the integer by that many digits."""
+    bits_per_digit = math.comb(len(ranks), subset_size).bit_length() + 1
+    digits_by_size = [1] + [0] * subset_size
     for rank in ranks:
         for size in range(subset_size, 0, -1):
-            counts[size] += counts[size - 1] << (width * rank)
-    digits, mask, sums, many = counts[subset_size], (1 << width) - 1, [], []
-    for total in range(sum(ranks) + 1):
-        if found := digits >> (width * total) & mask:
-            sums.append(total)
-            many.append(found)
-    return sums, list(accumulate(many))
+            digits_by_size[size] += digits_by_size[size - 1] << (bits_per_digit * rank)
+    digit_mask = (1 << bits_per_digit) - 1
+    sums = []
+    counts = []
+    for rank_sum in range(sum(ranks) + 1):
+        count = (digits_by_size[subset_size] >> (bits_per_digit * rank_sum)) & digit_mask
+        if count:
+            sums.append(rank_sum)
+            counts.append(count)
+    return sums, list(accumulate(counts))
 
 
 @lru_cache(maxsize=512)
 def _interval_rank(old_count: int, new_count: int) -> int:
     """Return k such that the k-th smallest and largest differences bound the interval; 0 with too few values."""
     tail = (1 - CONFIDENCE) / 2
-    if old_count + new_count > _MAX_EXACT_VALUES:
-        spread = math.sqrt(old_count * new_count * (old_count + new_count + 1) / 12)
-        return max(0, math.floor(old_count * new_count / 2 - NormalDist().inv_cdf(1 - tail) * spread))
-    # without ties, U is the rank sum less the smallest there can be
-    _, totals = _rank_sums(tuple(range(2, 2 * (old_count + new_count) + 2, 2)), old_count)
-    return bisect_right(totals, tail * totals[-1] * (1 + 1e-12))
+    count = old_count + new_count
+    if count > _MAX_EXACT_VALUES:
+        standard_deviation = math.sqrt(old_count * new_count * (count + 1) / 12)
+        return max(0, math.floor(old_count * new_count / 2 - NormalDist().inv_cdf(1 - tail) * standard_deviation))
+    # Without ties, the k-th possible rank sum is the one with U = k.
+    _, cumulative_counts = _rank_sum_distribution(tuple(_double_ranks(range(count))), old_count)
+    return bisect_right(cumulative_counts, tail * cumulative_counts[-1] * (1 + 1e-12))
