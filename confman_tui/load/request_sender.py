@@ -1,4 +1,11 @@
-"""Sends a Locust user's requests on gevent, handling redirects and logins as `confman_tui.clients.policy` says."""
+"""Sends a Locust user's request on gevent, and tells whether it succeeded.
+
+A request may take several attempts, which share one deadline: after a redirect it goes to the other node, and after a
+rejected token it is sent again once the user has logged in. `confman_tui.clients.policy` decides which applies.
+
+Every request of the load passes through here. So the usual case, status 200 from a built-in system, returns before a
+`RequestPolicy` is made, and is not spread over further functions.
+"""
 
 from __future__ import annotations
 
@@ -22,8 +29,11 @@ from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.load.transport.http_client import RawResponse
 from confman_tui.load.transport.locust_response import LocustResponse
 from confman_tui.load.transport.node_socket import ClientOptions
-from confman_tui.systems.interface import GRPC, HttpRequest, Meaning
+from confman_tui.systems.interface import GRPC, HttpRequest, Meaning, Outcome
 from confman_tui.systems.refusals import outcome_of
+
+_UNCOMPRESSED = (None, b"", b"identity")
+"""The values of a response's Content-Encoding that are expected: no request asks for compression."""
 
 
 class Redirect(NamedTuple):
@@ -51,24 +61,29 @@ class UserRequestSender:
         """``check_body`` replaces the request's own check of a 200 response; ``client`` defaults to a new client."""
         self._context = context
         self._credentials = context.credentials
-        self._grpc = context.plan.access.protocol == GRPC
+        self._is_grpc = context.plan.access.protocol == GRPC
         self._timeout_s = options.timeout_s
-        self._200_is_success = not context.credentials.system.facts.is_plugin
+        self._status_200_is_success = not context.credentials.system.facts.is_plugin
+        """False for a plug-in, which must be asked what each response means."""
         self._check_body = check_body
         self._client = client or context.make_client(options)
         self.close = self._client.close
         self._raw_response: RawResponse | None = None
         self._policy: RequestPolicy | None = None
+        """Made at the first response of a request that is not a plain success."""
         self.node = ""
+        """The node of the last attempt."""
         self.redirect: Redirect | None = None
 
     def send(self, node: str, prepared: PreparedRequest, limit_s: float = inf) -> RequestFailure | None:
         """Send a request, and return its failure or None. ``limit_s`` replaces the usual timeout if it is shorter."""
-        self.node, self.prepared, self.redirect, self._policy = node, prepared, None, None
+        self.node = node
+        self.prepared = prepared
+        self.redirect = None
+        self._policy = None
+        timeout_s = limit_s if limit_s < self._timeout_s else self._timeout_s  # cheaper than min()
         try:
-            failure = self._send_following_redirects_and_login(
-                prepared, limit_s if limit_s < self._timeout_s else self._timeout_s
-            )
+            failure = self._attempt_until_final(prepared, timeout_s)
         except Exception as error:
             failure = failures.failure_from_error(error)
         finally:
@@ -81,48 +96,57 @@ class UserRequestSender:
             self.response.member = self._context.responder_name(b"" if response is None else response.content)
         return failure
 
-    def _send_following_redirects_and_login(self, prepared: PreparedRequest, timeout_s: float) -> RequestFailure | None:
-        context, credentials, begun = self._context, self._credentials, perf_counter()
-        deadline = begun + timeout_s
+    def _attempt_until_final(self, prepared: PreparedRequest, timeout_s: float) -> RequestFailure | None:
+        """Send the request, and again after a redirect or a login. Return the last attempt's failure, or None."""
+        credentials = self._credentials
+        is_expected_body = self._check_body or prepared.is_in
+        began = perf_counter()
+        deadline = began + timeout_s
         while True:
-            sent_headers, self._raw_response = credentials.headers, None
-            response = self._raw_response = self._client.send_request(
-                self.node, prepared.request, sent_headers, deadline
-            )
-            status, body = response.status_code, response.content
-            if response.fields.get(b"content-encoding") not in (None, b"", b"identity"):
+            sent_headers = credentials.headers
+            self._raw_response = None  # an attempt that raises must not keep the response to the one before
+            response = self._client.send_request(self.node, prepared.request, sent_headers, deadline)
+            self._raw_response = response
+            status = response.status_code
+            body = response.content
+            if response.fields.get(b"content-encoding") not in _UNCOMPRESSED:
                 return RequestFailure(Cause.WRONG_ANSWER, "compressed, which was not asked for")
-            if status == 200 and self._200_is_success:
-                return None if (self._check_body or prepared.is_in)(body) else RequestFailure(Cause.WRONG_ANSWER)
-            policy = self._policy = self._policy or RequestPolicy(self.node, credentials, context.redirect_target)
+            if status == 200 and self._status_200_is_success:
+                return None if is_expected_body(body) else RequestFailure(Cause.WRONG_ANSWER)
+
+            if self._policy is None:
+                self._policy = RequestPolicy(self.node, credentials, self._context.redirect_target)
             location = response.header(b"location")
-            match policy.next_action(sent_headers, status, location, body):
+            match self._policy.next_action(sent_headers, status, location, body):
+                case NextAction.FINISH:
+                    outcome = outcome_of(credentials.system, status, body)
+                    if outcome.meaning is Meaning.DONE and not self._status_200_is_success:
+                        return None if is_expected_body(body) else RequestFailure(Cause.WRONG_ANSWER)
+                    # Some requests expect a rejection, such as a compare-and-swap that loses a conflict.
+                    expects = getattr(prepared, "expects", None)
+                    return None if expects and expects(outcome, body) else self._failure_of(status, outcome)
                 case NextAction.FOLLOW:
-                    took_s, url = perf_counter() - begun, self.node + prepared.request.path
-                    self.node = policy.node
-                    self.redirect = Redirect(policy.node, int(took_s * 1_000_000), time() - took_s, url)
+                    self._turn_to(self._policy.node, began)
                 case NextAction.LOG_IN:
                     if refusal := self._log_in(sent_headers, deadline):
-                        return failures.failure_from_response(
-                            refusal.status, refusal.outcome, context.short_name(self.node), grpc=self._grpc
-                        )
+                        return self._failure_of(refusal.status, refusal.outcome)
                 case NextAction.REDIRECTED_AGAIN:
                     return RequestFailure(Cause.REDIRECTED_AGAIN)
                 case NextAction.REDIRECTED_AWAY:
                     return failures.failure_from_redirect(status, location)
-                case NextAction.FINISH:
-                    outcome = outcome_of(credentials.system, status, body)
-                    if outcome.meaning is Meaning.DONE and not self._200_is_success:
-                        return (
-                            None if (self._check_body or prepared.is_in)(body) else RequestFailure(Cause.WRONG_ANSWER)
-                        )
-                    if (expects := getattr(prepared, "expects", None)) and expects(outcome, body):
-                        return None
-                    return failures.failure_from_response(
-                        status, outcome, context.short_name(self.node), grpc=self._grpc
-                    )
+
+    def _turn_to(self, node: str, began: float) -> None:
+        """Record a redirect, and make its target the node of the next attempt. ``began`` is a `perf_counter` time."""
+        took_s = perf_counter() - began
+        url = self.node + self.prepared.request.path
+        self.redirect = Redirect(node, int(took_s * 1_000_000), time() - took_s, url)
+        self.node = node
+
+    def _failure_of(self, status: int, outcome: Outcome) -> RequestFailure:
+        return failures.failure_from_response(status, outcome, self._context.short_name(self.node), grpc=self._is_grpc)
 
     def _log_in(self, rejected_headers: Mapping[str, str], deadline: float) -> LoginRefusal | None:
+        """Log in, unless another user has done so since ``rejected_headers`` were sent. Return the refusal, if any."""
         with gevent.Timeout(max(0.0, deadline - perf_counter()), TimeoutError), self._context.login_lock:
             login = self._credentials.plan_login(rejected_headers)
             if not isinstance(login, Login):

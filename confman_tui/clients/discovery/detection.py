@@ -1,4 +1,11 @@
-"""Detects which system the nodes run, by sending each known system's status request."""
+"""Which system do the nodes run? Each known system's status request is sent to all nodes, one system after another.
+
+The first node that responds in a system's own format decides. If no node does, there are three cases:
+
+- A node responded to the requests of all systems. It runs none of them, and that is an error.
+- A node responded to some of them only, perhaps because its disk hangs. It gets a request that needs no disk.
+- No node responded. The system stays unknown.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +32,8 @@ from confman_tui.systems.interface import Access, HttpRequest, System
 from confman_tui.systems.signs import signs_of
 
 PROBE_TIMEOUT_S = 1.0
-_Probed = tuple[str, str | None, ClusterError | None]
+_WAIT_FOR_OTHER_NODES_S = 3 * PROBE_TIMEOUT_S
+"""How long throttled probes are still waited for after a node has responded as another system."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,59 +42,108 @@ class DetectedSystem:
     version: str = ""
 
 
+@dataclass(frozen=True, slots=True)
+class _ProbeResult:
+    """What one node said to one system's status request. Without a version and an error, it did not respond."""
+
+    node: str
+    version: str | None = None
+    """Set if the node runs the system; empty if its version is unknown."""
+    error: ClusterError | None = None
+    """Why the response does not show that the node runs the system."""
+
+
+_Mismatches = dict[str, list[tuple[HttpRequest, ClusterError]]]
+"""For each node, the status requests to which it responded unlike their system, each with the error."""
+
+
 async def find_system(
     nodes: Sequence[str], tls: ssl.SSLContext | None, candidates: Iterable[System] = SYSTEMS.values()
 ) -> DetectedSystem | None:
     """Return the system of the first node that is recognised, or None if no node responds in time. Raise ClusterError
     if a node responds but runs no known system. No API key is sent."""
-    foreign: dict[str, list[tuple[HttpRequest, ClusterError]]] = {}
     systems = tuple(candidates)
+    mismatches: _Mismatches = {}
     for system in systems:
-        access = Access(SYSTEMS.reference_to(system))
-        async with ClusterClient(
-            "", nodes=nodes, tls=tls, timeout_s=PROBE_TIMEOUT_S, light=True, access=access
-        ) as client:
-            probes = [asyncio.create_task(_probe_version(client, node, named=len(systems) == 1)) for node in nodes]
-            try:
-                if (version := await _first_match(probes, system, foreign)) is not None:
-                    return DetectedSystem(system, version)
-            finally:
-                for task in probes:
-                    task.cancel()
-    # A node is unknown only if it responded to all probes: a late response might have identified it.
-    other = next(((node, reasons) for node, reasons in foreign.items() if len(reasons) == len(systems)), None)
-    if other is None:
-        return await _detect_without_status(list(foreign), tls, systems)
-    node, errors = other
-    first = errors[0][1]
-    if isinstance(first, DeniedError) and not any(isinstance(error, UnknownSystemError) for _, error in errors):
-        raise DeniedError(f"{first}; that does not show which system it runs")
-    reasons = [f"{request.method} {request.path} {error}" for request, error in errors]
-    titles = " nor ".join(system.facts.title for system in systems)
-    is_none = f"is neither {titles}" if len(systems) > 1 else f"is not {titles}"
-    raise ClusterError(f"{node} {is_none}: {'; '.join(reasons)}")
+        version = await _probe_nodes(system, nodes, tls, mismatches, is_only_candidate=len(systems) == 1)
+        if version is not None:
+            return DetectedSystem(system, version)
+    for node, errors in mismatches.items():
+        # A node is unknown only if it responded to all probes: a late response might have identified it.
+        if len(errors) == len(systems):
+            raise _unrecognised_node_error(node, errors, systems)
+    return await _detect_without_status(list(mismatches), tls, systems)
+
+
+async def _probe_nodes(
+    system: System,
+    nodes: Sequence[str],
+    tls: ssl.SSLContext | None,
+    mismatches: _Mismatches,
+    *,
+    is_only_candidate: bool,
+) -> str | None:
+    """Probe all nodes at once. Return the version of the first that runs this system, or None."""
+    access = Access(SYSTEMS.reference_to(system))
+    async with ClusterClient("", nodes=nodes, tls=tls, timeout_s=PROBE_TIMEOUT_S, light=True, access=access) as client:
+        probes = [asyncio.create_task(_probe_node(client, node, is_only_candidate)) for node in nodes]
+        try:
+            return await _first_match(probes, system, mismatches)
+        finally:
+            for probe in probes:
+                probe.cancel()
+
+
+async def _probe_node(client: ClusterClient, node: str, is_only_candidate: bool) -> _ProbeResult:
+    """Send the status request. Only a response in the system's own format is a match; but if the user has named the
+    system (``is_only_candidate``), any response that the system may give will do."""
+    try:
+        status = await client.status(node)
+    except UnreachableError:
+        return _ProbeResult(node)
+    except ClusterError as error:
+        # The system's own rejection: it wants a login first, or reports impossible values.
+        is_in_own_format = isinstance(error, RejectedError) and not isinstance(error, GenericRejectionError)
+        is_possible_response = not isinstance(error, UnknownSystemError | RefusalError)
+        if is_in_own_format or (is_only_candidate and is_possible_response):
+            return _ProbeResult(node, version="")
+        return _ProbeResult(node, error=error)
+    return _ProbeResult(node, version=status.version)
 
 
 async def _first_match(
-    probes: Sequence[asyncio.Task[_Probed]], system: System, foreign: dict[str, list[tuple[HttpRequest, ClusterError]]]
+    probes: Sequence[asyncio.Task[_ProbeResult]], system: System, mismatches: _Mismatches
 ) -> str | None:
-    """Return the version of the first node that is this system, and add other responses to ``foreign``. Throttled
+    """Return the version of the first node that runs this system, and add other responses to ``mismatches``. Throttled
     probes are waited for until another node has responded. Raises ThrottledError if no probe got through."""
     throttled: ThrottledError | None = None
     with suppress(TimeoutError):
-        async with asyncio.timeout(None) as limit:
+        async with asyncio.timeout(None) as time_limit:
             for probe in asyncio.as_completed(probes):
-                node, version, error = await probe
-                if version is not None:
-                    return version
-                if isinstance(error, ThrottledError):
-                    throttled = error
-                elif error is not None:
-                    foreign.setdefault(node, []).append((system.status_request, error))
-                    limit.reschedule(asyncio.get_running_loop().time() + 3 * PROBE_TIMEOUT_S)
-    if throttled is not None and not foreign:
+                result = await probe
+                if result.version is not None:
+                    return result.version
+                if isinstance(result.error, ThrottledError):
+                    throttled = result.error
+                elif result.error is not None:
+                    mismatches.setdefault(result.node, []).append((system.status_request, result.error))
+                    time_limit.reschedule(asyncio.get_running_loop().time() + _WAIT_FOR_OTHER_NODES_S)
+    if throttled is not None and not mismatches:
         raise throttled
     return None
+
+
+def _unrecognised_node_error(
+    node: str, errors: Sequence[tuple[HttpRequest, ClusterError]], systems: Sequence[System]
+) -> ClusterError:
+    _, first_error = errors[0]
+    has_foreign_response = any(isinstance(error, UnknownSystemError) for _, error in errors)
+    if isinstance(first_error, DeniedError) and not has_foreign_response:
+        return DeniedError(f"{first_error}; that does not show which system it runs")
+    titles = " nor ".join(system.facts.title for system in systems)
+    negation = "neither" if len(systems) > 1 else "not"
+    reasons = "; ".join(f"{request.method} {request.path} {error}" for request, error in errors)
+    return ClusterError(f"{node} is {negation} {titles}: {reasons}")
 
 
 async def _detect_without_status(
@@ -103,17 +160,3 @@ async def _detect_without_status(
                 if signs.responds.holds(response.status, response.body):
                     return DetectedSystem(system)
     return None
-
-
-async def _probe_version(client: ClusterClient, node: str, *, named: bool) -> _Probed:
-    """Return (node, version or None if unrecognised, error if the response was not the system's). Only a response
-    in the system's own format is a match. If the user has ``named`` the system, any that it may give will do."""
-    try:
-        return node, (await client.status(node)).version, None
-    except UnreachableError:
-        return node, None, None
-    except ClusterError as error:
-        # it wants a user first, or has impossible values
-        own_words = isinstance(error, RejectedError) and not isinstance(error, GenericRejectionError)
-        may_be_it = named and not isinstance(error, UnknownSystemError | RefusalError)
-        return (node, "", None) if own_words or may_be_it else (node, None, error)
