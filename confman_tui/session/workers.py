@@ -26,14 +26,14 @@ def worker_plan(settings: Settings) -> WorkerPlan:
         settings.expect_workers,
         settings.master_bind,
         settings.wait_s,
-        settings.worker_token or worker_token.generate_token(),
+        settings.worker_token or worker_token.default_token(),
     )
 
 
 def join_command_text(plan: WorkerPlan, address: str) -> str:
     """Return the command by which workers join. A token that the user set is left out, to keep it out of CI logs."""
     command = f"confman-tui worker --master {address}"
-    if plan.token == worker_token.generate_token():
+    if plan.token == worker_token.default_token():
         return f"workers join: {worker_token.TOKEN_VARIABLE}={plan.token} {command}"
     return f"workers join: {command} (with {worker_token.TOKEN_VARIABLE} as it is set here)"
 

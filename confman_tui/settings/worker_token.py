@@ -47,5 +47,6 @@ def _decode_hex_or_base64(text: str) -> bytes | None:
 
 
 @functools.cache
-def generate_token() -> Secret:
+def default_token() -> Secret:
+    """Return the token to use if the user sets none: random, and the same for the life of this process."""
     return Secret(secrets.token_hex(MIN_BYTES))

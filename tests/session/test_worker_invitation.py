@@ -4,14 +4,14 @@ import pytest
 
 from confman_tui.load.workers.plan import WorkerPlan
 from confman_tui.session.workers import join_command_text, public_bind_warning
-from confman_tui.settings.worker_token import TOKEN_VARIABLE, generate_token
+from confman_tui.settings.worker_token import TOKEN_VARIABLE, default_token
 
 TOKEN = "00112233445566778899aabbccddeeff"
 
 
 def test_the_line_holds_the_token_only_where_this_program_made_it():
-    own = join_command_text(WorkerPlan(0, 1, token=generate_token()), "here:5")
-    assert own == f"workers join: {TOKEN_VARIABLE}={generate_token()} confman-tui worker --master here:5"
+    own = join_command_text(WorkerPlan(0, 1, token=default_token()), "here:5")
+    assert own == f"workers join: {TOKEN_VARIABLE}={default_token()} confman-tui worker --master here:5"
     given = join_command_text(WorkerPlan(0, 1, token=TOKEN), "here:5")
     assert given == f"workers join: confman-tui worker --master here:5 (with {TOKEN_VARIABLE} as it is set here)"
 

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import resolve
-from confman_tui.settings.worker_token import TOKEN_VARIABLE, generate_token, parse
+from confman_tui.settings.worker_token import TOKEN_VARIABLE, default_token, parse
 
 TOKEN = "00112233445566778899aabbccddeeff"
 good = st.binary(min_size=16, max_size=64).filter(lambda token: len(set(token)) >= 8)
@@ -62,7 +62,7 @@ def test_the_settings_file_cannot_set_the_token(tmp_path):
 
 
 def test_a_token_is_generated_by_default():
-    assert parse(generate_token()) == generate_token()
+    assert parse(default_token()) == default_token()
 
 
 def test_a_workers_nodes_are_its_own_setting():

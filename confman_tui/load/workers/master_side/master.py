@@ -53,7 +53,7 @@ class Master:
         """The number of the latest run; each message about a run carries it."""
         self.environment = new_environment(USER_CLASSES)
         host, port = plan.bind
-        token = plan.token or worker_token.generate_token()
+        token = plan.token or worker_token.default_token()
         self.intake = Intake(self)
         """Admits workers and filters their messages."""
         self.runner: Any = locust_master.start_master_runner(self.environment, host, port, token, self.intake)
