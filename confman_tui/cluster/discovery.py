@@ -127,7 +127,7 @@ async def _read_member_list(client: ClusterClient, report: _EndpointReport) -> N
 async def _is_balancer(client: ClusterClient, report: _EndpointReport) -> bool:
     """Return whether several members respond at the endpoint. A member's own advertised URL is not probed."""
     members = report.member_list.members if report.member_list else ()
-    advertisers = [one.raft_id for one in members if report.endpoint in map(normalise, one.client_urls)]
+    advertisers = [member.raft_id for member in members if report.endpoint in map(normalise, member.client_urls)]
     if report.status is None or report.status.proxy or advertisers == [report.raft_id]:
         return False
     first = await _probe(client, report.endpoint)
@@ -147,19 +147,31 @@ async def _probe(client: ClusterClient, endpoint: str) -> list[Status]:
 
 def _membership_from_reports(reports: Sequence[_EndpointReport]) -> Membership:
     _refuse_mixed_clusters(reports)
+    freshest = max(reports, key=_freshness_sort_key)
+    membership = _assumed_membership(reports, freshest.error)
+    if freshest.member_list is None:
+        membership = _with_reported_learners(membership, reports)
+    else:
+        raft_ids = {report.endpoint: report.raft_id for report in reports if report.raft_id}
+        membership = membership.updated(freshest.member_list, raft_ids)
+    ready = [report for report in reports if report.status and report.status.ready]
+    return replace(membership, is_one_cluster=bool(ready) and all(report.cluster_identity for report in ready))
+
+
+def _assumed_membership(reports: Sequence[_EndpointReport], why_unreadable: str) -> Membership:
+    """Return a membership of the endpoints themselves, with those that only forward requests marked."""
     endpoints = [report.endpoint for report in reports]
     balancers = tuple(report.endpoint for report in reports if report.is_balancer)
-    proxies = (*(report.endpoint for report in reports if report.status and report.status.proxy), *balancers)
-    best = max(reports, key=_freshness_sort_key)
-    unreadable = best.error or ("the system has none, and a load balancer hides the members" if balancers else "")
-    found = replace(Membership.assumed(endpoints, unreadable), proxies=proxies, balancers=balancers)
-    if best.member_list is None:
-        learners = {report.endpoint for report in reports if report.status and report.status.learner}
-        found = replace(found, members=tuple(replace(one, voter=one.endpoint not in learners) for one in found.members))
-    else:
-        found = found.updated(best.member_list, {one.endpoint: one.raft_id for one in reports if one.raft_id})
-    ready = [report for report in reports if report.status and report.status.ready]
-    return replace(found, is_one_cluster=bool(ready) and all(report.cluster_identity for report in ready))
+    proxies = tuple(report.endpoint for report in reports if report.status and report.status.proxy)
+    if balancers and not why_unreadable:
+        why_unreadable = "the system has none, and a load balancer hides the members"
+    return replace(Membership.assumed(endpoints, why_unreadable), proxies=proxies + balancers, balancers=balancers)
+
+
+def _with_reported_learners(membership: Membership, reports: Sequence[_EndpointReport]) -> Membership:
+    learners = {report.endpoint for report in reports if report.status and report.status.learner}
+    members = tuple(replace(member, voter=member.endpoint not in learners) for member in membership.members)
+    return replace(membership, members=members)
 
 
 def _freshness_sort_key(report: _EndpointReport) -> tuple[int, ...]:
@@ -168,12 +180,16 @@ def _freshness_sort_key(report: _EndpointReport) -> tuple[int, ...]:
 
 
 def _refuse_mixed_clusters(reports: Sequence[_EndpointReport]) -> None:
-    for one, other in combinations(reports, 2):
-        if one.cluster_identity and other.cluster_identity and one.cluster_identity.isdisjoint(other.cluster_identity):
-            raise MixedClustersError(f"{one} and {other} belong to different clusters: list members of one cluster")
+    for first, second in combinations(reports, 2):
+        if (
+            first.cluster_identity
+            and second.cluster_identity
+            and first.cluster_identity.isdisjoint(second.cluster_identity)
+        ):
+            raise MixedClustersError(f"{first} and {second} belong to different clusters: list members of one cluster")
         # etcd derives its IDs from the peer URLs, so separate nodes with the default configuration all share them.
-        if one.raft_id is not None and one.raft_id == other.raft_id:
+        if first.raft_id is not None and first.raft_id == second.raft_id:
             raise MixedClustersError(
-                f"{one.endpoint} and {other.endpoint} report the same member ID, so they are one member or different "
-                "clusters with the same configuration: list each member of one cluster once"
+                f"{first.endpoint} and {second.endpoint} report the same member ID, so they are one member or "
+                "different clusters with the same configuration: list each member of one cluster once"
             )

@@ -12,12 +12,15 @@ A response is dated by its poll's send time. The rules:
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
-from dataclasses import replace
-
-from confman_tui.clients.node_names import NodeAliases, full_name
+from confman_tui.clients.node_names import NodeAliases
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_record import NodeRecord
+from confman_tui.cluster.reported_leaders import (
+    MAX_ELECTION_TO_SERVING_S,
+    ReportedLeaders,
+    follower_of_unlisted_leader,
+    serving_follower,
+)
 from confman_tui.cluster.states import FAILED_POLL_STATES, NodeState, NodeView, Poll, PollKind
 from confman_tui.core.quorum import quorum_of
 
@@ -25,10 +28,6 @@ _FIRST_HEARTBEATS_S = 0.5
 """For this long after a node claims to lead, nodes that don't follow it are ignored: heartbeats take time."""
 _TERM_RESET_AFTER_S = 1.0
 """How long a majority (but not all nodes) must report lower terms before terms count as reset."""
-MAX_ELECTION_TO_SERVING_S = 3.0
-"""An elected node starts serving within this time; a node that still reports being a follower was not elected."""
-_MAX_STALE_CLAIM_S = 0.5
-"""How long a resumed old leader may keep the leader role while it reports its successor as the leader."""
 _TERM_LAG_S = 0.5
 """How long a node may report an old term with a new leader."""
 _CLOCK_STEP_POLLS = 3
@@ -41,6 +40,7 @@ class LeaderTracker:
     def __init__(self, membership: Membership) -> None:
         self.nodes: dict[str, NodeRecord] = {}
         self.node_names = NodeAliases(membership.endpoints)
+        self._reported_leaders = ReportedLeaders(self.nodes, self.node_names)
         self._leader_id: str | None = None
         """The ID by which the nodes report the leader. Unlike its label, it does not depend on having an endpoint."""
         self.set_membership(membership)
@@ -70,31 +70,7 @@ class LeaderTracker:
         self._voters = [self.nodes[member.endpoint] for member in membership.voters if member.endpoint]
         self._unlisted_votes = len(membership.voters) - len(self._voters)
         """Voters that can't be polled never count against a leader."""
-        self._labels = {member.raft_id: replace(member, endpoint=None).label for member in membership.members}
-        self._endpoints = {member.raft_id: member.endpoint for member in membership.members}
-        for node in self.nodes.values():
-            self._refresh_reported_leader(node)
-
-    def _leader_reported_by(self, node: NodeRecord) -> str | None:
-        leader = node.leader_id
-        if node.proxy and leader is not None and "://" in leader:
-            # Members may advertise their load balancer's address, or have been heard under their own through it.
-            named = self.nodes.get(self.node_names.match(leader) or "")
-            return named.url if named is not None and not named.proxy else f"member {full_name(leader)}"
-        if leader is None or node.raft_id is None or "://" in leader:
-            return self.node_names.match(leader) or leader
-        # An endpoint that has never reported its ID is known by the URL that its member advertises.
-        advertised = self.nodes.get(self._endpoints.get(leader) or "")
-        unheard = advertised.url if advertised is not None and advertised.raft_id is None else None
-        return self.node_names.match(leader) or unheard or self._labels.get(leader) or f"member {leader}"
-
-    def _refresh_reported_leader(self, node: NodeRecord) -> None:
-        if node.responding:
-            node.named_leader = self._leader_reported_by(node)
-            node.named_leader_and_term, node.view = (
-                (node.named_leader, node.term),
-                replace(node.view, names_leader=node.named_leader),
-            )
+        self._reported_leaders.set_membership(membership)
 
     # Taking a poll
 
@@ -144,68 +120,30 @@ class LeaderTracker:
                 # No process listens: the next one to respond is a new one, which remembers no leadership.
                 node.claimed_term, node.claim_jumped_term = None, False
                 self._all_were_down = self._all_were_down or all(
-                    one.poll is not None and one.poll.kind is PollKind.REFUSED for one in self.nodes.values()
+                    other.poll is not None and other.poll.kind is PollKind.REFUSED for other in self.nodes.values()
                 )
             return False
-        self._record_reported_id_and_leader(node, poll)
+        self._reported_leaders.record_response(node, poll)
         if poll.proxy:
             return False
         self._record_leadership_claim(node, poll)
         forgotten = self._all_were_down or self._terms_were_reset(poll)
         if forgotten:
             self._forget_terms()
-        if node.is_in_void_term:
-            return forgotten
-        node.known_term = max(node.known_term, node.term)
-        self.term = node.term if self.term is None else max(self.term, node.term)
-        terms = sorted(one.known_term for one in self._voters)
-        needed = self._quorum + self.membership.unidentified_non_voters
-        reached = terms[-needed] if len(terms) >= needed else 0
-        proven = max(
-            reached, node.term if node.claims_leadership or (node.ready and node.named_leader is not None) else -1
-        )
-        if proven > self.proven_term:
-            self.proven_term, self.proven_since, self._proof_received_at = proven, poll.sent, poll.answered
+        if not node.is_in_void_term:
+            self._record_term(node, poll)
         return forgotten
 
-    def _learn_own_name(self, node: NodeRecord, name: str) -> None:
-        names = self.node_names
-        if node.raft_id is not None and names.aliases.get(node.raft_id) == node.url:
-            del names.aliases[node.raft_id]  # a replaced member, or another one behind a load balancer
-        node.raft_id = name
-        names.learn(name, node.url)
-        for other in self.nodes.values():
-            if other is not node:
-                self._refresh_reported_leader(other)
-
-    def _record_reported_id_and_leader(self, node: NodeRecord, poll: Poll) -> None:
-        names = self.node_names
-        if poll.own_name is not None and poll.own_name != node.raft_id:
-            self._learn_own_name(node, poll.own_name)
-        if node.claims_leadership and poll.leader is not None and names.match(poll.leader) != node.url:
-            lasting = node.claimed_term == node.term and poll.sent - node.claim_since > _MAX_STALE_CLAIM_S
-            if lasting or names.match(poll.leader) is None:
-                # With crossed tunnels, the node at that address follows "itself" for longer than any elected one.
-                there, needed_s = (
-                    self.nodes.get(poll.leader),
-                    0.0 if names.has_swapped_addresses else MAX_ELECTION_TO_SERVING_S,
-                )
-                follows = (
-                    there is not None
-                    and not there.claims_leadership
-                    and there.named_leader_and_term == (there.url, node.term)
-                )
-                names.learn(poll.leader, node.url, confirmed=follows and poll.sent - node.claim_since > needed_s)
-                for other in self.nodes.values() if there is None else ():
-                    if other is not node and other.named_leader == poll.leader:  # it responded first
-                        self._refresh_reported_leader(other)
-        node.named_leader = self._leader_reported_by(node)
-        if node.named_leader_and_term != (node.named_leader, node.term):
-            node.named_leader_and_term, node.named_since = (node.named_leader, node.term), poll.sent
-        follows_itself = node.named_leader == node.url and not node.claims_leadership
-        if poll.leader is not None and follows_itself and poll.sent - node.named_since > MAX_ELECTION_TO_SERVING_S:
-            names.reject_guess(poll.leader)
-            node.named_leader = names.match(poll.leader) or poll.leader
+    def _record_term(self, node: NodeRecord, poll: Poll) -> None:
+        node.known_term = max(node.known_term, node.term)
+        self.term = node.term if self.term is None else max(self.term, node.term)
+        terms = sorted(voter.known_term for voter in self._voters)
+        needed = self._quorum + self.membership.unidentified_non_voters
+        reached = terms[-needed] if len(terms) >= needed else 0
+        knows_leader = node.claims_leadership or (node.ready and node.named_leader is not None)
+        proven = max(reached, node.term if knows_leader else -1)
+        if proven > self.proven_term:
+            self.proven_term, self.proven_since, self._proof_received_at = proven, poll.sent, poll.answered
 
     def _record_leadership_claim(self, node: NodeRecord, poll: Poll) -> None:
         if not node.claims_leadership:
@@ -219,11 +157,11 @@ class LeaderTracker:
 
     def _terms_were_reset(self, poll: Poll) -> bool:
         """Return whether a majority, polled after a higher term was proven, reports lower terms."""
-        servers = [one for one in self.nodes.values() if not one.proxy and one.url not in self.membership.removed]
+        servers = [node for node in self.nodes.values() if not node.proxy and node.url not in self.membership.removed]
         lower = [
-            one
-            for one in servers
-            if one.term < self.proven_term and one.responded_to_poll_after(self._proof_received_at)
+            node
+            for node in servers
+            if node.term < self.proven_term and node.responded_to_poll_after(self._proof_received_at)
         ]
         if len(lower) < quorum_of(len(servers)):
             self._lower_terms_since = None
@@ -234,13 +172,13 @@ class LeaderTracker:
         return len(lower) == len(servers) or poll.sent - self._lower_terms_since >= _TERM_RESET_AFTER_S
 
     def _forget_terms(self) -> None:
-        over, self._all_were_down, self._lower_terms_since = self.proven_term, False, None
+        old_proven_term, self._all_were_down, self._lower_terms_since = self.proven_term, False, None
         self.proven_term, self.term = -1, None
         for node in self.nodes.values():
-            anew = node.term < over
-            node.void_term = None if anew else node.term
-            node.known_term, node.led_term = max(0, node.term) if anew else 0, None
-            if anew and node.responding:
+            has_new_term = node.term < old_proven_term
+            node.void_term = None if has_new_term else node.term
+            node.known_term, node.led_term = max(0, node.term) if has_new_term else 0, None
+            if has_new_term and node.responding:
                 self.term = max(self.term or 0, node.term)
 
     # Who leads
@@ -289,27 +227,34 @@ class LeaderTracker:
 
     def update_leader(self, polled_node: NodeRecord, poll: Poll) -> bool:
         """Decide again who leads, after `record_poll`; True if the leader or its term changed."""
-        able = [node for node in self.nodes.values() if self._is_valid_leader(node)]
-        present = self.nodes.get(self.leader or "")
-        chosen: NodeRecord | None = None
-        if able:
-            top = max(node.term for node in able)
-            able = [node for node in able if node.term == top]
-            chosen = present if present is not None and present in able else able[0]
-            for node in able:
-                if not node.claim_jumped_term and self.follower_count(node) > self.follower_count(chosen):
-                    chosen = node
-        if chosen is None and (hidden := self._leader_that_refuses_polls()) is not None:
+        current = self.nodes.get(self.leader or "")
+        if (claimant := self._best_valid_claimant(current)) is not None:
+            return self._accept_claim(claimant, polled_node, poll)
+        if (hidden := self._leader_that_refuses_polls()) is not None:
             return self._set_leader(*hidden, poll.sent)
-        if chosen is None and present is not None and self._is_about_to_serve(present, poll.sent):
+        if current is not None and self._is_about_to_serve(current, poll.sent):
             return False
-        if chosen is None:
-            return self._infer_leader_from_followers(polled_node, poll)
-        changed = self._set_leader(chosen.url, chosen.raft_id or chosen.url, chosen.term, poll.sent)
-        chosen.claim_jumped_term = False
-        chosen.led_term = chosen.term
-        if changed or chosen is polled_node:
-            self.last_led_at = chosen.poll.sent if chosen.poll is not None else None
+        return self._infer_leader_from_followers(polled_node, poll)
+
+    def _best_valid_claimant(self, current: NodeRecord | None) -> NodeRecord | None:
+        """Return the valid leader of the highest term with the most followers. The ``current`` one wins a tie."""
+        valid = [node for node in self.nodes.values() if self._is_valid_leader(node)]
+        if not valid:
+            return None
+        highest_term = max(node.term for node in valid)
+        rivals = [node for node in valid if node.term == highest_term]
+        best = current if current is not None and current in rivals else rivals[0]
+        for node in rivals:
+            if not node.claim_jumped_term and self.follower_count(node) > self.follower_count(best):
+                best = node
+        return best
+
+    def _accept_claim(self, claimant: NodeRecord, polled_node: NodeRecord, poll: Poll) -> bool:
+        changed = self._set_leader(claimant.url, claimant.raft_id or claimant.url, claimant.term, poll.sent)
+        claimant.claim_jumped_term = False
+        claimant.led_term = claimant.term
+        if changed or claimant is polled_node:
+            self.last_led_at = claimant.poll.sent if claimant.poll is not None else None
         return changed
 
     def _is_about_to_serve(self, leader: NodeRecord, at: float) -> bool:
@@ -321,9 +266,9 @@ class LeaderTracker:
     def _leader_that_refuses_polls(self) -> tuple[str, str | None, int] | None:
         """Return (URL, Raft ID, term) of a leader that refuses its polls: the known one, or one that a node follows."""
         candidates = [(self.leader, self._leader_id, self.leader_term)] + [
-            (one.named_leader, one.leader_id if one.raft_id else one.named_leader, one.term)
-            for one in self.nodes.values()
-            if one.responding and one.ready and not one.proxy
+            (follower.named_leader, follower.leader_id if follower.raft_id else follower.named_leader, follower.term)
+            for follower in self.nodes.values()
+            if follower.responding and follower.ready and not follower.proxy
         ]
         for url, raft_id, term in candidates:
             node = self.nodes.get(url or "")
@@ -409,47 +354,3 @@ class LeaderTracker:
         if named is None or named.poll is None or named.not_leading_since is None:
             return False
         return node.named_since <= named.poll.sent and named.not_leading_since < node.poll.sent
-
-
-def follower_of_unlisted_leader(
-    nodes: Collection[NodeRecord], min_term: int, current_leader: tuple[str | None, int], *, incomplete: bool = False
-) -> NodeRecord | None:
-    """Return the follower with the newest information about a leader that has no endpoint, if any. ``current_leader``
-    is (Raft ID, term). Without IDs, an unknown name may be any endpoint's: it counts only if the endpoints are known to
-    be ``incomplete`` and the follower has served under that leader."""
-    if current_leader[0] is None and any(node.poll is None for node in nodes):
-        return None
-    endpoints = {node.url for node in nodes}
-    servers = [node for node in nodes if node.responding and not node.proxy]
-    current = [node for node in servers if node.term >= min_term] if servers else nodes
-
-    def is_credible(node: NodeRecord) -> bool:
-        return bool(node.raft_id) or (incomplete and (node.leader_id == current_leader[0] or _has_served(node)))
-
-    followers = [
-        one for one in current if one.ready and one.named_leader not in (None, *endpoints) and is_credible(one)
-    ]
-    # For one poll, etcd may pair the new leader with the old term: a new pair must be seen twice.
-    confirmed = [
-        node
-        for node in followers
-        if node.polled_after(node.named_since) or (node.leader_id, node.term) == current_leader
-    ]
-    return max(confirmed, key=lambda node: (node.term, node.named_since), default=None)
-
-
-def _has_served(node: NodeRecord) -> bool:
-    """Return whether the node's latest read succeeded, and was sent after it began to name its leader."""
-    check = node.poll.check if node.poll is not None else None
-    return check is not None and bool(check.serves) and check.at >= node.named_since
-
-
-def serving_follower(nodes: Mapping[str, NodeRecord], min_term: int) -> NodeRecord | None:
-    """Return a follower that has served a linearizable read since the polls of its leader began to fail, or None."""
-    for node in nodes.values():
-        leader, check = nodes.get(node.named_leader or ""), node.poll.check if node.poll is not None else None
-        if leader is None or leader.failing_since is None or check is None or node.term < min_term:
-            continue
-        if check.serves and check.at >= leader.failing_since:
-            return node
-    return None

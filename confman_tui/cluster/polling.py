@@ -152,10 +152,10 @@ class _NodePoller:
 
     async def _send(self, template: HttpRequest) -> tuple[int, bytes]:
         request = self.build_request(template)
-        limit_s, began = (
-            self._deadline_s * (1 + MAX_HANDSHAKE_ROUND_TRIPS * (self._slow_to_connect and not self._connected)),
-            self._clock(),
-        )
+        limit_s = self._deadline_s
+        if self._slow_to_connect and not self._connected:
+            limit_s *= 1 + MAX_HANDSHAKE_ROUND_TRIPS
+        began = self._clock()
         try:
             async with asyncio.timeout(limit_s):
                 response = await self._transport.handle_async_request(request)

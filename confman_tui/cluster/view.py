@@ -8,9 +8,10 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from confman_tui.clients.node_names import short_names
-from confman_tui.cluster.leadership import MAX_ELECTION_TO_SERVING_S, LeaderTracker
+from confman_tui.cluster.leadership import LeaderTracker
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_record import NodeRecord
+from confman_tui.cluster.reported_leaders import MAX_ELECTION_TO_SERVING_S
 from confman_tui.cluster.states import FAILED_STATES, ClusterView, Fact, FactKind, NodeState, Poll, PollKind
 
 _FAILURE_FACTS: dict[NodeState, FactKind] = {

@@ -63,7 +63,7 @@ class DowntimeExplainer:
             self._leaderless.append((view.at, why))
         if view.leader is not None:
             able = HEALTHY_STATES | REFUSAL_STATES
-            self._unable_nodes = frozenset(one.node for one in view.nodes if one.state not in able) - {view.leader}
+            self._unable_nodes = frozenset(node.node for node in view.nodes if node.state not in able) - {view.leader}
             self._unable_at.update(dict.fromkeys(self._unable_nodes, view.at))
 
     def explain(self, window: WriteWindow, now: float) -> WriteWindow:
@@ -87,22 +87,39 @@ class DowntimeExplainer:
         if not self._leaders:
             return None
         led_since = self._led_since(start, end)
-        at_first = DowntimeReason(self._leaderless_kind(start, end, led_since)) if led_since > start else None
-        after_election = at_first is not None and at_first.kind is DowntimeKind.NO_LEADER
+        if led_since <= start:
+            failed = self._failed_writes(start, end, led_since)
+            if not failed:
+                return DowntimeReason(DowntimeKind.SLOW)
+            return self._reason_of_failures(failed, after_election=False)
+        leaderless = DowntimeReason(self._leaderless_kind(start, end, led_since))
+        after_election = leaderless.kind is DowntimeKind.NO_LEADER
         # Only "no leader" can be told as the first of two reasons; otherwise the longer one counts.
-        if at_first and end - led_since < max(_NEW_LEADER_GRACE_S, 0.0 if after_election else led_since - start):
-            return at_first
-        all_failures = (*self._failures.copy(), *self._failures_on_unable_nodes.copy())
-        failed = [one for one in all_failures if one.start >= led_since and start < one.end <= end]
+        if end - led_since < max(_NEW_LEADER_GRACE_S, 0.0 if after_election else led_since - start):
+            return leaderless
+        failed = self._failed_writes(start, end, led_since)
+        return self._reason_of_failures(failed, after_election=after_election) or leaderless
+
+    def _failed_writes(self, start: float, end: float, led_since: float) -> list[Operation]:
+        """Return the writes that were sent under the leader at ``end``, and failed between ``start`` and ``end``."""
+        failures = (*self._failures.copy(), *self._failures_on_unable_nodes.copy())
+        return [write for write in failures if write.start >= led_since and start < write.end <= end]
+
+    def _reason_of_failures(self, failed: list[Operation], *, after_election: bool) -> DowntimeReason | None:
+        """Return whether the writes were mostly refused or too slow; None if they show neither."""
         # A node that hangs or is cut off says nothing about how the cluster writes.
-        telling = [one for one in failed if self._could_have_served(one)]
-        slow = [one for one in telling if self._timed_out(one)]
-        if sum(not self._timed_out(one) for one in telling or failed) > len(slow):
+        on_able_nodes = [write for write in failed if self._could_have_served(write)]
+        timed_out = [write for write in on_able_nodes if self._timed_out(write)]
+        refused = [write for write in on_able_nodes or failed if not self._timed_out(write)]
+        if len(refused) > len(timed_out):
             return DowntimeReason(DowntimeKind.REFUSED, after_election)
-        if slow or not (failed or at_first):
-            too_slow = any(one.end - one.start >= _TIMEOUT_SHARE * self.request_timeout_s for one in slow)
-            return DowntimeReason(DowntimeKind.SLOW, after_election, self.request_timeout_s if too_slow else None)
-        return at_first
+        if not timed_out:
+            return None
+        longest_s = max(write.end - write.start for write in timed_out)
+        hit_request_timeout = longest_s >= _TIMEOUT_SHARE * self.request_timeout_s
+        return DowntimeReason(
+            DowntimeKind.SLOW, after_election, self.request_timeout_s if hit_request_timeout else None
+        )
 
     def _could_have_served(self, write: Operation) -> bool:
         return write.node not in self._unable_nodes and self._unable_at.get(write.node, -inf) < write.start

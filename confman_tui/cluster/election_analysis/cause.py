@@ -188,8 +188,9 @@ def _cause_of_live_leader(
         )
     if evidence.may_have_resigned:
         return _unknown_cause_diagnosis(f"{responses_text}; it was asked to step down, or a heartbeat was late")
-    text = f"; {down_count} of {evidence.voter_count} nodes {'was' if down_count == 1 else 'were'} away"
-    return CauseDiagnosis(ElectionCause.SPURIOUS, responses_text + text * bool(down_count))
+    if down_count:
+        responses_text += f"; {down_count} of {evidence.voter_count} nodes {'was' if down_count == 1 else 'were'} away"
+    return CauseDiagnosis(ElectionCause.SPURIOUS, responses_text)
 
 
 def _exited_before_new_term(evidence: ElectionEvidence) -> bool:

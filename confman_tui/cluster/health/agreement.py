@@ -31,11 +31,11 @@ class MemberListComparison:
         self._track_removed_voters({member.raft_id for member in membership.voters if membership.reported})
         listing = [member for member in members if member.poll and member.poll.listed]
         found = {
-            (one.name, other.name): (min(one.listed_voters.at, other.listed_voters.at), text)
-            for one, other in permutations(listing, 2)
-            if one.listed_voters.raft_ids
+            (member.name, other.name): (min(member.listed_voters.at, other.listed_voters.at), text)
+            for member, other in permutations(listing, 2)
+            if member.listed_voters.raft_ids
             and other.listed_voters.raft_ids
-            and (text := self._describe_contradiction(one, other, now))
+            and (text := self._describe_contradiction(member, other, now))
         }
         self._contradicting_since = {pair: self._contradicting_since.get(pair, now) for pair in found}
         lasting = {
@@ -52,22 +52,22 @@ class MemberListComparison:
         self._departed_voters -= voters
         self._voters = voters
 
-    def _describe_contradiction(self, one: EndpointReports, other: EndpointReports, now: float) -> str:
-        """Describe how serving member ``one`` contradicts ``other``; empty if ``other`` may just be lagging."""
-        assert one.poll is not None
+    def _describe_contradiction(self, member: EndpointReports, other: EndpointReports, now: float) -> str:
+        """Describe how the serving ``member`` contradicts ``other``; empty if ``other`` may just be lagging."""
+        assert member.poll is not None
         assert other.poll is not None
-        own, others = set(one.listed_voters.raft_ids), set(other.listed_voters.raft_ids)
-        if own == others or not one.poll.leader or not one.serves(now, one.leader_reported_since):
+        own, others = set(member.listed_voters.raft_ids), set(other.listed_voters.raft_ids)
+        if own == others or not member.poll.leader or not member.serves(now, member.leader_reported_since):
             return ""
-        if one.poll.leader == other.poll.leader:
-            if one.has_applied(other.voters_commit_index) and other.has_applied(one.voters_commit_index):
-                return f"{one.name} and {other.name} have applied the same log, but list different voters"
+        if member.poll.leader == other.poll.leader:
+            if member.has_applied(other.voters_commit_index) and other.has_applied(member.voters_commit_index):
+                return f"{member.name} and {other.name} have applied the same log, but list different voters"
             return ""
         # Raft removes one voter at a time. Those dropped all at once could elect a leader of their own.
         dropped = others - own - self._departed_voters
         if other.poll.own_name in dropped and len(dropped) >= quorum_of(len(others)):
             return (
-                f"{one.name} serves in a cluster that has dropped {len(dropped)} of the {len(others)} voters that "
+                f"{member.name} serves in a cluster that has dropped {len(dropped)} of the {len(others)} voters that "
                 f"{other.name} lists, enough for a quorum of their own"
             )
         return ""
@@ -88,45 +88,47 @@ class ContradictionFinder:
         self, members: Sequence[EndpointReports], membership: Membership, now: float
     ) -> tuple[dict[str, Conflict], set[str]]:
         """Return the conflicts by member name, and the names of members whose disagreement may be only momentary."""
-        suspects: set[str] = set()
-        split: set[str] = set()
-        serving_apart: set[str] = set()
         names = {member.name for member in members}
         self._revisions = {pair: seen for pair, seen in self._revisions.items() if names.issuperset(pair)}
-        responding = [one for one in members if one.poll is not None and one.poll.leader and not one.poll.proxy]
-        for one, other in combinations(responding, 2):
-            pair = one.name, other.name
-            assert one.poll is not None
-            assert other.poll is not None
-            if one.poll.leader != other.poll.leader:
-                since = max(one.leader_reported_since, other.leader_reported_since)
-                # A node that names an old leader may be served through it, since that one forwards to its successor.
-                both_lead = one.poll.role == other.poll.role == "leader"
-                # In one cluster, no read can succeed through a leader after its successor was elected.
-                if both_lead and min(one.served_at, other.served_at) > since + FAILURE_GRACE_S:
-                    split.update(pair)
-                elif both_lead and all(member.serves(now, since) for member in (one, other)):
-                    serving_apart.update(pair)
-            elif self._compare_revisions(one, other):
-                suspects.update(pair)
-        lists = self._member_list_conflicts(members, membership, now)
-        # Two leaders that serve under contradicting lists are no momentary difference, and one finding is enough.
-        (split if lists else suspects).update(serving_apart)
-        deposed = {} if lists else _deposed_leader_conflicts(responding, split, membership)
-        return self._data_conflicts() | (deposed or _split_brain_conflicts(responding, split) or lists), suspects
+        responding = [member for member in members if member.poll and member.poll.leader and not member.poll.proxy]
+        suspects = self._members_with_unconfirmed_revisions(responding)
+        split, serving_apart = _rival_leaders(responding, now)
+        list_conflicts = self._member_list_conflicts(members, membership, now)
+        if list_conflicts:
+            # Two leaders that serve under contradicting lists are no momentary difference, and one finding is enough.
+            conflicts = _split_brain_conflicts(responding, split | serving_apart) or list_conflicts
+        else:
+            suspects |= serving_apart
+            conflicts = _deposed_leader_conflicts(responding, split, membership)
+            conflicts = conflicts or _split_brain_conflicts(responding, split)
+        return self._data_conflicts() | conflicts, suspects
 
-    def _compare_revisions(self, one: EndpointReports, other: EndpointReports) -> bool:
+    def _members_with_unconfirmed_revisions(self, responding: Sequence[EndpointReports]) -> set[str]:
+        """Compare the revisions of members that name the same leader; return the names of those that may differ."""
+        suspects: set[str] = set()
+        for first, second in combinations(responding, 2):
+            assert first.poll is not None
+            assert second.poll is not None
+            if first.poll.leader == second.poll.leader and self._compare_revisions(first, second):
+                suspects |= {first.name, second.name}
+        return suspects
+
+    def _compare_revisions(self, first: EndpointReports, second: EndpointReports) -> bool:
         """Record whether two members differ in revision at one applied index; return True if that is not yet sure."""
-        if one.vitals.applied_index != other.vitals.applied_index:
+        if first.vitals.applied_index != second.vitals.applied_index:
             return False
         # A status reads the two numbers one after the other, so they count only once both are stable.
-        still_s = min(member.vitals_at - member.applied_unchanged_since for member in (one, other))
-        if one.vitals.revision == other.vitals.revision:
+        still_s = min(member.vitals_at - member.applied_unchanged_since for member in (first, second))
+        if first.vitals.revision == second.vitals.revision:
             if still_s > 0:
-                self._revisions.pop((one.name, other.name), None)
+                self._revisions.pop((first.name, second.name), None)
             return False
         if still_s >= FAILURE_GRACE_S:
-            self._revisions[one.name, other.name] = one.vitals.applied_index, one.vitals.revision, other.vitals.revision
+            self._revisions[first.name, second.name] = (
+                first.vitals.applied_index,
+                first.vitals.revision,
+                second.vitals.revision,
+            )
         return 0 < still_s < FAILURE_GRACE_S
 
     def _member_list_conflicts(
@@ -139,8 +141,8 @@ class ContradictionFinder:
 
     def _data_conflicts(self) -> dict[str, Conflict]:
         pairs = {
-            pair: f"revisions {one} and {other} at applied index {index}"
-            for pair, (index, one, other) in self._revisions.items()
+            pair: f"revisions {revision} and {other_revision} at applied index {index}"
+            for pair, (index, revision, other_revision) in self._revisions.items()
         }
         for first, second in combinations(self.hashes, 2):
             if self.hashes[first] != self.hashes[second]:
@@ -154,12 +156,30 @@ class ContradictionFinder:
         return dict.fromkeys(odd, (Problem.DATA_DIVERGED, text))
 
 
+def _rival_leaders(responding: Sequence[EndpointReports], now: float) -> tuple[set[str], set[str]]:
+    """Return the names of leaders that serve at the same time: (for too long to be of one cluster, only briefly)."""
+    split: set[str] = set()
+    serving_apart: set[str] = set()
+    # A node that names an old leader may be served through it, since that one forwards to its successor.
+    leaders = [(member, member.poll.leader) for member in responding if member.poll and member.poll.role == "leader"]
+    for (first, named_by_first), (second, named_by_second) in combinations(leaders, 2):
+        if named_by_first == named_by_second:
+            continue
+        since = max(first.leader_reported_since, second.leader_reported_since)
+        # In one cluster, no read can succeed through a leader after its successor was elected.
+        if min(first.served_at, second.served_at) > since + FAILURE_GRACE_S:
+            split |= {first.name, second.name}
+        elif first.serves(now, since) and second.serves(now, since):
+            serving_apart |= {first.name, second.name}
+    return split, serving_apart
+
+
 def _deposed_leader_conflicts(
     responding: Sequence[EndpointReports], leaders: set[str], membership: Membership
 ) -> dict[str, Conflict]:
     """Return a conflict for each of these serving leaders that the majority does not follow. Only without terms: there,
     a server that has missed its own replacement stays active and serves what it has."""
-    polls = {one.name: one.poll for one in responding if one.poll and one.poll.term is None}
+    polls = {member.name: member.poll for member in responding if member.poll and member.poll.term is None}
     followed = [
         name
         for name in leaders & polls.keys()
@@ -173,8 +193,8 @@ def _deposed_leader_conflicts(
 
 def _split_brain_conflicts(responding: Sequence[EndpointReports], leaders: set[str]) -> dict[str, Conflict]:
     """Return a conflict for each of these serving leaders, given by name, and for the members that follow them."""
-    named = {one.poll.leader for one in responding if one.poll and one.name in leaders}
-    members = [one for one in responding if one.poll and one.poll.leader in named]
+    named = {member.poll.leader for member in responding if member.poll and member.name in leaders}
+    members = [member for member in responding if member.poll and member.poll.leader in named]
     halves: dict[str | None, list[str]] = {}
     for member in members:
         halves.setdefault(member.poll.leader if member.poll else None, []).append(member.name)

@@ -43,14 +43,16 @@ def assess(
     ``may_serve``: a request has succeeded since the members' states last changed, or the first check is still pending.
     Unreachable members are then no evidence of an outage. ``counted_voters`` is the size of a list without IDs."""
     known = ClusterHealth(at, tuple(members), tuple(other_findings), counted_voters=counted_voters)
-    failures = [*_split_brain_and_divergence_findings(members), *_outage_findings(known, has_leader, may_serve)]
+    failures = list(_split_brain_and_divergence_findings(members))
+    if (outage := _outage_finding(known, has_leader, may_serve)) is not None:
+        failures.append(outage)
     findings = [
         *failures,
         *(finding for member in members for finding in _member_findings(member, has_leader)),
         *(_broken_link_findings(members) if has_leader else ()),
         *known.findings,
     ]
-    findings.sort(key=lambda one: (list(Severity).index(one.severity), one.kind is not Problem.ALARM))
+    findings.sort(key=lambda finding: (list(Severity).index(finding.severity), finding.kind is not Problem.ALARM))
     if failures or not has_leader:
         return replace(known, findings=tuple(findings))
     non_voters = known.unidentified_non_voters
@@ -76,7 +78,7 @@ def failure_tolerance(
     counts unknown members and links as working."""
     voters = [member for member in members if member.voter]
     quorum = quorum_of(len(voters) - non_voters)
-    working = [one for one in voters if (one.works is not False if optimistic else one.works)]
+    working = [voter for voter in voters if (voter.works is not False if optimistic else voter.works)]
     names = frozenset(member.name for member in working).difference(assumed_failed)
     doubtful = {member.name for member in voters if member.role is not Role.LEADER}
     wasted = max(0, non_voters - len(doubtful - names)) if optimistic else non_voters
@@ -118,32 +120,48 @@ def _split_brain_and_divergence_findings(members: Sequence[MemberHealth]) -> Ite
         yield HealthFinding(kind, Severity.CRITICAL, text, alone if is_deposed_leader else advice[kind])
 
 
-def _outage_findings(health: ClusterHealth, has_leader: bool, may_serve: bool) -> Iterator[HealthFinding]:
-    """Yield any outage. Voters are counted first: a leader without a quorum claims to lead for some seconds."""
+def _outage_finding(health: ClusterHealth, has_leader: bool, may_serve: bool) -> HealthFinding | None:
+    """Return the outage, if any. Voters are counted first: a leader without a quorum claims to lead for seconds."""
     members = health.members
     voters = [member for member in members if member.voter]
-    quorum, down = quorum_of(health.voter_count), sum(member.role is Role.DOWN for member in voters)
-    # A voter that accepts no new connection still replicates over its old ones.
-    able = sum(member.works is not False or bool(member.evidence.connect_error) for member in voters)
     if not voters:
         # An etcd learner lists no members, and keeps naming a leader that is gone.
         text = "no voter is observed, so the quorum is unknown"
-        yield HealthFinding(Problem.NOT_OBSERVED, Severity.DEGRADED, text, "Add a voter to --nodes.")
-    elif may_serve or any(member.evidence.conflict for member in members):
-        return
-    elif len(voters) - down < quorum and not health.size_unknown:
-        who = "members" if health.unidentified_non_voters else "voters"
-        text = f"no quorum ({down} of {len(voters)} {who} down, {quorum} needed)"
-        advice = "Bring the members back. If they are lost for good, restore the cluster from a snapshot."
-        yield HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice)
-    elif failing := _members_whose_failing_reads_are_an_outage(members, able - quorum, has_leader or len(voters) == 1):
-        yield _not_serving_finding(failing)
-    elif able < quorum or not (has_leader or _may_hide_leader(voters, quorum)):
-        text = "no majority follows the leader" if has_leader else "no leader"
-        advice = "If no election succeeds within seconds, check that a majority runs and can reach each other."
-        if any(member.evidence.not_ready_advice for member in members):
-            advice = "First see to the members that are not ready."
-        yield HealthFinding(Problem.NO_LEADER, Severity.CRITICAL, text, advice)
+        return HealthFinding(Problem.NOT_OBSERVED, Severity.DEGRADED, text, "Add a voter to --nodes.")
+    if may_serve or any(member.evidence.conflict for member in members):
+        return None
+    quorum = quorum_of(health.voter_count)
+    if (no_quorum := _no_quorum_finding(health, voters, quorum)) is not None:
+        return no_quorum
+    spare_voters = sum(map(_may_replicate, voters)) - quorum
+    if failing := _members_whose_failing_reads_are_an_outage(members, spare_voters, has_leader or len(voters) == 1):
+        return _not_serving_finding(failing)
+    if spare_voters < 0 or not (has_leader or _may_hide_leader(voters, quorum)):
+        return _no_leader_finding(members, has_leader)
+    return None
+
+
+def _may_replicate(voter: MemberHealth) -> bool:
+    # A voter that accepts no new connection still replicates over its old ones.
+    return voter.works is not False or bool(voter.evidence.connect_error)
+
+
+def _no_quorum_finding(health: ClusterHealth, voters: Sequence[MemberHealth], quorum: int) -> HealthFinding | None:
+    down = sum(voter.role is Role.DOWN for voter in voters)
+    if len(voters) - down >= quorum or health.size_unknown:
+        return None
+    who = "members" if health.unidentified_non_voters else "voters"
+    text = f"no quorum ({down} of {len(voters)} {who} down, {quorum} needed)"
+    advice = "Bring the members back. If they are lost for good, restore the cluster from a snapshot."
+    return HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice)
+
+
+def _no_leader_finding(members: Sequence[MemberHealth], has_leader: bool) -> HealthFinding:
+    text = "no majority follows the leader" if has_leader else "no leader"
+    advice = "If no election succeeds within seconds, check that a majority runs and can reach each other."
+    if any(member.evidence.not_ready_advice for member in members):
+        advice = "First see to the members that are not ready."
+    return HealthFinding(Problem.NO_LEADER, Severity.CRITICAL, text, advice)
 
 
 def _members_whose_failing_reads_are_an_outage(
@@ -153,9 +171,11 @@ def _members_whose_failing_reads_are_an_outage(
     voters that may work, minus the quorum."""
     failing = [member for member in members if member.evidence.serves is False]
     # An endpoint whose status hangs can't be matched to its member, so it may be the leader's or any other voter's.
-    unmatched = sum(one.role is Role.UNKNOWN and not one.voter for one in failing)
-    leader_or_quorum_fails = any(one.role is Role.LEADER for one in failing) or (unmatched and unmatched > spare_voters)
-    none_serves = not any(one.evidence.serves for one in members)
+    unmatched = sum(member.role is Role.UNKNOWN and not member.voter for member in failing)
+    leader_or_quorum_fails = any(member.role is Role.LEADER for member in failing) or (
+        unmatched and unmatched > spare_voters
+    )
+    none_serves = not any(member.evidence.serves for member in members)
     return failing if (leader_or_quorum_fails and none_serves) or (spare_voters < 0 and has_leader) else []
 
 
@@ -208,8 +228,8 @@ def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthF
 
 
 def _broken_link_findings(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
-    for one, other in combinations((member for member in members if member.role is not Role.DOWN), 2):
-        if other.name in one.evidence.cut_from or one.name in other.evidence.cut_from:
-            text = f"the link between {one.name} and {other.name} is down"
+    for first, second in combinations((member for member in members if member.role is not Role.DOWN), 2):
+        if second.name in first.evidence.cut_from or first.name in second.evidence.cut_from:
+            text = f"the link between {first.name} and {second.name} is down"
             advice = "Check the network and the firewall between their peer addresses before any maintenance."
-            yield HealthFinding(Problem.LINK_DOWN, Severity.DEGRADED, text, advice, f"{one.name}, {other.name}")
+            yield HealthFinding(Problem.LINK_DOWN, Severity.DEGRADED, text, advice, f"{first.name}, {second.name}")

@@ -113,16 +113,23 @@ def _match(
 ) -> Reachability:
     """Assign the contacts to the followers: by endpoint, and otherwise by their numbers. The endpoints in
     ``receiving`` are known to be reached. ``has_unlisted``: whether some follower has no endpoint."""
-    by_endpoint = {contact.endpoint: contact for contact in contacts if contact.endpoint}
-    unreachable = {
-        url: contact.problem for url, contact in by_endpoint.items() if contact.problem and url not in receiving
-    }
-    rest = [node for node in followers if node.node not in by_endpoint]
-    failing = tuple(contact for contact in contacts if contact.problem and not contact.endpoint)
-    suspects = [node.node for node in rest if node.node not in receiving]
+    problem_by_endpoint = {contact.endpoint: contact.problem for contact in contacts if contact.endpoint}
+    unreachable = {url: problem for url, problem in problem_by_endpoint.items() if problem and url not in receiving}
+    other_followers = [node for node in followers if node.node not in problem_by_endpoint]
+    other_contacts = [contact for contact in contacts if not contact.endpoint]
+    counted = _match_by_count(other_followers, other_contacts, receiving, has_unlisted)
+    return replace(counted, unreachable={**unreachable, **counted.unreachable})
+
+
+def _match_by_count(
+    followers: Sequence[NodeView], contacts: Sequence[LeaderContact], receiving: set[str], has_unlisted: bool
+) -> Reachability:
+    """Match contacts that name no endpoint: followers are unreachable only if there are failing contacts for all."""
+    failing = tuple(contact for contact in contacts if contact.problem)
+    suspects = [node.node for node in followers if node.node not in receiving]
     if len(suspects) <= len(failing) and not has_unlisted:
         reason = ", or ".join(contact.problem for contact in failing)
-        return Reachability(unreachable | dict.fromkeys(suspects, reason))
-    reached = sum(not (contact.problem or contact.endpoint) for contact in contacts)
-    is_confirmed = not failing and reached >= sum(node.ready for node in rest)
-    return Reachability(unreachable, frozenset() if is_confirmed else frozenset(suspects), failing)
+        return Reachability(dict.fromkeys(suspects, reason))
+    if not failing and len(contacts) >= sum(node.ready for node in followers):
+        return Reachability()
+    return Reachability(unconfirmed=frozenset(suspects), unmatched=failing)

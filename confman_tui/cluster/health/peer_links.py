@@ -21,22 +21,40 @@ def with_links(
 ) -> MemberHealth:
     """Return the member with the evidence of its links to the other ``voters``. ``are_reported``: whether the system's
     metrics list the connected peers."""
-    links: dict[str, bool] = {}
+    is_up_by_peer: dict[str, bool] = {}
     awaited: list[str] = []
-    for peer in (voter for voter in voters if voter is not member):
+    for peer in voters:
+        if peer is member:
+            continue
         ends = [reports.get(end.endpoint or "", EndpointReports(scraped=True)) for end in (member, peer)]
-        said = _link_reports(member, peer, *ends, now=now)
-        missed_s = [seconds for reaches, seconds in said if reaches is False]
-        if {member.endpoint, peer.endpoint} in cut_links or max(missed_s, default=0.0) >= FAILURE_GRACE_S:
-            links[peer.name] = False
-        elif not missed_s and any(reaches for reaches, _ in said):
-            links[peer.name] = True
-        elif are_reported and said and any(not end.scraped or end.peers_first_listed_at < inf for end in ends):
-            awaited += [peer.name] if _may_work(member) and _may_work(peer) else []
-    cut_from = tuple(name for name, is_up in links.items() if not is_up)
-    connected = False if cut_from else len(links) == len(voters) - 1 or None
+        link_reports = _link_reports(member, peer, *ends, now=now)
+        is_up = False if {member.endpoint, peer.endpoint} in cut_links else _is_link_up(link_reports)
+        if is_up is not None:
+            is_up_by_peer[peer.name] = is_up
+        elif are_reported and link_reports and _may_be_confirmed(member, peer, ends):
+            awaited.append(peer.name)
+    cut_from = tuple(name for name, is_up in is_up_by_peer.items() if not is_up)
+    connected = None
+    if cut_from:
+        connected = False
+    elif len(is_up_by_peer) == len(voters) - 1:
+        connected = True
     evidence = replace(member.evidence, connected=connected, cut_from=cut_from, unconfirmed_links=tuple(awaited))
     return replace(member, evidence=evidence)
+
+
+def _is_link_up(link_reports: Sequence[tuple[bool | None, float]]) -> bool | None:
+    """Return False if an end has missed the link for long, True if one sees it and none misses it, and else None."""
+    missed_s = [seconds for is_connected, seconds in link_reports if is_connected is False]
+    if missed_s:
+        return False if max(missed_s) >= FAILURE_GRACE_S else None
+    return True if any(is_connected for is_connected, _ in link_reports) else None
+
+
+def _may_be_confirmed(member: MemberHealth, peer: MemberHealth, ends: Sequence[EndpointReports]) -> bool:
+    """Return whether a later scrape of one of the link's ``ends`` may show that it is up."""
+    may_list_peers = any(not end.scraped or end.peers_first_listed_at < inf for end in ends)
+    return may_list_peers and _may_work(member) and _may_work(peer)
 
 
 def _may_work(member: MemberHealth) -> bool:

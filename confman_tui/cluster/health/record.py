@@ -44,8 +44,8 @@ class HealthRecord:
             key: replace(
                 seen,
                 finding=current.get(key, seen).finding,
-                times=seen.times + (key in current and not seen.active),
-                seconds=seen.seconds + elapsed * seen.active,
+                times=seen.times + 1 if key in current and not seen.active else seen.times,
+                seconds=seen.seconds + elapsed if seen.active else seen.seconds,
                 active=key in current,
                 cleared=key not in current and (seen.cleared or _shows_end_of(seen.finding, health)),
             )

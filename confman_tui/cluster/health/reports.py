@@ -117,36 +117,53 @@ class EndpointReports:
     commits: CommitCounter = field(default_factory=CommitCounter)
 
     def record_poll(self, poll: Poll) -> None:
-        if self.poll is None or self.poll.leader != poll.leader:
-            self.leader_reported_since = poll.sent
-        if poll.kind is not PollKind.ANSWER and (self.poll is None or self.poll.kind is PollKind.ANSWER):
-            self.failing_since = poll.answered
+        previous = self.poll
         self.poll = poll
-        if (check := poll.check) is not None and check != self.check:
-            if check.serves:
-                self.served_at = max(self.served_at, check.at)
-            elif check.responded_at < check.at:
-                self.served_at, self.failed_checks = -inf, ()
-            elif check.serves is False and check.at > self.check.at:
-                self.failed_checks = (*self.failed_checks[-1:], check.at)
-            self.local_reads.add(check)
-            self.check = check
+        if previous is None or previous.leader != poll.leader:
+            self.leader_reported_since = poll.sent
+        if poll.check is not None and poll.check != self.check:
+            self._record_check(poll.check)
         if poll.kind is not PollKind.ANSWER:
-            self.poll_failed_at = poll.answered
-            if poll.kind is not PollKind.TIMEOUT:
-                self.served_at, self.failed_checks, self.local_reads = -inf, (), LocalReads()
+            self._record_failure(poll, previous)
         listed = poll.listed or ListedVoters()
         if listed.raft_ids != self.listed_voters.raft_ids:
             self.voters_commit_index = None
         self.listed_voters = listed
-        if (vitals := poll.vitals) is not None:
-            self.voters_commit_index = self.voters_commit_index or vitals.commit_index
-            if (vitals.applied_index, vitals.revision) != (self.vitals.applied_index, self.vitals.revision):
-                self.applied_unchanged_since, self.has_advanced = poll.sent, self.vitals.applied_index is not None
-            self.vitals, self.vitals_at = vitals, poll.sent
-            committed = vitals.applied_index if vitals.commit_index is None else vitals.commit_index
-            if committed is not None:  # what a node has applied is committed
-                self.commits.add(poll.answered, committed)
+        if poll.vitals is not None:
+            self._record_vitals(poll.vitals, poll)
+
+    def _record_check(self, check: MemberCheck) -> None:
+        if check.serves:
+            self.served_at = max(self.served_at, check.at)
+        elif check.responded_at < check.at:
+            self._forget_checks()
+        elif check.serves is False and check.at > self.check.at:
+            self.failed_checks = (*self.failed_checks[-1:], check.at)
+        self.local_reads.add(check)
+        self.check = check
+
+    def _forget_checks(self) -> None:
+        self.served_at = -inf
+        self.failed_checks = ()
+
+    def _record_failure(self, poll: Poll, previous: Poll | None) -> None:
+        if previous is None or previous.kind is PollKind.ANSWER:
+            self.failing_since = poll.answered
+        self.poll_failed_at = poll.answered
+        if poll.kind is not PollKind.TIMEOUT:
+            self._forget_checks()
+            self.local_reads = LocalReads()
+
+    def _record_vitals(self, vitals: Vitals, poll: Poll) -> None:
+        self.voters_commit_index = self.voters_commit_index or vitals.commit_index
+        if (vitals.applied_index, vitals.revision) != (self.vitals.applied_index, self.vitals.revision):
+            self.applied_unchanged_since = poll.sent
+            self.has_advanced = self.vitals.applied_index is not None
+        self.vitals = vitals
+        self.vitals_at = poll.sent
+        committed = vitals.applied_index if vitals.commit_index is None else vitals.commit_index
+        if committed is not None:  # what a node has applied is committed
+            self.commits.add(poll.answered, committed)
 
     def record_scrape(self, scrape: NodeScrape) -> None:
         self.metrics_hint, self.scraped = scrape.hint, True

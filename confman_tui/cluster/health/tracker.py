@@ -1,60 +1,69 @@
-"""Collects the evidence about each member from polls, linearizable reads, metrics and acknowledged writes."""
+"""Is the cluster healthy, and is that answer final? Collects the evidence, and assesses it on demand.
+
+The ``record_*`` methods only store polls, linearizable reads, metrics and acknowledged writes, by endpoint. From these
+and a view of the cluster, `HealthTracker.assess` works out:
+
+1. each member's health (`member_evidence`), whether the members agree (`agreement`), and which links between them work
+   (`peer_links`, `leader_contacts`);
+2. the findings on alarms, limits and the setup (`rules`);
+3. the cluster's health and its failure tolerance (`assessment`);
+4. whether that is settled, or evidence that is still to come may change it.
+"""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from math import inf
 from threading import RLock
-from typing import Final
+from typing import Final, NamedTuple
 
 from confman_tui.clients.discovery.certificates import Expiry
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.node_names import short_names
-from confman_tui.clients.poll_kind import ConnectionCheck
 from confman_tui.cluster.health import rules
-from confman_tui.cluster.health.agreement import ContradictionFinder
+from confman_tui.cluster.health.agreement import Conflict, ContradictionFinder
 from confman_tui.cluster.health.assessment import assess
-from confman_tui.cluster.health.behind_balancers import BalancedMembers, balancer_finding, health_through_balancer
-from confman_tui.cluster.health.leader_contacts import LeaderContacts
+from confman_tui.cluster.health.behind_balancers import BalancedMembers, balancer_finding
+from confman_tui.cluster.health.leader_contacts import LeaderContacts, Reachability
+from confman_tui.cluster.health.member_evidence import MemberAssessor
 from confman_tui.cluster.health.model import (
     ALL_CHECKS_REFUSED_FINDING,
-    HEALTH_SIGNALS,
     UNREACHABLE_FINDING,
     ClusterHealth,
     HealthFinding,
-    MemberEvidence,
     MemberHealth,
     Role,
 )
 from confman_tui.cluster.health.peer_links import with_links
 from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, CommitCounter, EndpointReports
-from confman_tui.cluster.membership import Membership, RaftMember
+from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import (
     FAILED_STATES,
     NO_RESPONSE_STATES,
     REFUSAL_STATES,
-    STATE_TEXT,
     ClusterView,
     NodeState,
     NodeView,
     Poll,
 )
 from confman_tui.cluster.unobserved import Blindness
-from confman_tui.systems.interface import line
 from confman_tui.systems.vitals import Alarm, HealthLimits
 
-_ROLE_BY_STATE: Final = {
-    **dict.fromkeys(NO_RESPONSE_STATES, Role.DOWN),
-    NodeState.UNKNOWN: Role.UNKNOWN,
-    NodeState.LEADER: Role.LEADER,
-    NodeState.FOLLOWER: Role.FOLLOWER,
-    NodeState.LEARNER: Role.LEARNER,
-    NodeState.PROXY: Role.PROXY,
-    NodeState.REMOVED: Role.REMOVED,
-}
 _STATES_WITHOUT_STATUS: Final = NO_RESPONSE_STATES | REFUSAL_STATES
+
+
+class _ServiceAfterFailure(NamedTuple):
+    """Whether the cluster serves although a node has failed. Both are False if none has."""
+
+    is_proven: bool = False
+    """A request has succeeded since the leader or a node's state last changed."""
+    is_pending: bool = False
+    """The first linearizable read since then has not ended yet."""
+
+    @property
+    def is_possible(self) -> bool:
+        return self.is_proven or self.is_pending
 
 
 class HealthTracker:
@@ -73,8 +82,8 @@ class HealthTracker:
         self.certificate_expiries: Sequence[Expiry] = ()
         self.advice_on: Callable[[str], str] = lambda reason: ""
         """Returns the system's advice for a node's reason for not being ready."""
-        self._limits, self._voters = limits, rules.ExpectedVoters()
-        self._has_checks, self._reports_links = checks, links
+        self._limits, self._expected_voters = limits, rules.ExpectedVoters()
+        self._has_linearizable_checks, self._scrapes_list_peers = checks, links
         self._reports: defaultdict[str, EndpointReports] = defaultdict(EndpointReports)
         self._alarms: tuple[Alarm, ...] = ()
         self._balanced_members = BalancedMembers()
@@ -86,15 +95,13 @@ class HealthTracker:
             return False
         with self._lock:
             reports = self._reports[poll.node]
-            alarms, before = set(reports.vitals.alarms or ()), reports.check
-            connections_changed = reports.new_connections != (poll.new_connections or ConnectionCheck())
+            before = _alarms_and_check_results(reports)
             reports.record_poll(poll)
             if poll.contacts is not None:
                 self.leader_contacts.record(poll.contacts)
             if poll.response is not None:
                 self._balanced_members.add_response(poll.response, poll.check)
-            read_changed = (before.serves, before.answers) != (reports.check.serves, reports.check.answers)
-            return read_changed or connections_changed or alarms != set(reports.vitals.alarms or ())
+            return _alarms_and_check_results(reports) != before
 
     def record_scrape(self, scrape: NodeScrape) -> None:
         with self._lock:
@@ -124,51 +131,85 @@ class HealthTracker:
             return tuple(sorted(self._balanced_members.endpoints.union(membership.balancers)))
 
     def assess(self, view: ClusterView) -> ClusterHealth:
-        has_leader, counted = view.leader is not None, view.membership.counted
-        voters = counted.voters if counted else None
         with self._lock:
-            up = self._responding_reports(view)
-            if up:  # losing sight of the cluster does not clear its alarms
-                self._alarms = tuple({alarm for reports in up for alarm in reports.vitals.alarms or ()})
-            commits = self._leading_commits(view, up)
-            served, awaited = self._served_or_pending(view)
-            members = self._assess_members(view, up, commits, served or awaited)
+            responding = self._responding_reports(view)
+            if responding:  # losing sight of the cluster does not clear its alarms
+                self._alarms = tuple({alarm for reports in responding for alarm in reports.vitals.alarms or ()})
+            commits = self._leading_commits(view, responding)
+            service = self._service_after_failure(view)
+            members = self._assess_members(view, responding, commits, may_serve=service.is_possible)
             reachability = self.leader_contacts.reachability(view, self._reports)
             members = [reachability.applied_to(member) for member in members]
             findings = [
                 *self._findings_besides_member_states(view, members),
                 *self.leader_contacts.findings(reachability),
             ]
-        if not (served or awaited) and _is_unreachable(view, members):
-            return ClusterHealth(view.at, tuple(members), (UNREACHABLE_FINDING, *findings), counted_voters=voters)
+        counted_voters = view.membership.counted.voters if view.membership.counted else None
+        if not service.is_possible and _is_unreachable(view, members):
+            return ClusterHealth(
+                view.at, tuple(members), (UNREACHABLE_FINDING, *findings), counted_voters=counted_voters
+            )
+        has_leader = view.leader is not None
         health = assess(
             view.at,
             members,
             has_leader=has_leader,
-            may_serve=served or awaited,
+            may_serve=service.is_possible,
             other_findings=findings,
-            counted_voters=voters,
+            counted_voters=counted_voters,
         )
-        outstanding = self._awaits_evidence(view, health) and not self._checks_stay_inconclusive(view)
-        outstanding = (outstanding or self.leader_contacts.awaits_first_report(view)) and not reachability.unmatched
         return replace(
             health,
             tolerates_at_most=max(health.tolerates, health.tolerates_at_most - len(reachability.unmatched)),
             commits_per_s=commits.rate() if has_leader else None,
-            settled=not (outstanding or awaited),
+            settled=not service.is_pending and self._is_settled(view, health, reachability),
             data_comparison=self.hash_comparison_text,
         )
+
+    def _assess_members(
+        self, view: ClusterView, responding: Sequence[EndpointReports], commits: CommitCounter, *, may_serve: bool
+    ) -> list[MemberHealth]:
+        """Assess the polled members, and then those without an endpoint. ``may_serve`` is
+        `_ServiceAfterFailure.is_possible`."""
+        self._name_endpoints(view)
+        assessor = MemberAssessor(
+            view=view,
+            reports=self._reports,
+            leaders_commits=commits,
+            alarms=self._alarms,
+            balanced_members=self._balanced_members,
+            has_linearizable_checks=self._has_linearizable_checks,
+            advice_on=self.advice_on,
+        )
+        comparable = [self._reports[node.node] for node in view.nodes if node.state not in REFUSAL_STATES]
+        conflicts, suspects = self.agreement.compare(comparable, view.membership, view.at)
+        polled = []
+        for node in view.nodes:
+            member = assessor.of_endpoint(_as_follower_if_served(node, view) if may_serve else node)
+            polled.append(_with_agreement(member, node, conflicts.get(member.name), member.name in suspects))
+        unlisted = [assessor.without_endpoint(member, responding, polled) for member in view.membership.unlisted]
+        return self._with_links_between_voters([*polled, *unlisted], view.at)
+
+    def _with_links_between_voters(self, members: Sequence[MemberHealth], now: float) -> list[MemberHealth]:
+        voters = [member for member in members if member.voter and member.role is not Role.DOWN]
+        cut_links = {frozenset(pair) for pair in self.cut_links()}
+        return [
+            with_links(member, voters, self._reports, cut_links, now, are_reported=self._scrapes_list_peers)
+            if member in voters
+            else member
+            for member in members
+        ]
 
     def _responding_reports(self, view: ClusterView) -> list[EndpointReports]:
         """Return the reports of the members that respond, at their own endpoint or through a load balancer."""
         own = [self._reports[node.node] for node in view.nodes if node.state not in _STATES_WITHOUT_STATUS]
         return [*own, *self._balanced_members.recent(view.membership, view.at).values()]
 
-    def _leading_commits(self, view: ClusterView, up: Sequence[EndpointReports]) -> CommitCounter:
+    def _leading_commits(self, view: ClusterView, responding: Sequence[EndpointReports]) -> CommitCounter:
         """Return the leader's commit counts or, if it is not polled, those of the member that is furthest ahead."""
         if view.leader in view.ready:
             return self._reports[view.leader or ""].commits
-        return max(up, key=lambda reports: reports.vitals.commit_index or 0, default=EndpointReports()).commits
+        return max(responding, key=lambda reports: reports.vitals.commit_index or 0, default=EndpointReports()).commits
 
     def _findings_besides_member_states(
         self, view: ClusterView, members: Sequence[MemberHealth]
@@ -183,12 +224,22 @@ class HealthTracker:
         yield from rules.unchecked_connections(self._reports[node.node].new_connections for node in view.present)
         polls = (self._reports[node.node].poll for node in view.present)
         configured = max((poll.intended_voters or 0 for poll in polls if poll is not None), default=0)
-        yield from rules.check_setup(members, view.membership, self._voters.shortfall(view.membership, configured))
+        yield from rules.check_setup(
+            members, view.membership, self._expected_voters.shortfall(view.membership, configured)
+        )
         if view.leader is not None:
             yield from self._balanced_members.unnamed_member_findings(view, self.advice_on)
         yield from map(balancer_finding, self.balancers(view.membership))
         hints = {url: reports.metrics_hint for url, reports in self._reports.items() if reports.metrics_hint}
         yield from rules.unobserved_findings(members, view.membership, hints)
+
+    def _is_settled(self, view: ClusterView, health: ClusterHealth, reachability: Reachability) -> bool:
+        """Return whether waiting for more evidence is pointless."""
+        if reachability.unmatched:
+            return True  # the leader itself reports a follower as unreachable
+        if self.leader_contacts.awaits_first_report(view):
+            return False
+        return not self._awaits_evidence(view, health) or self._checks_stay_inconclusive(view)
 
     def _all_checks_inconclusive(self, view: ClusterView) -> bool:
         return bool(view.ready) and all(self._reports[url].checks_inconclusive for url in view.ready)
@@ -196,8 +247,8 @@ class HealthTracker:
     def _checks_stay_inconclusive(self, view: ClusterView) -> bool:
         """Return whether every ready node has refused its check for so long that waiting is pointless."""
         ready = (self._reports[url] for url in view.ready)
-        lasting = all(one.check.at > one.leader_reported_since + FAILURE_GRACE_S for one in ready)
-        return lasting and self._all_checks_inconclusive(view)
+        is_lasting = all(reports.check.at > reports.leader_reported_since + FAILURE_GRACE_S for reports in ready)
+        return is_lasting and self._all_checks_inconclusive(view)
 
     def _awaits_evidence(self, view: ClusterView, health: ClusterHealth) -> bool:
         """Return whether polls, checks or member lists that are still to come may change the health."""
@@ -206,175 +257,69 @@ class HealthTracker:
         return (
             self._balanced_members.expects_first_responses(health.members, view.at)
             or _has_undecided_member(view, health.members)
-            or any(one.endpoint and one.evidence.unconfirmed_links for one in health.members)
-            or (self._has_checks and len(leaders) > 1 and not health.contradictions)
+            or any(member.endpoint and member.evidence.unconfirmed_links for member in health.members)
+            or (self._has_linearizable_checks and len(leaders) > 1 and not health.contradictions)
             or self.agreement.member_lists.pending
             or any(self._reports[url].new_connections.in_doubt for url in view.ready)
         )
 
-    def _served_or_pending(self, view: ClusterView) -> tuple[bool, bool]:
-        """Return (whether a request has succeeded since the leader or a node's state last changed, whether the first
-        linearizable read since then is pending). Returns (False, False) if no node has failed."""
+    def _service_after_failure(self, view: ClusterView) -> _ServiceAfterFailure:
         if not any(node.state in FAILED_STATES for node in view.nodes):
-            return False, False
-        reports = [self._reports[node.node] for node in view.nodes]
-        since = max(view.last_change_at, view.at - STALE_S)
-        served = any(one.served_at >= max((since, *one.failed_checks)) for one in reports)
-        checked = [self._reports[one.node] for one in view.nodes if one.ready or one.state is NodeState.SILENT]
-        recent = self._has_checks and view.at - max((since, *(one.failing_since for one in reports))) < FAILURE_GRACE_S
-        return served, recent and not served and any(one.check.at < view.last_change_at for one in checked)
+            return _ServiceAfterFailure()
+        all_reports = [self._reports[node.node] for node in view.nodes]
+        changed_at = max(view.last_change_at, view.at - STALE_S)
+        if any(reports.served_at >= max((changed_at, *reports.failed_checks)) for reports in all_reports):
+            return _ServiceAfterFailure(is_proven=True)
+        failed_at = max((changed_at, *(reports.failing_since for reports in all_reports)))
+        if not self._has_linearizable_checks or view.at - failed_at >= FAILURE_GRACE_S:
+            return _ServiceAfterFailure()
+        checked = [self._reports[node.node] for node in view.nodes if node.ready or node.state is NodeState.SILENT]
+        return _ServiceAfterFailure(is_pending=any(reports.check.at < view.last_change_at for reports in checked))
 
     def _name_endpoints(self, view: ClusterView) -> None:
+        """Name each endpoint as its member is named. Without a member list, it keeps its name or gets its address."""
         names = view.membership.names_by_id
         for url, name in short_names([node.node for node in view.nodes]).items():
-            member, reports = view.membership.member(url), self._reports[url]
-            reports.name = names[member.id] if member and view.membership.reported else reports.name or name
+            member = view.membership.member(url)
+            reports = self._reports[url]
+            if member and view.membership.reported:
+                reports.name = names[member.id]
+            elif not reports.name:
+                reports.name = name
 
-    def _assess_members(
-        self, view: ClusterView, up: Sequence[EndpointReports], commits: CommitCounter, may_serve: bool
-    ) -> list[MemberHealth]:
-        """Assess all members. ``up`` has the responding nodes' reports. ``may_serve`` means that a request has
-        succeeded since the nodes' states last changed, or that the first linearizable read since then is pending."""
-        self._name_endpoints(view)
-        conflicts, suspects = self.agreement.compare(
-            [self._reports[node.node] for node in view.nodes if node.state not in REFUSAL_STATES],
-            view.membership,
-            view.at,
-        )
-        members = []
-        for node in view.nodes:
-            listed = self._assess_endpoint(_as_follower_if_served(node, view) if may_serve else node, view, commits)
-            conflict = conflicts.get(listed.name)
-            follows = node.state not in _STATES_WITHOUT_STATUS and listed.role is not Role.NOT_READY
-            agrees = False if conflict else (follows and listed.name not in suspects) or None
-            members.append(replace(listed, evidence=replace(listed.evidence, agrees=agrees, conflict=conflict)))
-        members += [self._assess_without_endpoint(one, view, up, members, commits) for one in view.membership.unlisted]
-        voters = [member for member in members if member.voter and member.role is not Role.DOWN]
-        cut = {frozenset(pair) for pair in self.cut_links()}
-        return [
-            with_links(member, voters, self._reports, cut, view.at, are_reported=self._reports_links)
-            if member in voters
-            else member
-            for member in members
-        ]
 
-    def _assess_endpoint(self, node: NodeView, view: ClusterView, commits: CommitCounter) -> MemberHealth:
-        reports, member = self._reports[node.node], view.membership.member(node.node)
-        role, error, responds = self._role_error_and_responds(node, view)
-        voter, member_id = (member.voter, member.id) if member is not None else (False, "")
-        if node.state in REFUSAL_STATES:
-            unknown = MemberEvidence(responds=True, refuses_polls=True)
-            return MemberHealth(
-                reports.name, node.node, Role.UNKNOWN, voter, member_id, error=_error_text(node), evidence=unknown
-            )
-        vitals, applied = reports.vitals, reports.vitals.applied_index
-        has_status = node.state not in NO_RESPONSE_STATES
-        offered = {
-            "serves": reports.can_check_reads(self._has_checks) and role is not Role.LEARNER,
-            "progresses": applied is not None,
-        }
-        serves = reports.serves_clients(view.at, view.leader_since or -inf, self._has_checks) if responds else None
-        evidence = MemberEvidence(
-            responds,
-            serves,
-            reports.progresses(commits) if has_status else None,
-            unobservable=tuple(sign for sign, is_offered in offered.items() if not is_offered),
-            lacks_credentials=reports.check.lacks_credentials,
-            reads_elsewhere=not reports.check.offered,
-            read_error=reports.check.error,
-            read_advice=reports.check.advice,
-            connect_error=reports.new_connections.error,
-            not_ready_advice=self.advice_on(node.detail) if role is Role.NOT_READY else "",
-        )
-        known = MemberHealth(reports.name, node.node, role, voter, member_id, error=error, evidence=evidence)
-        if not has_status:
-            return replace(known, alarms=self._alarms_of(member) or None)
-        metrics = reports.metrics if view.at - reports.metrics_at < STALE_S else HealthMetrics()
-        return replace(
-            known,
-            version=vitals.version,
-            term=None if role is Role.PROXY else node.term,
-            lag_entries=None if applied is None else commits.lag_of(applied, reports.vitals_at),
-            db_bytes=vitals.db_bytes,
-            db_in_use_bytes=vitals.db_in_use_bytes,
-            quota_bytes=vitals.quota_bytes or reports.metrics.quota_bytes,
-            fsync_p99_ms=metrics.fsync_p99_ms,
-            fsyncs=metrics.fsyncs,
-            latest_fsync_p99_ms=metrics.latest_fsync_p99_ms,
-            latency_ms=None if node.latency_s is None else node.latency_s * 1000,
-            alarms=None if vitals.alarms is None else self._alarms_of(member),
-        )
+def _alarms_and_check_results(reports: EndpointReports) -> tuple[object, ...]:
+    return set(reports.vitals.alarms or ()), reports.check.serves, reports.check.answers, reports.new_connections
 
-    def _role_error_and_responds(self, node: NodeView, view: ClusterView) -> tuple[Role, str, bool | None]:
-        """Return (the node's role, its error text or "", whether it responds or None if unknown)."""
-        role = _ROLE_BY_STATE.get(node.state, Role.NOT_READY)
-        if role is Role.NOT_READY:
-            return role, _error_text(node), True
-        if role is Role.FOLLOWER and view.leader is not None and view.unidentified_leader:
-            return Role.UNKNOWN, "", True
-        if role is not Role.DOWN:
-            return role, "", role not in (Role.UNKNOWN, Role.REMOVED) or None
-        leads, reports = node.node == view.leader, self._reports[node.node]
-        responds = node.state is NodeState.SILENT and self._has_checks and reports.responds_without_status()
-        if responds is False:
-            return Role.LEADER if leads else role, _error_text(node), False
-        return (
-            Role.LEADER if leads else Role.UNKNOWN,
-            ("it responds, but its status request hangs" if responds else ""),
-            responds,
-        )
 
-    def _assess_without_endpoint(
-        self,
-        member: RaftMember,
-        view: ClusterView,
-        responding: Sequence[EndpointReports],
-        polled: Sequence[MemberHealth],
-        commits: CommitCounter,
-    ) -> MemberHealth:
-        """Assess a member that has no endpoint. It is down if no peer is connected to it; an open connection proves
-        nothing, since the process may be frozen."""
-        behind = self._balanced_members.recent(view.membership, view.at)
-        contacts = [reports.live_peers for reports in responding if view.at - reports.live_peers_at < STALE_S]
-        role, error, evidence = Role.UNKNOWN, "", MemberEvidence()
-        # Where members are only counted, the first stands for the leader that a load balancer shows.
-        stands_in = view.membership.counted and self._balanced_members.endpoints and view.leader_has_no_endpoint
-        if member.label == view.leader or (stands_in and member == view.membership.unlisted[0]):
-            role = Role.LEADER
-            if self._has_checks:
-                served = any(one.evidence.serves for one in polled) or None
-                evidence = MemberEvidence(
-                    serves=served, unobservable=tuple(sign for sign in HEALTH_SIGNALS if sign != "serves")
-                )
-        elif contacts and not any(member.id in peers for peers in contacts):
-            role, error = Role.DOWN, "no contact with its peers"
-        elif not member.voter:
-            role = Role.LEARNER
-        name, alarms = view.membership.names_by_id[member.id], self._alarms_of(member) or None
-        known = MemberHealth(name, None, role, member.voter, member.id, alarms=alarms, error=error, evidence=evidence)
-        return health_through_balancer(known, behind[member], view, commits) if member in behind else known
-
-    def _alarms_of(self, member: RaftMember | None) -> tuple[str, ...]:
-        return tuple(sorted(alarm.name for alarm in self._alarms if member and alarm.raft_id == member.raft_id))
+def _with_agreement(member: MemberHealth, node: NodeView, conflict: Conflict | None, is_suspect: bool) -> MemberHealth:
+    """Add whether the member agrees with the others. That is unknown while it has no status, or ``is_suspect``."""
+    agrees: bool | None = True
+    if conflict:
+        agrees = False
+    elif is_suspect or node.state in _STATES_WITHOUT_STATUS or member.role is Role.NOT_READY:
+        agrees = None
+    return replace(member, evidence=replace(member.evidence, agrees=agrees, conflict=conflict))
 
 
 def _is_unreachable(view: ClusterView, members: Sequence[MemberHealth]) -> bool:
     """Return whether no member responds, not even to a read in place of its status."""
     silent = {node.node for node in view.nodes if node.state is NodeState.SILENT}
-    may_respond = any(one.evidence.responds is not False for one in members if one.endpoint in silent)
+    may_respond = any(member.evidence.responds is not False for member in members if member.endpoint in silent)
     return view.blindness is Blindness.UNREACHABLE and not may_respond
 
 
 def _has_undecided_member(view: ClusterView, members: Sequence[MemberHealth]) -> bool:
     """Return whether further polls or checks may show whether some member works."""
-    # If every node has given its ID and none is the leader's, further polls won't make them followers.
-    hopeless = view.unidentified_leader is not None and view.ready == view.membership.endpoints
-    undecided = [one for one in members if one.works is None and not (hopeless and one.role is Role.UNKNOWN)]
+    undecided = [member for member in members if member.works is None]
+    if view.unidentified_leader is not None and view.ready == view.membership.endpoints:
+        # Every node has given its ID and none is the leader's, so further polls won't make them followers.
+        undecided = [member for member in undecided if member.role is not Role.UNKNOWN]
+    if any(member.endpoint and not member.error for member in undecided):
+        return True
     # Reads that fail through one member are an outage only if they fail through those without a status too.
     may_be_outage = {member.evidence.serves for member in members} == {False, None}
-    return any(one.endpoint and not one.error for one in undecided) or (
-        may_be_outage and any(one.role is Role.UNKNOWN and one.evidence.responds for one in undecided)
-    )
+    return may_be_outage and any(member.role is Role.UNKNOWN and member.evidence.responds for member in undecided)
 
 
 def _as_follower_if_served(node: NodeView, view: ClusterView) -> NodeView:
@@ -382,9 +327,3 @@ def _as_follower_if_served(node: NodeView, view: ClusterView) -> NodeView:
     that names another leader than the present one stays stale."""
     follows_unreachable = node.state is NodeState.FOLLOWER_OF_DEAD and view.leader in (None, node.names_leader)
     return replace(node, state=NodeState.FOLLOWER) if follows_unreachable else node
-
-
-def _error_text(node: NodeView) -> str:
-    if node.state is NodeState.NOT_READY:
-        return line(node.detail) or ("it has no vote" if node.names_leader else "it knows no leader")
-    return line(node.detail or STATE_TEXT[node.state], 200)
