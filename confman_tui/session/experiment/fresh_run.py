@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+from abc import ABC, abstractmethod
 from collections.abc import Callable
 from pathlib import Path
-from typing import Protocol, TypeVar
+from typing import Generic, TypeVar
 
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.core.errors import ConfmanTuiError
+from confman_tui.core.event_loop import threadsafe
 from confman_tui.faults.control import DemoControl, EndedNode
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.events import Event, Sink
@@ -22,14 +24,40 @@ MakeSession = Callable[[Settings, Sink, MakeDemo], Session]
 _Result_co = TypeVar("_Result_co", covariant=True)
 
 
-class StoppableRunner(Protocol[_Result_co]):
+class StoppableRunner(ABC, Generic[_Result_co]):
     """Runs one `FreshRun` after another on an event loop. `stop` and `abandon` may be called from any thread."""
 
-    async def run(self) -> _Result_co: ...
+    def __init__(self) -> None:
+        self._is_over = False
+        """Whether no further run may begin: after `stop`, or because the subclass gives up."""
+        self._was_stopped = False
+        self._was_interrupted = False
+        self._session: Session | None = None
+        self._stop_on_loop: Callable[[], None] = lambda: None
 
-    def stop(self, *, interrupted: bool = False) -> None: ...
+    async def run(self) -> _Result_co:
+        """Run to the end. Raises UsageError or ClusterError if the first run's cluster can't be used."""
+        self._stop_on_loop = threadsafe(self._interrupt_session)
+        return await self._run_all()
 
-    def abandon(self) -> None: ...
+    @abstractmethod
+    async def _run_all(self) -> _Result_co: ...
+
+    def stop(self, *, interrupted: bool = False) -> None:
+        """End the present run, and keep the results so far; ``interrupted`` says that a signal did so."""
+        self._is_over = True
+        self._was_stopped = True
+        self._was_interrupted = self._was_interrupted or interrupted
+        self._stop_on_loop()
+
+    def abandon(self) -> None:
+        """End the present run's cluster at once."""
+        if (session := self._session) is not None:
+            session.abandon()
+
+    def _interrupt_session(self) -> None:
+        if self._session is not None:
+            self._session.interrupt()
 
 
 class FreshRun:

@@ -24,6 +24,12 @@ def line_that_names(variable: str, node_folders: Iterable[Path]) -> str:
         with contextlib.suppress(OSError), (folder / LOG_FILE).open("rb") as log:
             for line in filter(pattern.search, log.read(_MAX_LOG_BYTES).decode(errors="replace").split("\n")):
                 if found := pattern.search(text := hide(printable(line)).strip()):
-                    first, last = max(0, found.start() - _CHARS_BEFORE), found.end() + _CHARS_AFTER
-                    return "…" * (first > 0) + text[first:last] + "…" * (last < len(text))
+                    return _excerpt(text, found.start() - _CHARS_BEFORE, found.end() + _CHARS_AFTER)
     return ""
+
+
+def _excerpt(text: str, start: int, end: int) -> str:
+    """Return a part of the text, with an ellipsis at each end where it was cut."""
+    prefix = "…" if start > 0 else ""
+    suffix = "…" if end < len(text) else ""
+    return prefix + text[max(0, start) : end] + suffix

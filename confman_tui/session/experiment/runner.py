@@ -17,18 +17,17 @@ from confman_tui.core.errors import (
     ExitReason,
     Reason,
 )
-from confman_tui.core.event_loop import threadsafe
 from confman_tui.results.comparison import experiment_text as words
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import SIDES, ExperimentSample, LogMention, RetakenPair, SideName
 from confman_tui.results.formatting import rate
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, SampleRecorded, ScenarioStarted
+from confman_tui.session.experiment.fresh_run import StoppableRunner
 from confman_tui.session.experiment.pause_watch import PauseWatch
 from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.session.experiment.sample import SampleTaker
 from confman_tui.session.experiment.saving import ExperimentFolder
-from confman_tui.session.session import Session
 from confman_tui.storage.files.output_folder import ResultsError, check_writable
 
 MAX_RETAKES = 3
@@ -55,8 +54,8 @@ class ExperimentProgress:
         return f"pair {self.pair} of {self.result.experiment.planned_pairs}, {self.side}"
 
 
-class ExperimentRunner:
-    """Takes the samples one after another on one event loop. `stop` and `abandon` may be called from any thread."""
+class ExperimentRunner(StoppableRunner[ExperimentResult]):
+    """Takes the samples one after another on one event loop. A stop keeps the finished pairs."""
 
     def __init__(
         self,
@@ -65,38 +64,24 @@ class ExperimentRunner:
         report: Callable[[ExperimentProgress], None],
         chance: Random | None = None,
     ) -> None:
+        super().__init__()
         self.result = ExperimentResult(plan.experiment)
         self._plan = plan
         self._make_demo = make_demo
         self._report = report
         self._chance = chance or Random()
-        self._session: Session | None = None
-        self._stop_on_loop: Callable[[], None] = lambda: None
-        self._stopped = self._interrupted = False
         self._pair, self._side = 1, SIDES[0]
         self._activity = ""
         self._scenario: ScenarioStarted | None = None
         self._sample_began = now()
         self._sample_times: list[float] = []
 
-    def stop(self, *, interrupted: bool = False) -> None:
-        """End the experiment and keep its finished pairs; ``interrupted`` says that a signal did so."""
-        self._stopped, self._interrupted = True, self._interrupted or interrupted
-        self._stop_on_loop()
-
-    def abandon(self) -> None:
-        """End the present sample's cluster at once."""
-        if (session := self._session) is not None:
-            session.abandon()
-
-    async def run(self) -> ExperimentResult:
-        """Run the experiment. Raises UsageError or ClusterError if the first sample fails so, without a crash."""
-        self._stop_on_loop = threadsafe(self._interrupt_session)
+    async def _run_all(self) -> ExperimentResult:
         check_writable(self._plan.settings.output_dir)
         folder = ExperimentFolder(self._plan, now())
         self._change(run_id=folder.id)
         try:
-            while not self._stopped and self._pair <= self._plan.experiment.planned_pairs:
+            while not self._is_over and self._pair <= self._plan.experiment.planned_pairs:
                 if await self._take_pair(folder):
                     self._pair += 1
                 else:
@@ -105,15 +90,11 @@ class ExperimentRunner:
             self._end(folder)
         return self.result
 
-    def _interrupt_session(self) -> None:
-        if self._session is not None:
-            self._session.interrupt()
-
     async def _take_pair(self, folder: ExperimentFolder) -> bool:
         """Take a sample of each side, in random order. Return False if one was disturbed."""
         for side in self._chance.sample(SIDES, 2):
             self._side = side
-            if self._stopped or self._has_changed(*SIDES):
+            if self._is_over or self._has_changed(*SIDES):
                 break
             is_undisturbed = await self._take_sample(folder)
             self._save(folder, ended=False)
@@ -124,7 +105,11 @@ class ExperimentRunner:
     def _drop_pair(self) -> None:
         """Leave the samples that the present pair has so far out of the comparison."""
         samples = self.result.experiment.samples
-        self._change(samples=tuple(replace(one, finished=False) if one.pair == self._pair else one for one in samples))
+        self._change(
+            samples=tuple(
+                replace(sample, finished=False) if sample.pair == self._pair else sample for sample in samples
+            )
+        )
 
     def _has_changed(self, *sides: SideName) -> bool:
         """Return whether a file of one of these sides has changed, which ends the experiment."""
@@ -147,19 +132,20 @@ class ExperimentRunner:
                 await taker.take()
         finally:
             self._session = None
-        pause, was_stopped = watch.pause, self._stopped
+        pause, was_stopped = watch.pause, self._is_over
         is_valid = not self._has_changed(self._side) and pause is None
         reasons = taker.reasons(is_valid=is_valid)
         if is_valid and not was_stopped:
             reasons += self._end_unless_measured(taker, reasons)
         self._add_sample(taker, reasons, name, is_valid=is_valid)
-        self._sample_times += [now() - self._sample_began] if is_valid else []
+        if is_valid:
+            self._sample_times.append(now() - self._sample_began)
         self._sample_began = now()
         self._report_progress()
-        if pause is None or self._stopped:
+        if pause is None or self._is_over:
             return True
         retaken = RetakenPair(self._pair, self._side, *pause)
-        if sum(one.pair == self._pair for one in self.result.experiment.retaken) == MAX_RETAKES:
+        if sum(earlier.pair == self._pair for earlier in self.result.experiment.retaken) == MAX_RETAKES:
             self._give_up(EXIT_INCONCLUSIVE, words.disturbed_too_often_text(retaken), _DISTURBED)
         else:
             self._change(retaken=(*self.result.experiment.retaken, retaken))
@@ -170,7 +156,7 @@ class ExperimentRunner:
         """End the experiment after an error, or if a side's first sample can't be measured. Return the failure that
         the sample gets for it, if any. Raises the error if there is nothing to save."""
         if (error := taker.error) is not None:
-            self._stopped = True
+            self._is_over = True
             if self.result.experiment.samples or taker.measurements():
                 return (ExitReason(error.exit_code, str(error), Reason.ABORTED),)
             error.args = (f"{self._place} ({self.result.experiment.title_of(self._side)}): {error}",)
@@ -193,8 +179,12 @@ class ExperimentRunner:
             finished=taker.finished and is_valid,
             crash_log=name if taker.crashes else "",
         )
-        known = {one.variable for one in experiment.log_mentions if one.side == self._side}
-        mentions = [LogMention(self._side, *one) for one in taker.log_mentions.items() if one[0] not in known]
+        known = {mention.variable for mention in experiment.log_mentions if mention.side == self._side}
+        mentions = [
+            LogMention(self._side, variable, line)
+            for variable, line in taker.log_mentions.items()
+            if variable not in known
+        ]
         self._change(
             samples=(*experiment.samples, sample),
             log_mentions=(*experiment.log_mentions, *mentions),
@@ -206,11 +196,11 @@ class ExperimentRunner:
         return f"pair {self._pair}, {self._side}"
 
     def _give_up(self, code: int, text: str, word: Reason) -> None:
-        self._stopped = True
+        self._is_over = True
         self._add_trouble(ExitReason(code, text, word))
 
     def _end(self, folder: ExperimentFolder) -> None:
-        if self._interrupted:
+        if self._was_interrupted:
             self._add_trouble(ExitReason(EXIT_INTERRUPTED, "interrupted", Reason.INTERRUPTED))
         if self.result.experiment.samples:
             self._save(folder, ended=True)
@@ -260,7 +250,10 @@ class ExperimentRunner:
 
     def _report_progress(self, notice: str = "") -> None:
         times = self._sample_times or [self._plan.estimated_sample_s]
-        done = sum(one.finished for one in self.result.experiment.samples)
-        each, to_go = sum(times) / len(times), 0 if self._stopped else 2 * self._plan.experiment.planned_pairs - done
-        left_s = max(0.0, to_go * each - min(each, now() - self._sample_began))
+        done = sum(sample.finished for sample in self.result.experiment.samples)
+        sample_s, samples_left = (
+            sum(times) / len(times),
+            0 if self._is_over else 2 * self._plan.experiment.planned_pairs - done,
+        )
+        left_s = max(0.0, samples_left * sample_s - min(sample_s, now() - self._sample_began))
         self._report(ExperimentProgress(self.result, self._pair, self._side, self._activity, left_s, notice))

@@ -10,13 +10,12 @@ from msgspec.structs import replace
 
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ExitReason, Reason
-from confman_tui.core.event_loop import threadsafe
 from confman_tui.presentation.graphs.of_trial import TrialLoad
 from confman_tui.results.hunt.model import Hunt, HuntTrial, ShrinkingEnd, TrialSetup
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.events import Event
-from confman_tui.session.experiment.fresh_run import FreshRun, MakeSession
+from confman_tui.session.experiment.fresh_run import FreshRun, MakeSession, StoppableRunner
 from confman_tui.session.experiment.pause_watch import PauseWatch
 from confman_tui.session.hunt.activity import TrialActivity
 from confman_tui.session.hunt.plan import HuntPlan
@@ -44,8 +43,8 @@ class HuntProgress:
     load: TrialLoad
 
 
-class HuntRunner:
-    """Runs the trials on one event loop. `stop` and `abandon` may be called from any thread."""
+class HuntRunner(StoppableRunner[HuntResult]):
+    """Runs the trials on one event loop. A stop keeps the smallest failing setup found so far."""
 
     def __init__(
         self,
@@ -55,38 +54,20 @@ class HuntRunner:
         make_session: MakeSession = Session,
         clock: Clock = now,
     ) -> None:
+        super().__init__()
         self.result = HuntResult(plan.hunt)
         self._plan = plan
         self._make_demo = make_demo
         self._report = report
         self._make_session = make_session
         self._clock = clock
-        self._session: Session | None = None
-        self._stop_on_loop: Callable[[], None] = lambda: None
-        self._is_over = False
-        self._was_stopped = False
-        self._was_interrupted = False
         self._errors_in_a_row = 0
 
     @property
     def _hunt(self) -> Hunt:
         return self.result.hunt
 
-    def stop(self, *, interrupted: bool = False) -> None:
-        """End the hunt with the best that it has so far; ``interrupted`` says that a signal did so."""
-        self._is_over = True
-        self._was_stopped = True
-        self._was_interrupted = self._was_interrupted or interrupted
-        self._stop_on_loop()
-
-    def abandon(self) -> None:
-        """End the present trial's cluster at once."""
-        if (session := self._session) is not None:
-            session.abandon()
-
-    async def run(self) -> HuntResult:
-        """Run the hunt. Raises UsageError or ClusterError if the first trial's cluster can't be used."""
-        self._stop_on_loop = threadsafe(self._interrupt_session)
+    async def _run_all(self) -> HuntResult:
         check_writable(self._plan.settings.output_dir)
         self._change(started=self._clock())
         folder = HuntFolder(self._plan, self._hunt.started)
@@ -101,10 +82,6 @@ class HuntRunner:
         finally:
             self._end(folder)
         return self.result
-
-    def _interrupt_session(self) -> None:
-        if self._session is not None:
-            self._session.interrupt()
 
     def _search(self) -> Iterator[tuple[str, TrialSetup]]:
         """Yield (pattern, setup): each named pattern, again those that did not count, and then random ones."""
