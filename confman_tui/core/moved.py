@@ -607,7 +607,9 @@ session.target > session.cluster_access
 session.target.connect_errors > session.cluster_access.connect_errors: ignored_variables>ignored_variables_hint
   LOGIN_WITHIN_S>LOGIN_TIMEOUT_S refuse_unusable>reject_unusable_endpoints
 session.target.connection > session.cluster_access.connection: Connection>ClusterConnection
-  DEMO_READY_S>DEMO_READY_TIMEOUT_S DEMO_LOOK_S>DEMO_STOP_CHECK_INTERVAL_S ASK_TIMEOUT_S>CONTROL_TIMEOUT_S
+  start_demo>session.cluster_access.demo_start.start_demo ASK_TIMEOUT_S>CONTROL_TIMEOUT_S
+  DEMO_READY_S>session.cluster_access.demo_start.DEMO_READY_TIMEOUT_S
+  DEMO_LOOK_S>session.cluster_access.demo_start.DEMO_STOP_CHECK_INTERVAL_S
   MOST_PROBE_TIMEOUT_S>MAX_PROBE_TIMEOUT_S FIRST_POLLS_S>FIRST_POLLS_TIMEOUT_S
 session.target.connection_limit > session.cluster_access.connection_limit: RESERVED>RESERVED_CONNECTIONS
   STALL_S>LEADER_STALL_DURATION_S ASK_WITHIN_S>STATUS_TIMEOUT_S
@@ -671,7 +673,8 @@ settings.values.typed > settings.values.input_text: plain>replace_lookalikes sho
   tidy>normalise_input THIN_BLANKS>THIN_SPACES
 settings.values.words > settings.values.strings: label>parse_label verify>parse_verify Verify>VerifyMode
 settings.volume: largest>peak_volume MOST_BYTES>MAX_UNCONFIRMED_BYTES Volume>SeedVolume
-settings.worker_token: of_this_program>generate_token LEAST_BYTES>MIN_BYTES VARIABLE>TOKEN_VARIABLE
+settings.worker_token: of_this_program>default_token generate_token>default_token LEAST_BYTES>MIN_BYTES
+  VARIABLE>TOKEN_VARIABLE
 settings.workload: MAX_LISTED_VALUE>MAX_LISTED_VALUE_BYTES MIN_UNIQUE_VALUE>MIN_UNIQUE_VALUE_BYTES
 settings.workload_file: FIELDS>PARSER_BY_FIELD
 systems.confman > systems.builtin.confman

@@ -8,7 +8,7 @@ import pytest
 
 from confman_tui.core.errors import UsageError
 from confman_tui.demo.supervisor import DemoCluster
-from confman_tui.session.cluster_access.connection import start_demo
+from confman_tui.session.cluster_access.demo_start import start_demo
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
 

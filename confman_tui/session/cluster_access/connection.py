@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import math
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
@@ -21,7 +20,7 @@ from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core import paths
 from confman_tui.core.child_process.start import start
 from confman_tui.core.clock import Clock
-from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, Reason, UsageError
+from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, Reason
 from confman_tui.core.machine.file_systems import FileSystem, file_system_of
 from confman_tui.core.secret import Secret
 from confman_tui.faults.control import DemoControl
@@ -59,8 +58,6 @@ from confman_tui.workloads.compatibility import unsupported_scenarios
 MakeDemo = Callable[[Settings], DemoControl]
 """Creates the demo cluster without starting it; raises UsageError. Passed in, so that only `cli` imports the demo."""
 
-DEMO_READY_TIMEOUT_S, DEMO_STOP_CHECK_INTERVAL_S = 6.0, 0.3
-"""How long to wait for the demo cluster before polling anyway, and how often to check for a stop meanwhile."""
 CONTROL_TIMEOUT_S = 5.0
 """Time limit of requests that are not part of the load; ``--request-timeout`` if that is longer."""
 _FIRST_READ_RETRY_S = 8.0
@@ -73,33 +70,6 @@ FIRST_POLLS_TIMEOUT_S = 2.0
 PROGRESS_EVERY_S = 0.5
 MAX_REFUSED_WRITES_READ_BACK = 10
 """Per run, on a system that is read back key by key."""
-
-
-async def start_demo(make_demo: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
-    """Start the demo cluster; wait until it is ready or stopped. Raises UsageError for an unusable port or folder."""
-    try:
-        return await _start_demo(make_demo, settings, stop)
-    except UsageError:
-        if settings.demo_ports:
-            raise
-        # Another program may have taken a port just after it was seen free. Choosing anew avoids it.
-        return await _start_demo(make_demo, settings, stop)
-
-
-async def _start_demo(make_demo: MakeDemo, settings: Settings, stop: asyncio.Event) -> DemoControl:
-    demo = await asyncio.to_thread(make_demo, settings)
-    try:
-        await asyncio.to_thread(demo.start)
-        # Polls begin once its nodes respond, since refused connections during their start are expected.
-        # A launch has a time limit of its own, after which `wait_ready` raises.
-        ends = asyncio.get_running_loop().time() + (math.inf if settings.launch_spec else DEMO_READY_TIMEOUT_S)
-        while not stop.is_set() and (left := ends - asyncio.get_running_loop().time()) > 0:
-            if await asyncio.to_thread(demo.wait_ready, min(left, DEMO_STOP_CHECK_INTERVAL_S)):
-                break
-    except BaseException:
-        demo.stop()
-        raise
-    return demo
 
 
 class ClusterConnection:
@@ -318,13 +288,13 @@ class ClusterConnection:
         view, now = self.monitor.view, self._clock()
         try:
             if self.demo is None and not self.found.assumed:
-                odd = [one.node for one in view.nodes if one.state is NodeState.NOT_CONFMAN]
-                await reject_unusable_endpoints(self._settings, odd, self.system)
+                foreign = [node.node for node in view.nodes if node.state is NodeState.NOT_CONFMAN]
+                await reject_unusable_endpoints(self._settings, foreign, self.system)
             self.monitor.reject_wrong_nodes()
         except ClusterError as error:
-            for one in self.monitor.health.tracker.certificate_expiries:
-                if one.certificate == CLIENT_CERTIFICATE and one.at <= now and not view.responding:
-                    raise ClusterError(f"--cert: {one.describe(now)}") from None
+            for expiry in self.monitor.health.tracker.certificate_expiries:
+                if expiry.certificate == CLIENT_CERTIFICATE and expiry.at <= now and not view.responding:
+                    raise ClusterError(f"--cert: {expiry.describe(now)}") from None
             if self._settings.command not in MONITORING_COMMANDS or not view.responding:
                 raise
             self._emit(NoticeGiven(Level.WARNING, str(error), now))

@@ -92,8 +92,8 @@ def finding_on_locustfile(run: ScenarioRun, outcome: RunOutcome) -> Finding:
     if thresholds_cover_failures(run.thresholds, outcome):
         return locustfile_finding(outcome, excused=True)
     disturbances = (*run.faults.periods(), *election_periods(run.timeline.elections))
-    failures = unexplained_failures(run.locustfile_failures, disturbances)
-    return locustfile_finding(outcome, failures, excused=bool(run.locustfile_failures) and not failures)
+    failures = unexplained_failures(run.failures.of_locustfile, disturbances)
+    return locustfile_finding(outcome, failures, excused=bool(run.failures.of_locustfile) and not failures)
 
 
 def thresholds_cover_failures(thresholds: Iterable[Threshold], outcome: RunOutcome) -> bool:

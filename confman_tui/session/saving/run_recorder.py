@@ -21,10 +21,9 @@ from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.engine import Engine
-from confman_tui.load.metrics.failure_rows import texts_of_cause
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
-from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause, RunOutcome, RunPlan, SecondSample
+from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
@@ -51,6 +50,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.monitors.streams import StreamMonitor
 from confman_tui.session.monitors.threshold_monitor import ThresholdMonitor
+from confman_tui.session.saving.run_failures import RunFailures
 from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.session.saving.run_files import RunFiles
 from confman_tui.session.saving.run_nodes import RunNodes, written_bytes_of
@@ -136,12 +136,8 @@ class ScenarioRun:
         self._began = clock()
         self._last_scrape_end_by_node: dict[str, float] = {}
         self._quota_before_run, self._successful_writes, self._quota_stop_reason = free_quota or QuotaSpace(), 0, ""
-        self._consecutive_seconds_with_resets = 0
-        self._failures: list[FailedRequests] = []
-        self.locustfile_failures: list[FailedRequests] = []
-        """All failed requests of a locustfile, second by second, whatever their cause and in the warm-up too."""
+        self.failures = RunFailures(plan)
         self.thresholds = tuple(thresholds)
-        self._oldest_in_flight_s = self._longest_failure_s = 0.0
         self._open_election_origin: float | None = None
         self._rate = plan.rate
         self._rate_changes: list[tuple[float, float]] = []
@@ -187,7 +183,7 @@ class ScenarioRun:
         failed = {held.node: held.reads_failed for held in outcome.by_node}
         basis, span = Basis.READS if from_read_check else Basis.POLLS, (outcome.started, outcome.ended)
         found = self.availability.between(*span, basis, self.timeline.unobserved(*span))
-        return tuple(replace(one, reads_failed=failed.get(one.node, 0)) for one in found)
+        return tuple(replace(node, reads_failed=failed.get(node.node, 0)) for node in found)
 
     def change_rate(self, factor: float) -> bool:
         """Multiply an open loop's rate within the limits of ``--rate``. False for a closed loop or an ended run."""
@@ -217,8 +213,8 @@ class ScenarioRun:
         self._thresholds.check_second(sample, self.timeline.elections, running=self.outcome is None)
         self._trend.add(sample)
         self._stop_before_quota_is_full(sample)
-        self._warn_of_connection_limit(sample)
-        self._record_failures(sample)
+        self.failures.record(sample)
+        self._warn_of_connection_limit()
         self._cluster.incidents.on_sample(sample)
         sample = sample.compacted()
         self._emit(
@@ -226,26 +222,10 @@ class ScenarioRun:
         )
         self._write_timeline_row(sample, view, used)
 
-    def _record_failures(self, sample: SecondSample) -> None:
-        if not sample.warmup:
-            self._longest_failure_s = max(self._longest_failure_s, sample.longest_failure_s)
-        if sample.failures and self.plan.workload.locustfile:
-            since = sample.start - sample.longest_failure_s
-            self.locustfile_failures.append(FailedRequests(since, sample.end, sample.failures, sample.error_texts))
-        # refusals and errors of the plug-in have findings of their own
-        count = sum(number for cause, number in sample.failed.items() if cause not in NOT_THE_CLUSTERS_CAUSES)
-        if count and not sample.warmup:
-            others = {text for cause in NOT_THE_CLUSTERS_CAUSES for text in texts_of_cause(cause, sample)}
-            texts = {text: number for text, number in sample.error_texts.items() if text not in others}
-            # a locustfile's requests are seen only when they end
-            age_s = self.plan.request_timeout_s if self.plan.workload.locustfile else self._oldest_in_flight_s
-            self._failures.append(FailedRequests(sample.start - age_s, sample.end, count, texts))
-        self._oldest_in_flight_s = sample.oldest_in_flight_s
-
     def unexplained_failures(self) -> list[FailedRequests]:
         """Return the requests that failed outside any fault or election, second by second, without the warm-up."""
         elections = election_periods(self.timeline.elections, self._open_election_origin)
-        return unexplained_failures(self._failures, [*self.faults.periods(), *elections])
+        return unexplained_failures(self.failures.of_cluster, [*self.faults.periods(), *elections])
 
     def _stop_before_quota_is_full(self, sample: SecondSample) -> None:
         self._successful_writes += sample.writes_ok
@@ -259,13 +239,10 @@ class ScenarioRun:
             self._emit(NoticeGiven(Level.WARNING, f"{self.name} is stopped: {self._quota_stop_reason}", self._clock()))
             self._engine.stop_run()
 
-    def _warn_of_connection_limit(self, sample: SecondSample) -> None:
+    def _warn_of_connection_limit(self) -> None:
         """Warn of repeated resets: a node that dies resets connections once, but one at its limit keeps doing so."""
-        self._consecutive_seconds_with_resets = (
-            self._consecutive_seconds_with_resets + 1 if sample.failed.get(Cause.RESET) else 0
-        )
         setting = self._cluster.system.facts.connection_limit_setting
-        if setting and self._consecutive_seconds_with_resets == 3:
+        if setting and self.failures.consecutive_seconds_with_resets == 3:
             text = f"a node keeps resetting connections: this address has probably reached its {setting}"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
 
@@ -401,7 +378,7 @@ class ScenarioRun:
             is_trial=self.is_trial,
             trend=trend,
             node_names=display_names(self._monitor.nodes, self._monitor.health.current),
-            longest_failure_s=self._longest_failure_s or None,
+            longest_failure_s=self.failures.longest_s or None,
             strict_reads=self.settings.check_reads == "strict",
             caveat=self._quota_stop_reason,
             node_times=node_times(self.timeline, began, self._clock()),

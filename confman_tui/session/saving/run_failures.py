@@ -1,0 +1,45 @@
+"""Records a run's failed requests second by second, so that a check can tell which ones a fault explains."""
+
+from __future__ import annotations
+
+from confman_tui.checks.failed_requests import FailedRequests
+from confman_tui.load.metrics.failure_rows import texts_of_cause
+from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause, RunPlan, SecondSample
+
+
+class RunFailures:
+    """The failed requests of one run, from its samples in order."""
+
+    def __init__(self, plan: RunPlan) -> None:
+        self.of_cluster: list[FailedRequests] = []
+        """Without the warm-up. Refusals and errors of a plug-in are left out too: they have findings of their own."""
+        self.of_locustfile: list[FailedRequests] = []
+        """All failed requests of a locustfile, whatever their cause and in the warm-up too."""
+        self.longest_s = 0.0
+        """The longest time that a request took to fail, without the warm-up."""
+        self.consecutive_seconds_with_resets = 0
+        self._plan = plan
+        self._oldest_in_flight_s = 0.0
+
+    def record(self, sample: SecondSample) -> None:
+        if sample.failed.get(Cause.RESET):
+            self.consecutive_seconds_with_resets += 1
+        else:
+            self.consecutive_seconds_with_resets = 0
+        if sample.failures and self._plan.workload.locustfile:
+            since = sample.start - sample.longest_failure_s
+            self.of_locustfile.append(FailedRequests(since, sample.end, sample.failures, sample.error_texts))
+        if not sample.warmup:
+            self.longest_s = max(self.longest_s, sample.longest_failure_s)
+            self._record_failures_of_cluster(sample)
+        self._oldest_in_flight_s = sample.oldest_in_flight_s
+
+    def _record_failures_of_cluster(self, sample: SecondSample) -> None:
+        count = sum(number for cause, number in sample.failed.items() if cause not in NOT_THE_CLUSTERS_CAUSES)
+        if not count:
+            return
+        other_texts = {text for cause in NOT_THE_CLUSTERS_CAUSES for text in texts_of_cause(cause, sample)}
+        texts = {text: number for text, number in sample.error_texts.items() if text not in other_texts}
+        # a locustfile's requests are seen only when they end
+        age_s = self._plan.request_timeout_s if self._plan.workload.locustfile else self._oldest_in_flight_s
+        self.of_cluster.append(FailedRequests(sample.start - age_s, sample.end, count, texts))
