@@ -23,8 +23,9 @@ from confman_tui.results.command import CommandResult
 from confman_tui.results.thresholds.selection import planned_scenarios, runnable_scenario_names, workload_of
 from confman_tui.session.cleanup import clean_up, impaired_nodes_text
 from confman_tui.session.cluster_access.connect_errors import environment_hint
-from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo, start_demo
+from confman_tui.session.cluster_access.connection import ClusterConnection, MakeDemo
 from confman_tui.session.cluster_access.data_hashes import compare_and_describe, with_data_compared
+from confman_tui.session.cluster_access.demo_start import start_demo
 from confman_tui.session.cluster_access.identify import find_cluster
 from confman_tui.session.cluster_access.one_cluster import refuse_inconsistent_members
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
