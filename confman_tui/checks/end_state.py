@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from confman_tui.cluster.elections import DowntimeReason
 from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Problem, Role, Severity
 from confman_tui.cluster.health.record import HealthRecord
-from confman_tui.cluster.states import ClusterView, NodeState
+from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.cluster.unobserved import Blindness
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
 from confman_tui.history.finding import Finding, FindingStatus
@@ -24,9 +24,13 @@ def _is_known_to_fail(member: MemberHealth) -> bool:
     return member.works is False and member.role is not Role.REMOVED and not member.evidence.conflict
 
 
-def _problem_of(member: MemberHealth, name: str, *, down: bool) -> tuple[str, Statement]:
+def _is_down(member: MemberHealth) -> bool:
+    return member.role is Role.DOWN or member.evidence.responds is False
+
+
+def _problem_of(member: MemberHealth, name: str) -> tuple[str, Statement]:
     nodes = filter(None, [member.endpoint])
-    if down:
+    if _is_down(member):
         return Reason.NODE_DOWN, Statement.of(StatementKind.NODE_DOWN, *nodes, subject=name)
     why = member.error or member.problem_text
     return "node not serving", Statement.of(StatementKind.NODE_NOT_SERVING, *nodes, subject=name, why=why)
@@ -44,24 +48,35 @@ def member_problems(
     ``load_start`` is when the load began. The endpoints in ``faulted`` are skipped, as the fault check reports them.
     ``disturbed`` says that injected faults may have kept other members from serving; such members then count only if
     they are down, or have been failing since before the load."""
-    yield from (("members contradict each other", Statement.quote(finding.text)) for finding in health.contradictions)
-    kinds = (Problem.LEADER_UNKNOWN, *(() if faulted or disturbed else _ALSO_CAUSED_BY_FAULTS))
-    yield from (
-        (found.kind.replace("_", " "), Statement.quote(found.text)) for found in health.findings if found.kind in kinds
-    )
+    yield from _cluster_problems(health, had_faults=bool(faulted) or disturbed)
     if view.blindness is Blindness.UNREACHABLE:
         return  # no member can be blamed
     nodes = {node.node: node for node in view.nodes}
     for member in filter(_is_known_to_fail, health.members):
-        down = member.role is Role.DOWN or member.evidence.responds is False
-        if (node := nodes.get(member.endpoint or "")) is not None:
-            since = node.since or view.at
-            has_bad_state = down or member.role is Role.NOT_READY
-            throughout = has_bad_state and since <= load_start
-            recent = has_bad_state and node.state is not NodeState.REFUSED and view.at - since < MIN_FINAL_OUTAGE_S
-            if node.node in faulted or (not throughout and (recent or (disturbed and not down))):
-                continue
-        yield _problem_of(member, member.name if view.membership.reported else "", down=down)
+        node = nodes.get(member.endpoint or "")
+        if node is not None and (node.node in faulted or _is_excused(member, node, view.at, load_start, disturbed)):
+            continue
+        yield _problem_of(member, member.name if view.membership.reported else "")
+
+
+def _cluster_problems(health: ClusterHealth, *, had_faults: bool) -> Iterator[tuple[str, Statement]]:
+    for finding in health.contradictions:
+        yield "members contradict each other", Statement.quote(finding.text)
+    for finding in health.findings:
+        if finding.kind is Problem.LEADER_UNKNOWN or (finding.kind in _ALSO_CAUSED_BY_FAULTS and not had_faults):
+            yield finding.kind.replace("_", " "), Statement.quote(finding.text)
+
+
+def _is_excused(member: MemberHealth, node: NodeView, now: float, load_start: float, disturbed: bool) -> bool:
+    """Return whether a member's failure is too recent to count, or may follow from a fault on another node."""
+    is_down = _is_down(member)
+    if is_down or member.role is Role.NOT_READY:
+        since = node.since or now
+        if since <= load_start:
+            return False
+        if node.state is not NodeState.REFUSED and now - since < MIN_FINAL_OUTAGE_S:
+            return True
+    return disturbed and not is_down
 
 
 def gray_failures(record: HealthRecord) -> Iterator[tuple[str, Statement]]:
@@ -94,7 +109,8 @@ def end_state_finding(
         why = reason.text if reason else None
         outage = Statement.of(StatementKind.WRITES_DID_NOT_RESUME, seconds=open_outage_s, why=why)
         problems.append((Reason.WRITES_DID_NOT_RESUME, outage))
-        status, code = (status, code) if is_ours else (FindingStatus.FAILED, EXIT_UNAVAILABLE)
+        if not is_ours:
+            status, code = FindingStatus.FAILED, EXIT_UNAVAILABLE
     for node, name in down.items():
         problems.append((Reason.NODE_DOWN, Statement.of(StatementKind.NODE_DOWN, node, subject=name)))
     problems += problems_of_members

@@ -253,7 +253,9 @@ class FaultCycle:
             self.effect_at, self.confirmed_by = self.finished_at, "command"
             yield FaultTransition.CONFIRMED
             return
-        shows_at = self.finished_at + _SIGNAL_DELAY_S + self.limits.election_timeout_s * (kind.affects_links)
+        shows_at = self.finished_at + _SIGNAL_DELAY_S
+        if kind.affects_links:
+            shows_at += self.limits.election_timeout_s
         self._still_responded = (view.node(self.node).last_answer or 0.0) > shows_at
         limit_s = SHUTDOWN_WITHIN_S if kind is FaultKind.STOP else EFFECT_WITHIN_S
         if kind.affects_links:

@@ -8,6 +8,7 @@ import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import pairwise, takewhile
+from typing import NoReturn
 
 import click
 from click.core import ParameterSource
@@ -74,31 +75,22 @@ def parse(argv: Sequence[str]) -> ParsedCommandLine:
     argv, locust_words = _split_off_locust_words(argv)
     if len(argv) > 1 and argv[0].lower() == DOCS and not {"-h", "--help", "--"} & set(argv):
         return ParsedCommandLine(DOCS, {}, words=tuple(argv[1:]))  # a flag is a word to look up
-    argv, off = _expand_switch_values(argv)
-    _refuse_long_flags_with_one_dash(argv)
-    try:
-        context = _COMMAND_LINE.make_context(PROGRAM, list(argv))
-    except click.NoSuchOption as error:
-        raise UsageError(_unknown_flag_message(error.option_name, argv)) from None
-    except click.BadOptionUsage as error:
-        raise UsageError(_wrong_value_message(error.option_name)) from None
-    flags = {**_given_flags(context), **dict.fromkeys(off, False)}
+    argv, switched_off = _expand_switch_values(argv)
+    context = _parse_with_click(argv)
+    flags = {**_given_flags(context), **dict.fromkeys(switched_off, False)}
     words = list(context.params["words"])
-    first = words[0].lower() if words else ""
-    if first == "help" and words[1:] and words[1].lower() not in (*SUBCOMMANDS, "help"):
+    if _asks_for_topic_of_manual(words):
         return ParsedCommandLine(DOCS, {}, words=tuple(words[1:]))
-    wants_help = first == "help" or (first in SUBCOMMANDS and first != DOCS and words[1:] == ["help"])
-    if wants_help:
+    has_help_word = _asks_for_help(words)
+    if has_help_word:
         words = [word for word in words if word.lower() in SUBCOMMANDS][:1]
     if context.params["version"] or words == ["version"]:
-        write_result(f"{PROGRAM} {__version__}")
-        raise SystemExit(0)
+        _print_and_exit(f"{PROGRAM} {__version__}")
     command, words = _command_and_arguments(words)
-    if wants_help or context.params["help"] or context.params["help_all"]:
+    if has_help_word or context.params["help"] or context.params["help_all"]:
         from confman_tui.settings.help import help_text
 
-        write_result(help_text(command, all_flags=context.params["help_all"]))
-        raise SystemExit(0)
+        _print_and_exit(help_text(command, all_flags=context.params["help_all"]))
     if context.params["help_keys"]:
         # Only the TUI's package knows the keys. Settings are not read, because their [keys] table may be what is
         # wrong.
@@ -109,11 +101,43 @@ def parse(argv: Sequence[str]) -> ParsedCommandLine:
         _require_command_takes(command, f"--{name}", BY_NAME[name].commands)
     if (spawn_rate := context.params["spawn_rate"]) is not None:
         _note_ignored_spawn_rate(command, spawn_rate)
+    return _with_words(command, flags, words, locust_words)
+
+
+def _parse_with_click(argv: Sequence[str]) -> click.Context:
+    _refuse_long_flags_with_one_dash(argv)
+    try:
+        return _COMMAND_LINE.make_context(PROGRAM, list(argv))
+    except click.NoSuchOption as error:
+        raise UsageError(_unknown_flag_message(error.option_name, argv)) from None
+    except click.BadOptionUsage as error:
+        raise UsageError(_wrong_value_message(error.option_name)) from None
+
+
+def _asks_for_topic_of_manual(words: Sequence[str]) -> bool:
+    """Return whether the words are ``help TOPIC``, where the topic is not a command."""
+    return len(words) > 1 and words[0].lower() == "help" and words[1].lower() not in (*SUBCOMMANDS, "help")
+
+
+def _asks_for_help(words: list[str]) -> bool:
+    """Return whether the words are ``help``, ``help COMMAND`` or ``COMMAND help``."""
+    first = words[0].lower() if words else ""
+    return first == "help" or (first in SUBCOMMANDS and first != DOCS and words[1:] == ["help"])
+
+
+def _print_and_exit(text: str) -> NoReturn:
+    write_result(text)
+    raise SystemExit(0)
+
+
+def _with_words(command: str, flags: Flags, words: Sequence[str], locust_words: Sequence[str]) -> ParsedCommandLine:
+    """Turn the words for Locust, and those that are endpoints, into flags. Other words stay arguments."""
+    flags = dict(flags)
     if locust_words:
         flags["locust-args"] = shlex.join(locust_words)
     if words and command in NEEDS_CLUSTER:
-        flags["nodes"] = ",".join(str(one).strip(",") for one in (flags.get("nodes"), *words) if one)
-        words = []
+        flags["nodes"] = ",".join(str(endpoints).strip(",") for endpoints in (flags.get("nodes"), *words) if endpoints)
+        return ParsedCommandLine(command, flags)
     return ParsedCommandLine(command, flags, words=tuple(words))
 
 
@@ -133,7 +157,13 @@ def _note_ignored_spawn_rate(command: str, value: str) -> None:
 
 def _refuse_long_flags_with_one_dash(argv: Sequence[str]) -> None:
     """Raise UsageError for a word such as ``-users``, which click would read as ``-u sers``."""
-    with_value = {flag for one in SETTINGS if not one.switch for flag in (one.flag, one.short, one.alias) if flag}
+    with_value = {
+        flag
+        for setting in SETTINGS
+        if not setting.switch
+        for flag in (setting.flag, setting.short, setting.alias)
+        if flag
+    }
     for before, word in pairwise(["", *takewhile(lambda word: word != "--", argv)]):
         flag = word.partition("=")[0]
         is_long = re.match("-[rtu][a-z]", flag) or (flag.startswith("-") and flag[1:] in BY_NAME)
@@ -225,7 +255,7 @@ def _wrong_value_message(flag: str) -> str:
     if flag in _SPAWN_RATE_FLAGS:
         return f"{flag} is Locust's spawn rate, and needs a number"
     setting = BY_NAME.get(flag.removeprefix("--")) or next(
-        (one for one in SETTINGS if flag in (one.short, one.alias)), None
+        (known for known in SETTINGS if flag in (known.short, known.alias)), None
     )
     return f"{flag} takes no value" if setting is None or setting.switch else f"{flag} needs a value: {setting.metavar}"
 

@@ -3,20 +3,15 @@
 from __future__ import annotations
 
 import secrets
-from collections.abc import Iterable
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import scenarios, values
+from confman_tui.settings.faults.flag_checks import check_fault_flags
 from confman_tui.settings.faults.injection import (
-    COMMAND_FLAGS,
-    LINK_COMMAND_KINDS,
-    REQUIRED_UNDO,
     FaultInjectionMethods,
     can_relay,
-    check_link_command,
-    has_peer_placeholder,
 )
-from confman_tui.settings.faults.kinds import ROLLING_RESTART, FaultKind, fault_kind_of_drill
+from confman_tui.settings.faults.kinds import fault_kind_of_drill
 from confman_tui.settings.faults.schedule import has_link_faults, parse
 from confman_tui.settings.local_cluster.demo_timing import resolve_demo_timing
 from confman_tui.settings.local_cluster.launch_settings import resolve_launch
@@ -86,8 +81,7 @@ def make_consistent(draft: SettingsDraft) -> None:
     if draft.command == BENCH:
         _check_bench_flags(draft)
     _check_flag_dependencies(draft)
-    _check_fault_flags(draft)
-    _check_quorum_guard(draft)
+    check_fault_flags(draft)
     _resolve_format(draft)
 
 
@@ -111,7 +105,7 @@ def _restrict_to_read_only_scenarios(draft: SettingsDraft) -> None:
         return
     if not values["namespaces"]:
         raise UsageError("--read-only needs --namespace NAME, whose keys are read")
-    _refuse_flags(draft, FLAGS_THAT_WRITE_DATA, "--read-only writes nothing, so leave {flag} out")
+    draft.refuse_flags(FLAGS_THAT_WRITE_DATA, "--read-only writes nothing, so leave {flag} out")
     reading = tuple(name for name in scenarios.builtin_names() if scenarios.by_name(name).workload.read_only)
     writing = [name for name in values["scenario_names"] if name not in reading]
     if draft.given_as_flag("scenario") and writing:
@@ -141,12 +135,15 @@ def _resolve_locustfiles(draft: SettingsDraft) -> None:
     own = given["locustfile_scenarios"] = locustfile_scenarios(paths, given["workload_scenario"])
     rank, rival = draft.rank("locustfile"), max(draft.rank("scenario"), draft.rank("workload"))
     if own and rank >= rival:
-        given["scenario_names"] = (*(given["scenario_names"] if rank is rival else ()), *(one.name for one in own))
+        given["scenario_names"] = (
+            *(given["scenario_names"] if rank is rival else ()),
+            *(scenario.name for scenario in own),
+        )
     if not own and draft.given_as_flag("locust-args"):
         raise UsageError("what follows -- is for Locust, and needs a locustfile; name one with -f")
     if own and draft.given_as_flag("locustfile"):
-        _refuse_flags(
-            draft, ["rate", "expect-workers", "writes"], "{flag} is not supported with --locustfile; leave it out"
+        draft.refuse_flags(
+            ["rate", "expect-workers", "writes"], "{flag} is not supported with --locustfile; leave it out"
         )
 
 
@@ -155,7 +152,7 @@ def _apply_capacity_search_defaults(draft: SettingsDraft) -> None:
         return
     values, names = draft.values, draft.values["scenario_names"]
     if len(names) != 1 or names[0].lower() in scenarios.GROUPS:
-        _refuse_flags(draft, ["scenario"], "{flag}: a capacity search takes one scenario or one --workload")
+        draft.refuse_flags(["scenario"], "{flag}: a capacity search takes one scenario or one --workload")
         values["scenario_names"] = (CAPACITY_SCENARIO,)
     for name in ("users", "rate", "faults"):
         if not draft.given_as_flag(name):
@@ -174,7 +171,7 @@ def _expand_scenario_names(draft: SettingsDraft) -> None:
         draft.values["scenario_names"] = tuple(name.lower() for name in draft.values["scenario_names"] or ())
         return
     own = (draft.values["workload_scenario"], *draft.values["locustfile_scenarios"])
-    workloads = dict.fromkeys(one.name for one in (*scenarios.PRESETS, *own) if one)
+    workloads = dict.fromkeys(scenario.name for scenario in (*scenarios.PRESETS, *own) if scenario)
     known = values.choice((*scenarios.builtin_names(), *scenarios.GROUPS, *workloads))
     try:
         names = list(dict.fromkeys(map(known, draft.values["scenario_names"])))
@@ -196,7 +193,11 @@ def _resolve_drill_load(draft: SettingsDraft) -> None:
         raise UsageError("--locustfile: a drill takes one locustfile, without --scenario or --workload")
     if others:
         raise UsageError("--scenario: a drill takes one scenario or one --workload")
-    own = {one.name: one for one in (draft.values["workload_scenario"], *draft.values["locustfile_scenarios"]) if one}
+    own = {
+        scenario.name: scenario
+        for scenario in (draft.values["workload_scenario"], *draft.values["locustfile_scenarios"])
+        if scenario
+    }
     draft.values["workload_scenario"] = own.get(name) or scenarios.by_name(name)
 
 
@@ -248,12 +249,12 @@ def _check_demo_system_and_set_defaults(draft: SettingsDraft) -> None:
     values = draft.values
     if values["launch_spec"] is not None or draft.command == AB:  # an experiment checks each side's own settings
         return
-    _refuse_flags(draft, ["launch-env"], "{flag} needs --launch")
+    draft.refuse_flags(["launch-env"], "{flag} needs --launch")
     if not (values["demo"] and values["system"] == ETCD.facts.name):
-        _refuse_flags(draft, ["etcd"], "{flag} needs --demo and --system etcd")
+        draft.refuse_flags(["etcd"], "{flag} needs --demo and --system etcd")
         if values["demo"] and values["system"] not in (AUTO, CONFMAN.facts.name):
-            _refuse_flags(
-                draft, ["system"], "a demo cluster is confman or etcd; for other systems, use --launch or name --nodes"
+            draft.refuse_flags(
+                ["system"], "a demo cluster is confman or etcd; for other systems, use --launch or name --nodes"
             )
             draft.use_default("system", draft.rank("demo"), "the demo cluster's own")
         return
@@ -300,7 +301,9 @@ def _resolve_series(draft: SettingsDraft) -> None:
     """Turn a list of users, rates or payloads into the steps of a series; only one of them may be a list."""
     values = draft.values
     steps = {
-        one.name: one.editable.steps_field for one in EDITABLE_PARAMETERS if one.editable and one.editable.steps_field
+        parameter.name: parameter.editable.steps_field
+        for parameter in EDITABLE_PARAMETERS
+        if parameter.editable and parameter.editable.steps_field
     }
     values["payload_given"] = draft.is_given("payload")
     for name, field in steps.items():
@@ -339,7 +342,7 @@ def _check_routing_conflicts(draft: SettingsDraft) -> None:
 def _resolve_seed_for_random_faults(draft: SettingsDraft) -> None:
     values = draft.values
     if draft.command != HUNT and not (values["faults"] or "").startswith("random:"):
-        _refuse_flags(draft, ["seed"], "{flag} is for random faults: it needs --faults random:N")
+        draft.refuse_flags(["seed"], "{flag} is for random faults: it needs --faults random:N")
     elif values["seed"] is None:
         values["seed"] = secrets.randbelow(1_000_000)
 
@@ -368,82 +371,32 @@ def _check_bench_flags(draft: SettingsDraft) -> None:
     if draft.given_as_flag("scenario") and not headless:
         raise UsageError("--scenario needs --headless; in the dashboard a key starts a scenario")
     if headless or results_only:
-        _refuse_flags(
-            draft, _DRILL_FLAGS, "{flag} is for drills: the drill command, or the dashboard, where a key starts one"
+        draft.refuse_flags(
+            _DRILL_FLAGS, "{flag} is for drills: the drill command, or the dashboard, where a key starts one"
         )
     if results_only:
-        _refuse_flags(
-            draft, _RUN_FLAGS, "--results-only only shows saved results and runs nothing, so leave {flag} out"
-        )
+        draft.refuse_flags(_RUN_FLAGS, "--results-only only shows saved results and runs nothing, so leave {flag} out")
     if headless and not (values["user_steps"] or values["rate_steps"] or values["payload_steps"]):
-        _refuse_flags(draft, ["step"], "{flag} is the length of a step: it needs several --users, --rate or --payload")
+        draft.refuse_flags(["step"], "{flag} is the length of a step: it needs several --users, --rate or --payload")
     if headless:
-        _refuse_flags(
-            draft, ["max-rate"], "{flag} limits a capacity search: it needs the command capacity, or the dashboard"
+        draft.refuse_flags(
+            ["max-rate"], "{flag} limits a capacity search: it needs the command capacity, or the dashboard"
         )
-        _refuse_flags(draft, ["entries"], "{flag} needs the command sweep, or the dashboard")
+        draft.refuse_flags(["entries"], "{flag} needs the command sweep, or the dashboard")
 
 
 def _check_flag_dependencies(draft: SettingsDraft) -> None:
     values = draft.values
     headless = values["headless"] if draft.command == BENCH else draft.command in (CAPACITY, DRILL, SWEEP)
     if headless and not values["demo"]:
-        _refuse_flags(draft, _DEMO_FLAGS, "{flag} needs --demo")
+        draft.refuse_flags(_DEMO_FLAGS, "{flag} needs --demo")
     if draft.command == WORKER and values["master"] is None:
         raise UsageError("a worker needs --master HOST:PORT, the address that its master names")
     if not (values["workers"] or values["expect_workers"]):
-        _refuse_flags(draft, ["master-bind"], "{flag} needs --expect-workers (or --workers)")
+        draft.refuse_flags(["master-bind"], "{flag} needs --expect-workers (or --workers)")
     if values["user"] and not values["password"]:
         raise UsageError("--user needs a password: set CONFMAN_BENCH_PASSWORD, or password in the settings file")
     if values["user"] and values["system"] == CONFMAN.facts.name:
         raise UsageError("--user is for etcd; Confman takes an API key")
     if values["key_file"] and not values["cert_file"]:
-        _refuse_flags(draft, ["key"], "{flag} needs --cert FILE, the certificate that it belongs to")
-
-
-def _check_fault_flags(draft: SettingsDraft) -> None:
-    values = draft.values
-    means, spec = FaultInjectionMethods.from_settings(values), values["launch_spec"]
-    if values["demo"]:
-        allowed = ("restart", *(LINK_COMMAND_KINDS if spec is not None else ()))
-        refused = set(COMMAND_FLAGS) - {f"{kind}-cmd" for kind in allowed}
-        _refuse_flags(draft, refused, "{flag} is for nodes of your own; those of --demo and --launch need no command")
-    for kind in LINK_COMMAND_KINDS:
-        try:
-            if values[f"{kind}_cmd"] is not None:
-                check_link_command(kind, values[f"{kind}_cmd"], spec.fault_placeholders if spec is not None else ())
-        except ValueError as error:
-            raise UsageError(f"{draft.source_label(f'{kind}-cmd')}: {error}") from None
-    for kind, undoing in REQUIRED_UNDO.items():
-        if kind in means.commands and undoing not in means.commands:
-            raise UsageError(f"--{kind}-cmd needs --{undoing}-cmd, which is run at the end, whatever happens")
-    for_pairs = {FaultKind.PARTITION} if FaultKind.ISOLATE in means.commands else {FaultKind.PARTITION, FaultKind.HEAL}
-    for kind, command in means.commands.items():
-        if kind not in for_pairs and has_peer_placeholder(command):
-            raise UsageError(
-                f"the command for {kind} has no peer: {{peer_…}} is for --partition-cmd, and for --heal-cmd unless "
-                "that also ends an isolation"
-            )
-    if draft.command == DRILL and (why := means.why_drill_unsupported(values["fault"])):
-        advice = "" if values["demo"] else "; --demo makes a cluster of its own"
-        raise UsageError(f"--fault {values['fault']}: {why}{advice}")
-    if values["fault"] == ROLLING_RESTART:
-        _refuse_flags(draft, ["rounds"], "{flag} does not apply to a rolling restart, which has one round per member")
-    if not (values["allow_faults"] or (means.injects_by_command and not means.demo)):
-        _refuse_flags(draft, ["restart-cmd"], "{flag} needs --allow-faults")
-
-
-def _check_quorum_guard(draft: SettingsDraft) -> None:
-    if not draft.values["no_quorum_guard"]:
-        return
-    if not draft.values["demo"]:
-        raise UsageError("--no-quorum-guard needs --demo or --launch: a cluster of your own always keeps its quorum")
-    if draft.values["faults"] is None:
-        raise UsageError("--no-quorum-guard is for a fault schedule: it needs --faults")
-
-
-def _refuse_flags(draft: SettingsDraft, names: Iterable[str], message: str) -> None:
-    """Raise UsageError if any of these settings is given as a flag; ``{flag}`` in ``message`` names it."""
-    for name in names:
-        if draft.given_as_flag(name):
-            raise UsageError(message.format(flag=f"--{name}"))
+        draft.refuse_flags(["key"], "{flag} needs --cert FILE, the certificate that it belongs to")

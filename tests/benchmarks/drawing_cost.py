@@ -64,7 +64,9 @@ def run(nodes: str, scenario: Scenario, ways: Sequence[str], rounds: int, folder
         for stretch in alternate(control, ways, rounds, lambda passing_s: read_for(*screen, passing_s)):
             stretches.append(stretch)
             after_s = main_thread_cpu_s(screen[1].pid)
-            drawing_cpu_s, before_s = drawing_cpu_s + (after_s - before_s) * (stretch.way == DRAW), after_s
+            if stretch.way == DRAW:
+                drawing_cpu_s += after_s - before_s
+            before_s = after_s
         print(f"while it draws, the TUI's thread uses {drawing_cpu_s / (rounds * STRETCH_S):.1%} of a core")
         control.set(ways[1])
         wait((folder / f"small-{scenario.name}_summary.json").exists, *screen, seconds, every_s=1.0)

@@ -57,7 +57,8 @@ def main():
     parser.add_argument("--entries", type=int, default=10_000)
     arguments = parser.parse_args()
     with cluster_under_test(list(filter(None, arguments.nodes.split(","))), arguments.system) as cluster:
-        key, rates = cluster.key * SYSTEMS[cluster.system].facts.takes_key, {bare: 0.0, ours: 0.0}
+        key = cluster.key if SYSTEMS[cluster.system].facts.takes_key else ""
+        rates = {bare: 0.0, ours: 0.0}
         for side in (bare, ours, ours, bare):
             cluster.seed()
             try:

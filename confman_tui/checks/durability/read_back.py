@@ -26,11 +26,12 @@ def read_back_operations(
     An `ERROR_RESPONSE` becomes a failed operation."""
     nodes: dict[tuple[int, int], list[str]] = {}
     for node, value in values.items():
-        nodes.setdefault((value, BEHIND * (node in behind) | HEALED * healed), []).append(node)
+        flags = (BEHIND if node in behind else 0) | (HEALED if healed else 0)
+        nodes.setdefault((value, flags), []).append(node)
     for (value, flags), alike in nodes.items():
-        read, outcome = (
-            (NO_VALUE, WriteOutcome.REFUSED) if value == ERROR_RESPONSE else (value, WriteOutcome.ACKNOWLEDGED)
-        )
+        has_failed = value == ERROR_RESPONSE
+        read = NO_VALUE if has_failed else value
+        outcome = WriteOutcome.REFUSED if has_failed else WriteOutcome.ACKNOWLEDGED
         yield Operation(Kind.VERIFY, namespace, key, read, at, at, " ".join(alike), outcome, revision=flags)
 
 

@@ -97,7 +97,7 @@ class LocustfileRun(BaseRun):
     def health(self) -> EngineHealth:
         """The run's current state; safe to read from any thread."""
         seconds = [report.counts for report in tuple(self._latest_reports.values())]
-        users, in_flight = sum(one.users for one in seconds), sum(one.in_flight for one in seconds)
+        users, in_flight = sum(second.users for second in seconds), sum(second.in_flight for second in seconds)
         return EngineHealth(self.began is not None, self._stop_requested.is_set(), users, in_flight)
 
     def stop(self, within_s: float | None = None) -> None:
@@ -162,21 +162,36 @@ class LocustfileRun(BaseRun):
             raise self._fatal_error
         ended = stopped_at if self._problems else emitter.ended
         outcome = emitter.totals.outcome(max(ended, emitter.ended), stopped_early=min(stopped_at, ended) < ends - 0.01)
-        errors = self._merged_errors()
+        self._give_task_errors_to_locust()
+        return self._with_reports_of_workers(outcome, by_request=by_request)
+
+    def _give_task_errors_to_locust(self) -> None:
+        """Put the errors where Locust looks for them when it writes its CSV file of exceptions."""
         self._environment.runner.exceptions = {
-            place: {"count": one.count, "msg": one.message, "traceback": "\n".join(one.frames), "nodes": ["local"]}
-            for place, one in enumerate(errors)
+            index: {
+                "count": error.count,
+                "msg": error.message,
+                "traceback": "\n".join(error.frames),
+                "nodes": ["local"],
+            }
+            for index, error in enumerate(self._merged_errors())
         }
-        failed_to_begin = not outcome.requests and any(one.exit_code for one in self._exits)
+
+    def _with_reports_of_workers(self, outcome: RunOutcome, *, by_request: bool) -> RunOutcome:
+        """Add the workers' errors and exit codes. ``by_request``: the run was ended by `stop`."""
+        exit_codes = [abs(finished.exit_code) for finished in self._exits]
+        codes_set_by_file = [abs(finished.exit_code) for finished in self._exits if finished.set_by_file]
+        all_set_by_file = bool(exit_codes) and len(codes_set_by_file) == len(exit_codes)
+        failed_to_begin = not outcome.requests and any(exit_codes)
         is_complete = (self._loaded.shape or failed_to_begin) and not (by_request or self._problems)
         return replace(
             outcome,
             stopped_early=outcome.stopped_early and not is_complete,
             invalid="; ".join(self._problems[:3]),
-            task_errors=errors,
-            locustfile_exit_code=max((abs(one.exit_code) for one in self._exits if one.set_by_file), default=0),
-            locust_exit_code=max((abs(one.exit_code) for one in self._exits), default=0),
-            errors_accepted=bool(self._exits) and all(one.set_by_file and not one.exit_code for one in self._exits),
+            task_errors=self._merged_errors(),
+            locustfile_exit_code=max(codes_set_by_file, default=0),
+            locust_exit_code=max(exit_codes, default=0),
+            errors_accepted=all_set_by_file and not any(exit_codes),
             reset_ignored=self._reset_ignored,
             shape_users=self._peak_users if self._loaded.shape else None,
         )

@@ -83,5 +83,6 @@ class ConnectionLimit:
 
 
 def _each_user_sticks_to_one_node(plan: RunPlan) -> bool:
-    routes = [plan.writes_to] * (plan.write_share > 0) + [plan.reads] * (plan.write_share < 1)
-    return plan.routing is not Routing.ROUND_ROBIN and all(route is ReadRouting.ALL for route in routes)
+    writes_stick = plan.write_share <= 0 or plan.writes_to is ReadRouting.ALL
+    reads_stick = plan.write_share >= 1 or plan.reads is ReadRouting.ALL
+    return plan.routing is not Routing.ROUND_ROBIN and writes_stick and reads_stick

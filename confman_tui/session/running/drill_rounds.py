@@ -307,40 +307,42 @@ class _RoundRunner:
     def _round_result(
         self, number: int, cycle: FaultCycle, writes_resumed: bool, recovery: NodeRecovery | None
     ) -> DrillRound:
-        host, fault = self._host, cycle.observed_fault
-        election = host.election_of(cycle.fault) or host.current_election()
+        fault = cycle.observed_fault
+        election = self._host.election_of(cycle.fault) or self._host.current_election()
         if election is not None and election.fault != cycle.fault:
             election = None
         reason = self._why_inconclusive(cycle, election, writes_resumed)
-        origin, until = fault.at, ROLLING_RESTART_DOWN_S
-        if election is not None:
-            origin, until = election.origin, max(election.first_write_s or 0.0, election.recover90_s or 0.0)
-        end = min(origin + min(until + _GRAPH_AFTER_RECOVERY_S, _MAX_GRAPH_S), host.now() - WRITES_LAG_S)
-        graph = tuple(
-            (round(at - origin, 3), n)
-            for at, n in host.writes.history.counts_per_bin(origin - _GRAPH_BEFORE_FAULT_S, end)
-        )
+        graph = self._writes_around(fault, election)
         result = DrillRound(number, self._plan.rounds, fault, not reason, reason, election, graph, back=recovery)
-        result = replace(result, began=cycle.fault.at, ended=host.now(), was_leader=cycle.was_leader)
-        if failed_to_recover(cycle):
-            result = replace(result, no_return=f"did not come back: {why_not_recovered(cycle)}")
-        elif cycle.recovered_at is not None and cycle.caught_up_at is not None and cycle.ended_at is not None:
-            return_s = (recovery.total_s if recovery else None) or cycle.caught_up_at - cycle.ended_at
-            votes_s = max(return_s, cycle.recovered_at - cycle.ended_at) if cycle.was_voter else None
-            result = replace(result, return_s=return_s, votes_s=votes_s)
-        if self._plan.members and writes_resumed:
-            result = replace(result, downtime=self._downtime_since_last_round(cycle))
-        elif writes_resumed:
-            # Writes may stop again after the election, for example when the node returns.
-            longest = self._longest_outage_since(cycle.fault.at)
-            if longest[0] > ((election and election.without_writes_s) or 0.0):
-                result = replace(result, downtime=longest)
+        result = replace(result, began=cycle.fault.at, ended=self._host.now(), was_leader=cycle.was_leader)
+        result = _with_recovery_times(result, cycle, recovery)
+        if not writes_resumed:
+            return result
+        if self._plan.members:
+            return replace(result, downtime=self._downtime_since_last_round(cycle))
+        # Writes may stop again after the election, for example when the node returns.
+        longest_s, uncertainty_s = self._longest_outage_since(cycle.fault.at)
+        election_downtime_s = None if election is None else election.without_writes_s
+        if longest_s > (election_downtime_s or 0.0):
+            return replace(result, downtime=(longest_s, uncertainty_s))
         return result
+
+    def _writes_around(self, fault: Fault, election: Election | None) -> tuple[tuple[float, int], ...]:
+        """Return the round's graph: (seconds after the fault or the election's origin, acknowledged writes) per bin."""
+        if election is None:
+            origin = fault.at
+            recovered_s = ROLLING_RESTART_DOWN_S
+        else:
+            origin = election.origin
+            recovered_s = max(election.first_write_s or 0.0, election.recover90_s or 0.0)
+        end = min(origin + min(recovered_s + _GRAPH_AFTER_RECOVERY_S, _MAX_GRAPH_S), self._host.now() - WRITES_LAG_S)
+        bins = self._host.writes.history.counts_per_bin(origin - _GRAPH_BEFORE_FAULT_S, end)
+        return tuple((round(at - origin, 3), writes) for at, writes in bins)
 
     def _longest_outage_since(self, since: float) -> tuple[float, float]:
         """Return its length and uncertainty in seconds, or zeros. Only outages that have ended are known."""
-        windows = [one for one in self._host.writes.windows if (one.end or 0.0) > since]
-        return max(((one.seconds or 0.0, one.uncertainty_s) for one in windows), default=(0.0, 0.0))
+        windows = [window for window in self._host.writes.windows if (window.end or 0.0) > since]
+        return max(((window.seconds or 0.0, window.uncertainty_s) for window in windows), default=(0.0, 0.0))
 
     def _downtime_since_last_round(self, cycle: FaultCycle) -> tuple[float, float]:
         """Return a rolling restart's new write downtime and its uncertainty, in seconds. An outage between two rounds
@@ -349,7 +351,7 @@ class _RoundRunner:
         windows = [window for window in self._host.writes.windows if (window.end or 0.0) > since]
         self._downtime_counted_until = max([since, *(window.end or 0.0 for window in windows)])
         downtime_s = sum((window.seconds or 0.0 for window in windows), 0.0)
-        return downtime_s, sum((one.uncertainty_s for one in windows), 0.0)
+        return downtime_s, sum((window.uncertainty_s for window in windows), 0.0)
 
     def _why_inconclusive(self, cycle: FaultCycle, election: Election | None, writes_resumed: bool) -> str:
         plan = self._plan
@@ -387,3 +389,14 @@ class _RoundRunner:
             await self._host.sleep(_CHECK_EVERY_S)
             self._host.tracker.keep_deadlines()
         return True
+
+
+def _with_recovery_times(result: DrillRound, cycle: FaultCycle, recovery: NodeRecovery | None) -> DrillRound:
+    """Add how long the node took to catch up and to vote again, or why it did not come back."""
+    if failed_to_recover(cycle):
+        return replace(result, no_return=f"did not come back: {why_not_recovered(cycle)}")
+    if cycle.recovered_at is None or cycle.caught_up_at is None or cycle.ended_at is None:
+        return result
+    return_s = (recovery.total_s if recovery else None) or cycle.caught_up_at - cycle.ended_at
+    votes_s = max(return_s, cycle.recovered_at - cycle.ended_at) if cycle.was_voter else None
+    return replace(result, return_s=return_s, votes_s=votes_s)

@@ -102,9 +102,9 @@ def _unconfirmed_commands_error(session: Session, schedules: Sequence[Schedule])
         )
 
     for number, schedule in enumerate(schedules, 1):
-        lines += [f"# run {number}"] * (len(schedules) > 1) + schedule_commands(
-            schedule, injector.fault_methods, commands_of
-        )
+        if len(schedules) > 1:
+            lines.append(f"# run {number}")
+        lines += schedule_commands(schedule, injector.fault_methods, commands_of)
     return confirmation_required_error("This schedule", lines, "--yes" if seed is None else f"--yes --seed {seed}")
 
 

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import contextlib
-from dataclasses import replace
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
 
 from confman_tui.checks.claim import have_keys_expired, were_keys_removed, without_losses
 from confman_tui.checks.durability.evidence import Violations
@@ -28,31 +29,35 @@ from confman_tui.session.session import Session
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 
 
+@dataclass(frozen=True, slots=True)
+class _ReadBackSources:
+    """The ``nodes`` to read from, those that are ``absent`` (down, cut off or behind), and the members that have no
+    readable endpoint."""
+
+    nodes: list[str]
+    absent: tuple[UnreadNode, ...]
+    unreadable_members: list[RaftMember]
+
+
 async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) -> Verification:
     """Read the run's acknowledged writes back from every responding node, once lagging nodes have caught up. The result
     names nodes that are down or cut off. Writes that the cluster rejected are remembered, to check later
     that none was applied."""
-    cluster, settings, phantoms = session.cluster, session.settings, set[str]()
-    log, violations = history.log, Violations()
+    cluster = session.cluster
+    settings = session.settings
+    log = history.log
+    phantoms: set[str] = set()
+    violations = Violations()
     status = _CatchUpStatus(cluster, settings.wait_s, run.outcome.started if run.outcome is not None else 0.0)
     seeds = log.seeds()
-    count = log.read_back_write_count() + sum(map(len, seeds.values()))
-    wanted = settings.verify.mode != "off" and count
-    absent = await _wait_for_all_caught_up(session, status, f"{count} writes") if wanted else ()
+    write_count = log.read_back_write_count() + sum(map(len, seeds.values()))
     tier_value_bytes = run.plan.seeded_bytes if seeds.keys() & run.plan.namespaces else 0
     reader = ReplicaReader(cluster.client, lambda: cluster.monitor.view.write_endpoint)
-    nodes = [node for node in cluster.monitor.view.readable if node not in {one.node for one in absent}]
-    # A client agent or a balancer has no copy of its own, so it is read only if no server can be.
-    servers = [node for node in nodes if node not in cluster.monitor.membership.proxies]
-    absent += await reader.catch_up(servers, settings.wait_s, session.stop_verifying) if wanted else ()
-    skipped = _members_without_readable_endpoint(cluster.monitor.view)
-    nodes = [node for node in servers or nodes if node not in {one.node for one in absent}]
-    if reader.reads_leader_only and (leader := cluster.monitor.view.write_endpoint) is not None:
-        nodes, absent, skipped = [leader], (), []
+    sources = await _choose_nodes_to_read(session, reader, status, write_count)
     verification = await verify(
         reader,
         log,
-        nodes,
+        sources.nodes,
         mode=settings.verify.mode,
         sample=settings.verify.sample,
         payload_bytes=max(run.plan.payload_bytes, tier_value_bytes),
@@ -60,23 +65,48 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
         progress=ProgressReporter(Phase.VERIFYING, session.emit, session.clock),
         stop=session.stop_verifying,
         clock=session.clock,
-        skipped_nodes=absent,
+        skipped_nodes=sources.absent,
         wait_s=settings.wait_s,
         catch_up_status=status,
         phantoms=phantoms,
         violations=violations,
-        has_other_members=any(member.voter for member in skipped),
+        has_other_members=any(member.voter for member in sources.unreadable_members),
     )
     if await check_claim(session, run, history.started, [durability_finding(verification)]):
         verification = without_losses(verification, expired=have_keys_expired(run.findings))
     if verification.checked or verification.seeded:
-        verification = _with_coverage_notes(verification, skipped, run, reader)
+        verification = _with_coverage_notes(verification, sources.unreadable_members, run, reader)
     if verification.asked and session.late_check is not None:
         await session.late_check.add_run(run, log, phantoms)
     evidence = Evidence() if were_keys_removed(run.findings) else violations.evidence(history)
     run.findings.append(replace(durability_finding(verification), evidence=evidence))
     session.emit(VerificationEnded(run.name, verification))
     return verification
+
+
+async def _choose_nodes_to_read(
+    session: Session, reader: ReplicaReader, status: _CatchUpStatus, write_count: int
+) -> _ReadBackSources:
+    """Wait for lagging nodes if there is anything to read back, and return the nodes that can be read."""
+    monitor = session.cluster.monitor
+    has_work = session.settings.verify.mode != "off" and write_count > 0
+    absent: tuple[UnreadNode, ...] = ()
+    if has_work:
+        absent = await _wait_for_all_caught_up(session, status, f"{write_count} writes")
+    readable = _without(monitor.view.readable, absent)
+    # A client agent or a balancer has no copy of its own, so it is read only if no server can be.
+    servers = [node for node in readable if node not in monitor.membership.proxies]
+    if has_work:
+        absent += await reader.catch_up(servers, session.settings.wait_s, session.stop_verifying)
+    if reader.reads_leader_only and (leader := monitor.view.write_endpoint) is not None:
+        return _ReadBackSources([leader], (), [])
+    nodes = _without(servers or readable, absent)
+    return _ReadBackSources(nodes, absent, _members_without_readable_endpoint(monitor.view))
+
+
+def _without(nodes: Sequence[str], absent: Sequence[UnreadNode]) -> list[str]:
+    absent_nodes = {unread.node for unread in absent}
+    return [node for node in nodes if node not in absent_nodes]
 
 
 def _members_without_readable_endpoint(view: ClusterView) -> list[RaftMember]:
@@ -89,7 +119,7 @@ def _with_coverage_notes(
     """Add to the note what the read-back could not see."""
     notes = (
         verification.note,
-        f"not read from {', '.join(one.name for one in skipped)} (no endpoint, or a learner)" if skipped else "",
+        f"not read from {', '.join(member.name for member in skipped)} (no endpoint, or a learner)" if skipped else "",
         UNVERIFIED_WRITES_NOTE if run.plan.workload.locustfile else "",
         "" if verification.diverged else _copies_note(reader),
     )
@@ -109,7 +139,7 @@ async def _wait_for_all_caught_up(session: Session, status: _CatchUpStatus, phas
     def over(view: ClusterView) -> bool:
         nonlocal announced
         left = status.update(view)
-        text = name_list(f"{monitor.short_node_names[one.node]} ({one.why})" for one in left)
+        text = name_list(f"{monitor.short_node_names[lagging.node]} ({lagging.why})" for lagging in left)
         if left and text != announced and not stop.is_set():
             announced = text
             session.report_phase(Phase.VERIFYING, f"waiting for {text}")
@@ -148,11 +178,11 @@ class _CatchUpStatus:
     def _faulted_nodes(self, view: ClusterView) -> set[str]:
         """Return the nodes with an active fault. A killed or paused node that responds was revived by someone else."""
         active = self._incidents.injector.active_faults()
-        from_leader = {end for one in active if one.peer and view.leader in one.nodes for end in one.nodes}
+        from_leader = {end for fault in active if fault.peer and view.leader in fault.nodes for end in fault.nodes}
         return {node for node in from_leader if node != view.leader} | {
-            one.node
-            for one in active
-            if one.kind.removes_node and (one.kind.affects_links or one.node not in view.responding)
+            fault.node
+            for fault in active
+            if fault.kind.removes_node and (fault.kind.affects_links or fault.node not in view.responding)
         }
 
     def unreadable_nodes(self) -> tuple[UnreadNode, ...]:
@@ -160,16 +190,16 @@ class _CatchUpStatus:
         view = self._monitor.view
         hurt = self._faulted_nodes(view)
         return tuple(
-            UnreadNode(one.node, one.describe(view.at, self._check_began_at))
-            for one in self._lagging_nodes
-            if one.node in hurt or not one.responds
+            UnreadNode(lagging.node, lagging.describe(view.at, self._check_began_at))
+            for lagging in self._lagging_nodes
+            if lagging.node in hurt or not lagging.responds
         )
 
     def why_behind(self, node: str) -> str:
         view = self._monitor.view
         self.update(view)
-        behind = next((one for one in self._lagging_nodes if one.node == node), None)
+        behind = next((lagging for lagging in self._lagging_nodes if lagging.node == node), None)
         return behind.describe(view.at, self._check_began_at) if behind is not None else ""
 
     def is_expected_to_catch_up(self, node: str) -> bool:
-        return any(one.node == node for one in self.update(self._monitor.view))
+        return any(lagging.node == node for lagging in self.update(self._monitor.view))

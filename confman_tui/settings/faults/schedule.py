@@ -144,7 +144,12 @@ class RandomFaults:
     power_cut: bool = False
 
     def __str__(self) -> str:
-        return f"random:{self.count}" + f"+{_LINKS}" * self.links + f"+{POWER_CUT}" * self.power_cut
+        text = f"random:{self.count}"
+        if self.links:
+            text += f"+{_LINKS}"
+        if self.power_cut:
+            text += f"+{POWER_CUT}"
+        return text
 
 
 Schedule = tuple[FaultStep, ...]

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import Any
 
+from confman_tui.core.errors import UsageError
 from confman_tui.settings.options import BY_NAME
 
 
@@ -47,6 +49,12 @@ class SettingsDraft:
     def is_given(self, name: str) -> bool:
         """Return whether the user set the value in any source, even if to its default."""
         return self.rank(name) is not Rank.DEFAULT and self.origins[name].text is not None
+
+    def refuse_flags(self, names: Iterable[str], message: str) -> None:
+        """Raise UsageError if any of these settings is given as a flag; ``{flag}`` in ``message`` names it."""
+        for name in names:
+            if self.given_as_flag(name):
+                raise UsageError(message.format(flag=f"--{name}"))
 
     def given_as_flag(self, name: str) -> bool:
         return self.rank(name) is Rank.FLAG

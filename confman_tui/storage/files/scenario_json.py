@@ -56,16 +56,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "failures_by_cause": {str(cause): outcome.failures_by_cause.get(cause, 0) for cause in Cause},
         "rps": rounded(outcome.rps, 3),
         **copied_fields(outcome, *(percentile.field for percentile in PERCENTILES)),
-        "client_stall_s": result.stall and result.stall.seconds,
-        "stalled_users": result.stall.users if result.stall else 0,
-        "faults": to_json(result.faults, 3),
-        "elections": [election_document(election) for election in result.elections],
-        "election_causes": to_json(cause_counts(result.elections)),
-        "returns": [recovery_document(returned) for returned in result.returns],
-        "membership_changes": [
-            {"at": iso(fact.at, "microseconds"), "kind": str(fact.kind), "node": fact.node, "detail": fact.detail}
-            for fact in result.membership_changes
-        ],
+        **_disruptions_document(result),
         "availability": to_json(result.availability, 3),
         "verification": verification_document(result.verification),
         "reads_verdict": reads_document(result.reads_verdict),
@@ -77,14 +68,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         **copied_fields(outcome, "reads_ok", "writes_ok", "per_node", "error_texts", "error_causes", "stopped_early"),
         **copied_fields(outcome, "redirected", "redirect_p50_us", "redirect_max_us"),
         "payload_bytes": result.payload_bytes or None,
-        "read_rps": _requests_per_second(outcome.reads_ok, result),
-        "write_rps": _requests_per_second(outcome.writes_ok, result),
-        "operations": _operations_document(result, outcome.operations.items()),
-        "named_requests": [
-            {"name": name, **part} for name, part in _operations_document(result, outcome.named.items()).items()
-        ],
-        "by_node": [{"node": one.node, **_node_document(one, result)} for one in outcome.by_node],
-        "by_member": [{"member": one.node or None, **_node_document(one, result)} for one in outcome.by_member],
+        **_request_breakdown_document(result),
         **_open_loop_document(result),
         "start": iso(outcome.started, "microseconds"),
         "end": iso(outcome.ended, "microseconds"),
@@ -100,12 +84,46 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "thresholds": to_json(result.thresholds),
         **verdict_and_findings_document(result),
         "outages": [
-            {**_with_iso_time(one, "start"), "fault": _with_iso_time(one.fault, "at")} for one in result.outages
+            {**_with_iso_time(outage, "start"), "fault": _with_iso_time(outage.fault, "at")}
+            for outage in result.outages
         ],
-        "unobserved": [unobserved_document(one) for one in result.unobserved],
+        "unobserved": [unobserved_document(interval) for interval in result.unobserved],
         "node_times": to_json(result.node_times, 3),
         **{metric.name: to_json(value) for metric, value in values_in(result, lambda metric: metric.is_further)},
         "parts": [scenario_document(part) for part in result.parts],
+    }
+
+
+def _disruptions_document(result: ScenarioResult) -> dict[str, Any]:
+    """Serialize the client stall, and the faults, elections, recoveries and changes of membership."""
+    return {
+        "client_stall_s": result.stall and result.stall.seconds,
+        "stalled_users": result.stall.users if result.stall else 0,
+        "faults": to_json(result.faults, 3),
+        "elections": [election_document(election) for election in result.elections],
+        "election_causes": to_json(cause_counts(result.elections)),
+        "returns": [recovery_document(returned) for returned in result.returns],
+        "membership_changes": [
+            {"at": iso(fact.at, "microseconds"), "kind": str(fact.kind), "node": fact.node, "detail": fact.detail}
+            for fact in result.membership_changes
+        ],
+    }
+
+
+def _request_breakdown_document(result: ScenarioResult) -> dict[str, Any]:
+    """Serialize the requests by operation, by a locustfile's request name, by node and by member."""
+    outcome = result.outcome
+    return {
+        "read_rps": _requests_per_second(outcome.reads_ok, result),
+        "write_rps": _requests_per_second(outcome.writes_ok, result),
+        "operations": _operations_document(result, outcome.operations.items()),
+        "named_requests": [
+            {"name": name, **part} for name, part in _operations_document(result, outcome.named.items()).items()
+        ],
+        "by_node": [{"node": node.node, **_node_document(node, result)} for node in outcome.by_node],
+        "by_member": [
+            {"member": member.node or None, **_node_document(member, result)} for member in outcome.by_member
+        ],
     }
 
 
@@ -191,7 +209,9 @@ def _open_loop_document(result: ScenarioResult) -> dict[str, Any]:
     uncorrected = outcome.uncorrected and AllPercentiles.percentiles_in(outcome.uncorrected)
     is_open = result.rate is not None or uncorrected is not None
     return {
-        "rate_changes": [{"after_s": rounded(one.after_s, 3), "rate": one.rate} for one in result.rate_changes],
+        "rate_changes": [
+            {"after_s": rounded(change.after_s, 3), "rate": change.rate} for change in result.rate_changes
+        ],
         "uncorrected": uncorrected,
         "not_started": outcome.not_started if is_open else None,
         "schedule_lag_s": rounded(outcome.schedule_lag_s) if is_open else None,
@@ -305,7 +325,9 @@ def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
             for part in document.get("named_requests", ())
         },
         "by_node": [_node_fields(node) for node in document.get("by_node", ())],
-        "by_member": [_node_fields({**one, "node": one["member"] or ""}) for one in document.get("by_member", ())],
+        "by_member": [
+            _node_fields({**member, "node": member["member"] or ""}) for member in document.get("by_member", ())
+        ],
         "uncorrected": uncorrected,
         "not_started": document.get("not_started") or 0,
         "schedule_lag_s": document.get("schedule_lag_s") or 0.0,
@@ -344,12 +366,12 @@ def result_fields(document: Mapping[str, Any]) -> dict[str, Any]:
         "outcome": _outcome_fields(document),
         "elections": [election_fields(election) for election in document["elections"]],
         "outages": [
-            {**_with_parsed_time(one, "start"), "fault": _with_parsed_time(one.get("fault"), "at")}
-            for one in document.get("outages", ())
+            {**_with_parsed_time(outage, "start"), "fault": _with_parsed_time(outage.get("fault"), "at")}
+            for outage in document.get("outages", ())
         ],
         "unobserved": [
-            {**_with_parsed_time(_with_parsed_time(one, "start"), "end"), "node": one["node"] or ""}
-            for one in document.get("unobserved", ())
+            {**_with_parsed_time(_with_parsed_time(interval, "start"), "end"), "node": interval["node"] or ""}
+            for interval in document.get("unobserved", ())
         ],
         "generator_bound": _with_parsed_time(document.get("generator_bound"), "since"),
         "membership_changes": [_with_parsed_time(fact, "at") for fact in document.get("membership_changes", ())],

@@ -319,18 +319,18 @@ def _generic(error: StatusError) -> StatusError:
 
 def member_list(found: Sequence[public.Member]) -> MemberList:
     """Convert a plug-in's members, or count them if any has no ID. Raise ClusterError for an implausible list."""
-    if not 0 < (voters := sum(bool(one.voter) for one in found)) <= len(found) <= MAX_MEMBERS:
+    if not 0 < (voters := sum(bool(member.voter) for member in found)) <= len(found) <= MAX_MEMBERS:
         raise ClusterError(f"the cluster lists no voter, or more than {MAX_MEMBERS} members")
-    if any(_printable_id(one.id) is None for one in found):
-        names = tuple(filter(None, (line(one.url, 200) or line(one.name) for one in found)))
+    if any(_printable_id(member.id) is None for member in found):
+        names = tuple(filter(None, (line(member.url, 200) or line(member.name) for member in found)))
         return MemberList((), count=MemberCount(len(found), voters), names=names)
-    named = [(_printable_id(one.id) or "", one) for one in found]
-    return MemberList(
-        tuple(
-            RaftMember(id, line(one.name) or id, id, bool(one.voter), (line(one.url, 200),) * bool(one.url))
-            for id, one in named
-        )
-    )
+    return MemberList(tuple(map(_raft_member, found)))
+
+
+def _raft_member(member: public.Member) -> RaftMember:
+    member_id = _printable_id(member.id) or ""
+    urls = (line(member.url, 200),) if member.url else ()
+    return RaftMember(member_id, line(member.name) or member_id, member_id, bool(member.voter), urls)
 
 
 def reports_contacts(system: object) -> bool:

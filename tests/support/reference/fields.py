@@ -169,14 +169,15 @@ def _add(written: Written, name: str, path: str, value: Any) -> None:
         return
     own = OBJECTS.get(name, {}).get(path) or (None if (name, path) in _OWN else _ANYWHERE.get(path))
     many = isinstance(value, list)
+    item_path = f"{path}[]" if many else path
     # the values of a map have no row of their own
     types = set() if path.endswith("*") else written[name][path].types
     for item in value if many else [value]:
         if isinstance(item, dict):
-            _add_object(written, own or name, "" if own else path + "[]" * many, item)
+            _add_object(written, own or name, "" if own else item_path, item)
         if item is not None:
             kind = f"[{own}](#{own.replace(' ', '-')})" if own else _TYPES[type(item)]
-            types.add("array of " * many + kind)
+            types.add(f"array of {kind}" if many else kind)
 
 
 def documented() -> dict[str, dict[str, str]]:
@@ -221,7 +222,8 @@ def undocumented(written: Written) -> list[str]:
         for path, found in paths.items():
             source, field_name = _original(own, path, described) or (own, path)
             text = described.get(source, {}).get(field_name, "")
-            missing += [f"{name}: {path}"] * (not text)
+            if not text:
+                missing.append(f"{name}: {path}")
             missing += [f"{name}: {path}.{key}" for key in sorted(found.keys) if f"`{key}`" not in text]
     return missing
 

@@ -38,10 +38,11 @@ def _metric_rows() -> list[tuple[str, ...]]:
 def _row(setting: Setting) -> tuple[str, ...]:
     usage, text = flag_row(setting, BENCH)
     others = [f"{command}: {texts[setting.name]}" for command, texts in HELP_OVERRIDES.items() if setting.name in texts]
-    description = "<br>".join(one.replace("<", "&lt;") for one in (text, *others))
+    description = "<br>".join(part.replace("<", "&lt;") for part in (text, *others))
     if not setting.secret and setting.field != setting.name.replace("-", "_"):
         description += f"<br>JSON: `{setting.field}`"
-    return f"`{usage}`" + " †" * setting.flag_only, description, _commands(setting.commands)
+    flag = f"`{usage}` †" if setting.flag_only else f"`{usage}`"
+    return flag, description, _commands(setting.commands)
 
 
 def _commands(commands: frozenset[str]) -> str:
@@ -49,4 +50,5 @@ def _commands(commands: frozenset[str]) -> str:
         return "all"
     load = commands >= LOAD_COMMANDS
     named = [name for name in (BENCH, *SUBCOMMANDS) if name in commands and not (load and name in LOAD_COMMANDS)]
-    return ", ".join(["*load*"] * load + ["*run*" if name == BENCH else name for name in named])
+    labels = ["*run*" if name == BENCH else name for name in named]
+    return ", ".join(["*load*", *labels] if load else labels)

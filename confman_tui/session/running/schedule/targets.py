@@ -49,6 +49,12 @@ def _candidate_nodes_of_step(log: FaultLog, step: FaultStep, earlier: NodeByStep
         return [earlier[step.target_step]] if step.target_step in earlier else []
     if step.node_number is not None:
         return [node.node for node in view.nodes[step.node_number - 1 : step.node_number]]
+    return _nodes_in_role(log, step)
+
+
+def _nodes_in_role(log: FaultLog, step: FaultStep) -> list[str]:
+    """Return the leader, the followers or a majority, without the nodes that a fault has already removed."""
+    view = log.view
     away = {cycle.node for cycle in log.awaiting_undo() if cycle.fault.kind.removes_node}
     leader = [view.leader] if view.leader is not None and view.leader not in away else []
     if step.target == LEADER:
@@ -57,7 +63,11 @@ def _candidate_nodes_of_step(log: FaultLog, step: FaultStep, earlier: NodeByStep
     followers = [node for node in voters if node != view.leader]
     if step.target == FOLLOWER:
         return [] if view.unidentified_leader else followers
-    targets = followers if view.leader_has_no_endpoint else [*leader, *followers]
+    return _majority_of(followers if view.leader_has_no_endpoint else [*leader, *followers], step, view)
+
+
+def _majority_of(voters: list[str], step: FaultStep, view: ClusterView) -> list[str]:
     # The last node is spared if the quorum is lost without it: with one of two voters, for instance.
-    spare_last = step.removes_node and not view.membership.unlisted
-    return targets[: min(view.membership.quorum, len(targets) - spare_last)]
+    if step.removes_node and not view.membership.unlisted:
+        voters = voters[:-1]
+    return voters[: view.membership.quorum]
