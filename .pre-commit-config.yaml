@@ -13,6 +13,11 @@ repos:
         entry: ruff format --force-exclude
         language: system
         types_or: [python, pyi]
+      - id: plain-code
+        name: plain code
+        entry: python -m tests.support.plain_code
+        language: system
+        files: ^confman_tui/.*\.py$
       - id: import-linter
         name: lint-imports
         entry: lint-imports

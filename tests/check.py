@@ -15,6 +15,7 @@ TOP = Path(__file__).resolve().parent.parent
 LINTERS = (
     "ruff check .",
     "ruff format --check .",
+    "python -m tests.support.plain_code",
     "lint-imports",
     "mypy",
 )

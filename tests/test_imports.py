@@ -18,8 +18,8 @@ BESIDE_THE_PACKAGE = {"consul", "etcd", "program", "real", "vault"}
 IMPORT = re.compile(r"\b(?:from|import) (tests\b[\w.]*|\.[\w.]*(?= import ))(?: import (\([^)]*|[\w, ]+))?")
 
 
-def test_a_headless_run_loads_no_screen():
-    """Importing the session must not bring the screen's packages in: CI machines may lack a terminal. Nor those of
+def test_a_headless_run_imports_no_tui_library():
+    """Importing the session must not bring the TUI's libraries in: CI machines may lack a terminal. Nor those of
     httpx's own command line, which take as long as httpx."""
     heavy = ("textual", "plotext", "rich", "pygments")
     code = f"import sys, confman_tui.headless; print([m for m in {heavy} if m in sys.modules])"
@@ -35,7 +35,7 @@ def imported(path):
 
 
 def test_no_test_imports_another():
-    """What tests share stands in tests/support, which itself needs none of them."""
+    """What tests share is in tests/support, which itself needs none of them."""
     wrong = []
     for path in TESTS.rglob("*.py"):
         folder = path.relative_to(TESTS).parts[0]
@@ -52,13 +52,13 @@ def test_tests_mirror_the_package():
     assert {str(one) for one in folders if one.parts[:1] and not (PACKAGE / one).is_dir()} == BESIDE_THE_PACKAGE
 
 
-def test_no_file_name_stands_in_three_rooms():
+def test_no_file_name_is_in_three_packages():
     """A name that many share, such as ``series.py``, does not say where to look."""
-    rooms: dict[str, set[str]] = {}
+    packages_by_file_name: dict[str, set[str]] = {}
     for path in PACKAGE.rglob("*.py"):
         if path.parent != PACKAGE and path.name != "__init__.py":
-            rooms.setdefault(path.name, set()).add(path.relative_to(PACKAGE).parts[0])
-    assert {name: found for name, found in rooms.items() if len(found) > 2} == {}
+            packages_by_file_name.setdefault(path.name, set()).add(path.relative_to(PACKAGE).parts[0])
+    assert {name: found for name, found in packages_by_file_name.items() if len(found) > 2} == {}
 
 
 def test_no_class_name_is_defined_twice():
@@ -68,7 +68,7 @@ def test_no_class_name_is_defined_twice():
     assert [name for name, count in names.items() if count > 1] == []
 
 
-def test_what_belongs_to_a_system_stands_in_its_module():
+def test_what_belongs_to_a_system_is_in_its_module():
     """Paths, headers, error texts and metrics of a system. (The demo cluster is one.)"""
     own = {"No leader available", "Replication failed"}
     for system in SYSTEMS.values():

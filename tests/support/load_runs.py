@@ -1,4 +1,4 @@
-"""Plans, runs and observers for the tests of the load room."""
+"""Plans, runs and observers for the tests of the package `load`."""
 
 from __future__ import annotations
 

@@ -1,0 +1,78 @@
+"""A linter for two rules of this project that ruff does not have: ``python -m tests.support.plain_code [PATH...]``.
+
+- No function has a cyclomatic complexity above 20, as radon counts it (with each ``and``, ``or`` and comprehension).
+- No text, list or tuple is multiplied by a boolean.
+"""
+
+from __future__ import annotations
+
+import argparse
+import ast
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+from radon.visitors import ComplexityVisitor
+
+MAX_COMPLEXITY = 20
+_PACKAGE = Path(__file__).parents[2] / "confman_tui"
+_BOOLEAN_FUNCTIONS = ("bool", "any", "all", "isinstance")
+
+
+def problems_in(source: str) -> list[tuple[int, str]]:
+    """Return (line, message) for each breach of a rule."""
+    tree = ast.parse(source)
+    return sorted([*_complex_functions(tree), *_boolean_factors(tree)])
+
+
+def _complex_functions(tree: ast.AST) -> Iterator[tuple[int, str]]:
+    for node in ast.walk(tree):
+        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
+            (function,) = ComplexityVisitor.from_ast(node).functions
+            if function.complexity > MAX_COMPLEXITY:
+                yield node.lineno, f"{node.name} has a complexity of {function.complexity}, above {MAX_COMPLEXITY}"
+
+
+def _boolean_factors(tree: ast.AST) -> Iterator[tuple[int, str]]:
+    """Find products with a boolean. Those of numbers count too, since a name does not show what it holds."""
+    for node in ast.walk(tree):
+        if isinstance(node, ast.BinOp):
+            factors = [node.left, node.right]
+        elif isinstance(node, ast.AugAssign):
+            factors = [node.value]
+        else:
+            continue
+        if isinstance(node.op, ast.Mult) and any(map(_is_boolean, factors)):
+            yield node.lineno, f"a boolean as a factor; use `if`: {ast.unparse(node)}"
+
+
+def _is_boolean(node: ast.expr) -> bool:
+    match node:
+        case ast.Compare() | ast.UnaryOp(op=ast.Not()):
+            return True
+        case ast.Call(func=ast.Name(id=name)):
+            return name in _BOOLEAN_FUNCTIONS
+        case ast.BoolOp(values=values):  # but not a default, as in ``count or 0``
+            return _is_boolean(values[-1])
+    return False
+
+
+def main(argv: list[str] | None = None) -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument(
+        "paths", nargs="*", type=Path, default=[_PACKAGE], help="files or folders; default: the package"
+    )
+    paths = []
+    for given in parser.parse_args(argv).paths:
+        files = [given] if given.is_file() else sorted(given.rglob("*.py"))
+        if not files:
+            parser.error(f"no Python file is at {given}")
+        paths += files
+    problems = [f"{path}:{line}: {text}" for path in paths for line, text in problems_in(path.read_text("utf-8"))]
+    for problem in problems:
+        print(problem)
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
