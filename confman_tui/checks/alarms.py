@@ -12,8 +12,8 @@ CHECK = "alarms"
 
 def blocking_alarms(health: HealthRecord) -> list[HealthFinding]:
     """Return the cluster's alarms (such as etcd's NOSPACE) that blocked writes at some time."""
-    seen = [one.finding for one in health.seen]
-    return [one for one in seen if one.kind is Problem.ALARM and one.severity is Severity.CRITICAL]
+    seen = [sighting.finding for sighting in health.seen]
+    return [finding for finding in seen if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL]
 
 
 def alarms_finding(health: HealthRecord) -> Finding | None:

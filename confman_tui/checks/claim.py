@@ -42,7 +42,7 @@ def have_keys_expired(findings: Iterable[Finding]) -> bool:
 
 
 def were_keys_removed(findings: Iterable[Finding]) -> bool:
-    return any(one.check == CHECK and one.status is FindingStatus.INCONCLUSIVE for one in findings)
+    return any(finding.check == CHECK and finding.status is FindingStatus.INCONCLUSIVE for finding in findings)
 
 
 def without_losses(verification: Verification, *, expired: bool = False) -> Verification:
@@ -50,7 +50,7 @@ def without_losses(verification: Verification, *, expired: bool = False) -> Veri
     v = verification
     if not (missing := v.lost + v.diverged):
         return v
-    phantoms = tuple(one for one in v.broken if one.breach in (Breach.PHANTOM, Breach.LATE_PHANTOM))
+    phantoms = tuple(violation for violation in v.broken if violation.breach in (Breach.PHANTOM, Breach.LATE_PHANTOM))
     note = _EXPIRED_TEXT if expired else _REMOVED_TEXT
     excused = replace(v, lost=0, diverged=0, unreadable=0, lost_seeded=0, lost_deletes=0)
     return replace(excused, unread=v.unread + missing, broken=phantoms, note=note)

@@ -51,7 +51,8 @@ async def read_counters(
     client: ClusterClient, requests: LeaderRequests, keys: KeySpace, clock: Clock = now
 ) -> list[Operation]:
     """Read the final counts linearizably. Return a GET per counter and a LIST as an end marker; [] on failure."""
-    namespace, ok = keys.namespaces.counters, WriteOutcome.ACKNOWLEDGED
+    namespace = keys.namespaces.counters
+    ok = WriteOutcome.ACKNOWLEDGED
 
     async def read(node: str) -> list[Operation]:
         start = clock()
@@ -92,7 +93,9 @@ class _UpdateCounts:
         self.lost = 0
         self.first_violation: tuple[str, int, str] | None = None
         """The first violation's counter key, count and description."""
-        won, explained, unexplained = _CountSet(), _CountSet(), Counter(final_counts or {})
+        won = _CountSet()
+        explained = _CountSet()
+        unexplained = Counter(final_counts or {})
         for swap in history.log.of_kinds(Kind.CAS):
             self.outcomes[swap.outcome] += 1
             final = swap.value if final_counts is None else final_counts.get(swap.key, 0)

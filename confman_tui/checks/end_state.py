@@ -104,13 +104,15 @@ def end_state_finding(
     ``reason``; it only warns if this program caused it (``is_ours``). ``problems_of_members`` comes from
     `member_problems`."""
     problems: list[tuple[str, Statement]] = []
-    status, code = FindingStatus.WARNING, EXIT_OK
+    status = FindingStatus.WARNING
+    code = EXIT_OK
     if open_outage_s >= MIN_FINAL_OUTAGE_S:
         why = reason.text if reason else None
         outage = Statement.of(StatementKind.WRITES_DID_NOT_RESUME, seconds=open_outage_s, why=why)
         problems.append((Reason.WRITES_DID_NOT_RESUME, outage))
         if not is_ours:
-            status, code = FindingStatus.FAILED, EXIT_UNAVAILABLE
+            status = FindingStatus.FAILED
+            code = EXIT_UNAVAILABLE
     for node, name in down.items():
         problems.append((Reason.NODE_DOWN, Statement.of(StatementKind.NODE_DOWN, node, subject=name)))
     problems += problems_of_members

@@ -33,9 +33,9 @@ def election_periods(elections: Sequence[Election], last_begun_at: float | None 
     """Return the period of each finished election, and of the one that began at ``last_begun_at`` if it is still
     open. A leader that only stalled and then went on explains no failure."""
     periods = []
-    if last_begun_at is not None and all(_end_of(one) < last_begun_at for one in elections):
+    if last_begun_at is not None and all(_end_of(election) < last_begun_at for election in elections):
         periods.append((last_begun_at, inf))
-    return [*((one.origin, _end_of(one)) for one in elections if not one.stalled), *periods]
+    return [*((election.origin, _end_of(election)) for election in elections if not election.stalled), *periods]
 
 
 def _end_of(election: Election) -> float:
@@ -47,18 +47,19 @@ def unexplained_failures(failures: Iterable[FailedRequests], disturbances: Itera
     """Return the failures that overlap none of the ``disturbances``, which are the periods of faults and elections."""
     periods = tuple(disturbances)
     return [
-        one
-        for one in failures
-        if not any(start <= one.until and one.since <= end + AFTERMATH_S for start, end in periods)
+        failed
+        for failed in failures
+        if not any(start <= failed.until and failed.since <= end + AFTERMATH_S for start, end in periods)
     ]
 
 
 def failed_requests_finding(unexplained: Iterable[FailedRequests], requests: int) -> Finding | None:
     """Return a warning with the most frequent error; None if no failure is unexplained."""
-    count, texts = 0, Counter[str]()
-    for one in unexplained:
-        count += one.count
-        texts.update(one.error_texts)
+    count = 0
+    texts = Counter[str]()
+    for failed in unexplained:
+        count += failed.count
+        texts.update(failed.error_texts)
     if not count:
         return None
     error = max(texts, key=texts.__getitem__, default=None)

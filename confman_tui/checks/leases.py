@@ -121,16 +121,17 @@ def check_leases(history: RunHistory) -> Finding | None:
     lost = {loss: len(leases) for loss, leases in audit.lost.items()}
     unsettled = max(0, audit.expected_holder_count - len(audit.holders_with_final_state))
     if lost[LeaseLoss.REVOKED]:
-        status, brief = FindingStatus.FAILED, f"{noun} revoked early"
+        status = FindingStatus.FAILED
+        brief = f"{noun} revoked early"
     elif unsettled or lost[LeaseLoss.UNEXPLAINED]:
-        status, brief = FindingStatus.INCONCLUSIVE, f"{noun} not checked"
+        status = FindingStatus.INCONCLUSIVE
+        brief = f"{noun} not checked"
     elif any(lost.values()):
-        status, brief = (
-            FindingStatus.WARNING,
-            f"{noun} {'expired' if lost[LeaseLoss.EXPIRED] else 'ended with their node'}",
-        )
+        status = FindingStatus.WARNING
+        brief = f"{noun} {'expired' if lost[LeaseLoss.EXPIRED] else 'ended with their node'}"
     else:
-        status, brief = FindingStatus.PASSED, ""
+        status = FindingStatus.PASSED
+        brief = ""
     ranks = (
         [rank / BUCKETS_PER_MS for rank in histogram_percentiles(audit.latencies, (50, 99))]
         if audit.latencies
@@ -160,9 +161,11 @@ def _evidence(audit: LeaseAudit, history: RunHistory) -> Evidence:
     loss = next((loss for loss in LeaseLoss if audit.lost[loss]), None)
     if loss is None:
         return Evidence()
-    notes, bars = [], []
+    notes = []
+    bars = []
     for lease in audit.lost[loss][:_MAX_EXAMPLES]:
-        promise, denial = lease.last_acknowledged, lease.denial or lease.last_acknowledged
+        promise = lease.last_acknowledged
+        denial = lease.denial or lease.last_acknowledged
         verb = "granted" if promise.kind is Kind.LEASE_GRANT else "renewed"
         failed = f" Failed renewals in between: {lease.failed}." if lease.failed else ""
         notes.append(

@@ -16,10 +16,11 @@ NOT_OBSERVED = Reason.NOT_OBSERVED
 def unobserved_finding(intervals: Sequence[Unobserved], duration_s: float) -> Finding | None:
     """Return a warning on the ended ``intervals`` of the whole cluster; None without any. ``duration_s`` is the time on
     the program's clock in which they lie."""
-    if not (gaps := [one for one in intervals if not one.node]):
+    if not (gaps := [interval for interval in intervals if not interval.node]):
         return None
-    seconds, total_s = sum(one.seconds for one in gaps), duration_s + sum(one.asleep_s for one in gaps)
-    causes = "; ".join(dict.fromkeys(one.cause.text for one in gaps))
+    seconds = sum(gap.seconds for gap in gaps)
+    total_s = duration_s + sum(gap.asleep_s for gap in gaps)
+    causes = "; ".join(dict.fromkeys(gap.cause.text for gap in gaps))
     statement = Statement.of(StatementKind.NOT_OBSERVED, seconds=seconds, total_s=max(seconds, total_s), why=causes)
     return Finding(
         CHECK, FindingStatus.WARNING, brief=NOT_OBSERVED, metrics={"unobserved_s": seconds}, statements=(statement,)

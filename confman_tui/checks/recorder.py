@@ -67,7 +67,8 @@ class HistoryRecorder:
     def take_log(self) -> OperationLog:
         """Return the log and start a new one, which gets the operations that are still in flight."""
         with self._lock:
-            finished, self._log = self.log, OperationLog()
+            finished = self.log
+            self._log = OperationLog()
             self._logged_refusals = 0
         return finished
 
@@ -103,17 +104,27 @@ class HistoryRecorder:
                 self._lock.release()
 
     def _process(self, operations: list[Operation]) -> None:
-        usual, acknowledged, slow_s = _LOGGED_WRITES, WriteOutcome.ACKNOWLEDGED, STALL_THRESHOLD_S
+        usual = _LOGGED_WRITES
+        acknowledged = WriteOutcome.ACKNOWLEDGED
+        slow_s = STALL_THRESHOLD_S
         acks = [
-            (one.end, one.start, one.due or one.start, one.node)
-            for one in operations
-            if one.outcome is acknowledged and one.kind in usual and one.end - one.start <= slow_s
+            (operation.end, operation.start, operation.due or operation.start, operation.node)
+            for operation in operations
+            if operation.outcome is acknowledged
+            and operation.kind in usual
+            and operation.end - operation.start <= slow_s
         ]
         writes = logged = operations
         if len(acks) < len(operations):  # a healthy run needs only the pass above
-            writes = [one for one in operations if one.kind in WRITES]
-            logged = [one for one in operations if one.kind is not Kind.PROBE and not self._omits(one)]
-            acks = [(one.end, one.start, one.due or one.start, one.node) for one in writes if one.outcome in _SERVED]
+            writes = [operation for operation in operations if operation.kind in WRITES]
+            logged = [
+                operation for operation in operations if operation.kind is not Kind.PROBE and not self._omits(operation)
+            ]
+            acks = [
+                (write.end, write.start, write.due or write.start, write.node)
+                for write in writes
+                if write.outcome in _SERVED
+            ]
             self._note_failed_and_slow(writes)
         self.on_writes(writes)
         self.stream.record_acknowledgements(acks)
@@ -133,11 +144,11 @@ class HistoryRecorder:
         return self._logged_refusals > self.max_logged_refusals
 
     def _note_failed_and_slow(self, writes: list[Operation]) -> None:
-        for one in writes:
-            if one.outcome is WriteOutcome.NOT_SENT or one.rejected:
-                self.stream.withdraw_start(one.start)
-            elif one.outcome not in _SERVED:
-                self.stream.failed(one.end, one.start, one.node)
-                self.downtime_explainer.record_failed_write(one)
-            if one.end - one.start > STALL_THRESHOLD_S and one.namespace != PROBE_NAMESPACE:
-                self.slow_writes.append((one.start, one.end, one.node))
+        for write in writes:
+            if write.outcome is WriteOutcome.NOT_SENT or write.rejected:
+                self.stream.withdraw_start(write.start)
+            elif write.outcome not in _SERVED:
+                self.stream.failed(write.end, write.start, write.node)
+                self.downtime_explainer.record_failed_write(write)
+            if write.end - write.start > STALL_THRESHOLD_S and write.namespace != PROBE_NAMESPACE:
+                self.slow_writes.append((write.start, write.end, write.node))

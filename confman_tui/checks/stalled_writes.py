@@ -34,11 +34,15 @@ class StalledWriteCounter:
         if election.first_write_s is None:
             return election
         resumed_at = election.origin + election.first_write_s
-        stalled = [one for one in tuple(self._slow_writes) if one[0] < resumed_at < one[1] - STALL_THRESHOLD_S]
+        stalled = [
+            (sent, ended, node)
+            for sent, ended, node in tuple(self._slow_writes)
+            if sent < resumed_at < ended - STALL_THRESHOLD_S
+        ]
         if stalled:
-            node = " ".join(sorted({one[2] for one in stalled}))
+            nodes = " ".join(sorted({node for _, _, node in stalled}))
             longest = max(ended - sent for sent, ended, _ in stalled)
-            election = replace(election, stuck_writes=len(stalled), stuck_s=longest, stuck_on=node)
+            election = replace(election, stuck_writes=len(stalled), stuck_s=longest, stuck_on=nodes)
         self._elections_by_origin[election.origin] = election
         return election
 

@@ -104,7 +104,8 @@ class _DeliveryAudit:
 
     def _record_known_change(self, operation: Operation) -> None:
         if is_client_count_marker(operation):
-            self.watchers, self.every_event = operation.value, bool(operation.revision)
+            self.watchers = operation.value
+            self.every_event = bool(operation.revision)
         elif operation.kind is Kind.WATCH_EVENT:
             self._value_by_revision.setdefault(operation.revision, operation.value)
         elif operation.kind is Kind.WATCH_PUT and operation.ok:
@@ -124,7 +125,8 @@ class _DeliveryAudit:
             self.violation_counts["resumed" if operation.ok else "moved_at_end"] += 1
 
     def _check_event(self, event: Operation) -> None:
-        revision, written = event.revision, self._value_by_revision[event.revision]
+        revision = event.revision
+        written = self._value_by_revision[event.revision]
         position = self._positions.setdefault(event.client, _WatcherPosition(0))
         self.violation_counts["events"] += 1
         if event.value != written:
@@ -138,7 +140,7 @@ class _DeliveryAudit:
                 position.gaps.append((position.revision, event))
             position.revision = revision
         elif self.every_event:
-            gap = bisect_left(position.gaps, revision, key=lambda one: one[0]) - 1
+            gap = bisect_left(position.gaps, revision, key=lambda known_gap: known_gap[0]) - 1
             if gap >= 0 and revision < position.gaps[gap][1].revision and revision not in position.late:
                 position.late.add(revision)
                 self._add_violation("out_of_order", event, f"got revision {revision} after {position.revision}")
@@ -164,7 +166,8 @@ class _DeliveryAudit:
 
 
 def check_watches(history: RunHistory) -> Finding | None:
-    delivery, times = _DeliveryAudit(history), WatchTimes()
+    delivery = _DeliveryAudit(history)
+    times = WatchTimes()
     if not delivery.watchers:
         return None
     for operation in history.log.of_kinds(*WATCH_KINDS):

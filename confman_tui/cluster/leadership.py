@@ -79,7 +79,9 @@ class LeaderTracker:
         drops in a row mean that the clock has jumped back: the poll is then admitted, and stored times are reset."""
         node = self.nodes[poll.node]
         if node.last_sent is None or poll.sent > node.last_sent:
-            node.last_sent, node.last_dropped_poll, node.consecutive_drops = poll.sent, None, 0
+            node.last_sent = poll.sent
+            node.last_dropped_poll = None
+            node.consecutive_drops = 0
             return True
         follows = (
             node.last_dropped_poll is not None
@@ -90,7 +92,9 @@ class LeaderTracker:
         node.last_dropped_poll = poll
         if node.consecutive_drops < _CLOCK_STEP_POLLS:
             return False
-        node.last_sent, node.last_dropped_poll, node.consecutive_drops = poll.sent, None, 0
+        node.last_sent = poll.sent
+        node.last_dropped_poll = None
+        node.consecutive_drops = 0
         self.proven_since = min(self.proven_since, poll.sent)
         self._proof_received_at = min(self._proof_received_at, poll.sent)
         self.leader_since = min(self.leader_since, poll.sent)
@@ -115,10 +119,12 @@ class LeaderTracker:
         node.poll = poll
         node.failing_since = None if node.responding else node.failing_since or poll.answered
         if poll.kind is not PollKind.ANSWER:
-            node.named_leader, node.named_leader_and_term = None, (None, -1)
+            node.named_leader = None
+            node.named_leader_and_term = (None, -1)
             if poll.kind is PollKind.REFUSED:
                 # No process listens: the next one to respond is a new one, which remembers no leadership.
-                node.claimed_term, node.claim_jumped_term = None, False
+                node.claimed_term = None
+                node.claim_jumped_term = False
                 self._all_were_down = self._all_were_down or all(
                     other.poll is not None and other.poll.kind is PollKind.REFUSED for other in self.nodes.values()
                 )
@@ -143,16 +149,20 @@ class LeaderTracker:
         knows_leader = node.claims_leadership or (node.ready and node.named_leader is not None)
         proven = max(reached, node.term if knows_leader else -1)
         if proven > self.proven_term:
-            self.proven_term, self.proven_since, self._proof_received_at = proven, poll.sent, poll.answered
+            self.proven_term = proven
+            self.proven_since = poll.sent
+            self._proof_received_at = poll.answered
 
     def _record_leadership_claim(self, node: NodeRecord, poll: Poll) -> None:
         if not node.claims_leadership:
-            node.claimed_term, node.claim_jumped_term = None, False
+            node.claimed_term = None
+            node.claim_jumped_term = False
             return
         if node.claimed_term != node.term:
             node.claim_since = poll.sent
         if node.claimed_term is not None and node.claimed_term != node.term:
-            node.claim_jumped_term, node.jump_seen_at = node.claimed_term < node.term, poll.answered
+            node.claim_jumped_term = node.claimed_term < node.term
+            node.jump_seen_at = poll.answered
         node.claimed_term = node.term
 
     def _terms_were_reset(self, poll: Poll) -> bool:
@@ -172,12 +182,16 @@ class LeaderTracker:
         return len(lower) == len(servers) or poll.sent - self._lower_terms_since >= _TERM_RESET_AFTER_S
 
     def _forget_terms(self) -> None:
-        old_proven_term, self._all_were_down, self._lower_terms_since = self.proven_term, False, None
-        self.proven_term, self.term = -1, None
+        old_proven_term = self.proven_term
+        self._all_were_down = False
+        self._lower_terms_since = None
+        self.proven_term = -1
+        self.term = None
         for node in self.nodes.values():
             has_new_term = node.term < old_proven_term
             node.void_term = None if has_new_term else node.term
-            node.known_term, node.led_term = max(0, node.term) if has_new_term else 0, None
+            node.known_term = max(0, node.term) if has_new_term else 0
+            node.led_term = None
             if has_new_term and node.responding:
                 self.term = max(self.term or 0, node.term)
 
@@ -284,7 +298,8 @@ class LeaderTracker:
         follower = follower_of_unlisted_leader(self.nodes.values(), self.proven_term, known, incomplete=incomplete)
         follower = follower or serving_follower(self.nodes, self.proven_term)
         if follower is None:
-            changed, self.leader = self.leader is not None, None
+            changed = self.leader is not None
+            self.leader = None
             return changed
         term = self.leader_term if follower.proxy and follower.leader_id == known[0] else follower.term
         changed = self._set_leader(follower.named_leader, follower.leader_id, term, poll.sent)
@@ -296,7 +311,9 @@ class LeaderTracker:
         changed = self.leader is None or (raft_id, term) != (self._leader_id, self.leader_term)
         self.leader = self.last_leader = label
         if changed:
-            self._leader_id, self.leader_term, self.leader_since = raft_id, term, at
+            self._leader_id = raft_id
+            self.leader_term = term
+            self.leader_since = at
         return changed
 
     # What each node is

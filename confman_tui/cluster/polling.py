@@ -179,12 +179,19 @@ class _NodePoller:
         return replace(poll, pause_s=self.throttle.next_at - poll.answered)
 
     async def _poll_with_login(self) -> Poll:
-        sent, reader, poll, requests, wants_login = self._clock(), self._reader, None, 0, False
+        sent = self._clock()
+        reader = self._reader
+        poll = None
+        requests = 0
+        wants_login = False
         try:
             while poll is None:
-                asked, requests = self._clock(), requests + 1
+                asked = self._clock()
+                requests = requests + 1
                 status, body = await self._send(reader.status_request)
-                received, was_connected, self._connected = self._clock(), self._connected, True
+                received = self._clock()
+                was_connected = self._connected
+                self._connected = True
                 if self._slow_to_connect and not was_connected and received - asked > self._deadline_s:
                     sent = received  # a response counts for its time of sending: repeat, now that we are connected
                     continue
@@ -200,7 +207,8 @@ class _NodePoller:
             # The error becomes the node's state: if the poller ended, the node would no longer be watched.
             refused = isinstance(error, _BadResponseError)
             kind, detail = (PollKind.NOT_CONFMAN, str(error)) if refused else classify(error)
-            was_connected, self._connected = self._connected, False
+            was_connected = self._connected
+            self._connected = False
             self.reset_status_parser()
             # If a node has closed the persistent connection (because it was idle, killed or restarted), that says
             # nothing about its present state. The request can be repeated, and a new connection shows the state.
@@ -304,7 +312,8 @@ class Poller:
 
     async def stop(self) -> None:
         """Stop polling and close the connections; there are no callbacks after this."""
-        tasks, self._tasks = self._tasks, []
+        tasks = self._tasks
+        self._tasks = []
         await cancel_and_wait(tasks)
 
     def _report(self, poll: Poll) -> None:
@@ -326,10 +335,12 @@ class Poller:
         try:
             # The first polls don't wait for their place in the grid, so that the cluster's state is known at once.
             self._report(await self._poll_node(poller, node))
-            grid, slot = self._grid_start, 0
+            grid = self._grid_start
+            slot = 0
             while True:
                 self._wake_events[node].clear()
-                present, poll_s = self._grid_start, self.poll_s
+                present = self._grid_start
+                poll_s = self.poll_s
                 stagger_s = 0.0 if self.poll_simultaneously else min(STAGGER_S, poll_s / len(self._nodes))
                 first = present + node_index * stagger_s
                 # a new grid begins with a poll

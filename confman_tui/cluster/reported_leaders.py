@@ -136,7 +136,8 @@ def _has_served(node: NodeRecord) -> bool:
 def serving_follower(nodes: Mapping[str, NodeRecord], min_term: int) -> NodeRecord | None:
     """Return a follower that has served a linearizable read since the polls of its leader began to fail, or None."""
     for node in nodes.values():
-        leader, check = nodes.get(node.named_leader or ""), node.poll.check if node.poll is not None else None
+        leader = nodes.get(node.named_leader or "")
+        check = node.poll.check if node.poll is not None else None
         if leader is None or leader.failing_since is None or check is None or node.term < min_term:
             continue
         if check.serves and check.at >= leader.failing_since:

@@ -54,7 +54,12 @@ class ViewMachine:
     def _change_detection_key(self) -> tuple[object, ...]:
         known = self._record
         views = (node.view for node in known.nodes.values())
-        return known.membership, known.leader, known.term, *((one.state, one.term, one.is_evidence) for one in views)
+        return (
+            known.membership,
+            known.leader,
+            known.term,
+            *((view.state, view.term, view.is_evidence) for view in views),
+        )
 
     @property
     def membership(self) -> Membership:
@@ -104,14 +109,16 @@ class ViewMachine:
             self._apply_observation(node, poll)
         else:
             return ()
-        before, self._last_visible_state = self._last_visible_state, self._change_detection_key()
+        before = self._last_visible_state
+        self._last_visible_state = self._change_detection_key()
         self.changed = self._last_visible_state != before
         return tuple(self._facts)
 
     def _apply_refusal(self, node: NodeRecord, poll: Poll) -> None:
         """Mark the node's state as unknown once its last real poll is out of date. That changes nothing else."""
         if node.poll is None or poll.answered + poll.pause_s - node.poll.answered > _MAX_AGE_WHILE_REFUSED_S:
-            node.refusal, state = poll.kind, NodeState(poll.kind)
+            node.refusal = poll.kind
+            state = NodeState(poll.kind)
             since = node.view.since if node.view.state is state else poll.sent
             node.view = replace(node.view, state=state, since=since, detail=poll.detail, latency_s=None)
 
@@ -124,12 +131,16 @@ class ViewMachine:
         if poll.term is None and poll.kind is PollKind.ANSWER and not poll.proxy:
             poll = replace(poll, term=node.known_term)
         uncertainty_s = max(0.0, poll.sent - node.poll.sent) if node.poll is not None else 0.0
-        term, leader, leader_term, last_good = known.term, known.leader, known.leader_term, known.last_led_at
+        term = known.term
+        leader = known.leader
+        leader_term = known.leader_term
+        last_good = known.last_led_at
         if known.record_poll(poll):
             self._reported_elections.clear()
             self._reported_split_claims.clear()
-            for one in () if self._has_terms else known.nodes.values():
-                one.void_term = None
+            if not self._has_terms:
+                for record in known.nodes.values():
+                    record.void_term = None
         self._apply_poll_to_node(node, poll, uncertainty_s)
         if known.term is not None and term is not None and known.term > term:
             self._emit_fact(FactKind.TERM_ADVANCED, poll, uncertainty_s, node.url, known.term, f"after {term}")
@@ -180,7 +191,8 @@ class ViewMachine:
             self._emit_fact(fact, poll, uncertainty_s, node.url, node.view.term, poll.detail)
 
     def _leader_loss_reason(self, node: NodeRecord) -> str:
-        poll, known = node.poll, self._record
+        poll = node.poll
+        known = self._record
         if poll is None or poll.kind is not PollKind.ANSWER:
             return poll.detail if poll is not None else ""
         if known.claims_to_lead(node):
@@ -207,7 +219,8 @@ class ViewMachine:
             state = known.state(node)
             if state is node.view.state:
                 continue
-            before, node.view = node.view.state, replace(node.view, state=state, since=poll.sent)
+            before = node.view.state
+            node.view = replace(node.view, state=state, since=poll.sent)
             own = uncertainty_s if node is polled_node else 0.0
             if state is NodeState.FOLLOWER_OF_DEAD:
                 names = f"still names {self._display_name(node.named_leader)}"
@@ -217,7 +230,8 @@ class ViewMachine:
                 self._emit_fact(FactKind.FORMER_LEADER, poll, own, node.url, node.term, "names itself")
 
     def _emit_if_elected(self, node: NodeRecord, poll: Poll, uncertainty_s: float) -> None:
-        known, term = self._record, node.term
+        known = self._record
+        term = node.term
         named = known.nodes.get(node.named_leader or "")
         if named is None or not node.responding or term != known.term or (named.url, term) in self._reported_elections:
             return
@@ -265,7 +279,8 @@ class ViewMachine:
     def _emit_unconfigured_leader(self, poll: Poll) -> None:
         """Emit a fact for a leader at an unconfigured address, after a wait: a newly elected node can look the same."""
         if self._record.leader is not None:
-            self._unconfigured_leader, self._reported_unconfigured = (None, 0.0), None
+            self._unconfigured_leader = (None, 0.0)
+            self._reported_unconfigured = None
             return
         named = self.view(poll.sent).unconfigured_leader
         if named != self._unconfigured_leader[0]:
@@ -286,7 +301,8 @@ class ViewMachine:
         if term != known.term or not all_polled:
             on = None
         if on != self.agreed_leader:
-            self.agreed_leader, self.agreed_since = on, None if on is None else poll.sent
+            self.agreed_leader = on
+            self.agreed_since = None if on is None else poll.sent
         agreed = on is not None and on == known.leader and term == known.leader_term
         if agreed and not self._agreed:
             # An earlier poll can be the last to get a response, but nodes can't agree on a leader before it leads.

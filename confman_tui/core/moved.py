@@ -600,7 +600,8 @@ session.saving.amending > session.saving.late_writes
 session.saving.late_writes: LEAVING_S>READ_TIMEOUT_ON_QUIT_S LateCheck>LateWriteCheck
 session.saving.run_keeping > session.saving.run_saver: Keeps>SavingSession RunKeeping>RunSaver
 session.saving.run_manifest > session.saving.run_saver: planned>manifest_fields_of_plan
-session.saving.run_recorder: STOPS_WITHIN_S>MAX_STOP_DELAY_S
+session.saving.run_recorder: STOPS_WITHIN_S>session.saving.quota_guard.MAX_STOP_DELAY_S
+  MAX_STOP_DELAY_S>session.saving.quota_guard.MAX_STOP_DELAY_S
 session.session: IN_FLIGHT_S>STOP_ON_QUIT_WITHIN_S PROBE_ENDS_S>PROBE_STOP_TIMEOUT_ON_QUIT_S
   CLEAN_WITHIN_S>CLEANUP_TIMEOUT_S
 session.target > session.cluster_access

@@ -27,7 +27,8 @@ def restart_order(injector: FaultInjector) -> list[str]:
 
 def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan:
     """Return the first fault's plan, with ``commands`` extended to cover the whole drill. Raises FaultRefusedError."""
-    kind, view = fault_kind_of_drill(fault), injector.log.view
+    kind = fault_kind_of_drill(fault)
+    view = injector.log.view
     if view.leader is None:
         raise FaultRefusedError(f"the drill was not started: {view.why_no_leader}")
     if fault == POWER_CUT:

@@ -37,7 +37,9 @@ class FaultLog:
         health: HealthTracker | None = None,
     ) -> None:
         self.health = health or HealthTracker(HealthLimits())
-        self.health.cut_links = lambda: [(one.node, one.fault.peer) for one in self.unrecovered() if one.fault.peer]
+        self.health.cut_links = lambda: [
+            (cycle.node, cycle.fault.peer) for cycle in self.unrecovered() if cycle.fault.peer
+        ]
         self.view = view
         self.cycles: list[FaultCycle] = []
         """The life cycle of each injected fault, in order."""
@@ -63,10 +65,12 @@ class FaultLog:
                 self._changes.extend((cycle, change) for change in cycle.record_undo_request(request, undo_error))
         if request.kind in UNDONE_BY:
             node = request.node
-            votes = bool(self.view.membership.votes([node])) or any(one.was_voter for one in self.unrecovered(node))
+            votes = bool(self.view.membership.votes([node])) or any(
+                earlier.was_voter for earlier in self.unrecovered(node)
+            )
             self.cycles.append(FaultCycle(request, self.limits, self.view.presumed_leader == node, votes))
             self._tracked_cycles = [
-                *(one for one in self._tracked_cycles if one.open or one.node != node),
+                *(tracked for tracked in self._tracked_cycles if tracked.open or tracked.node != node),
                 self.cycles[-1],
             ]
 
@@ -161,7 +165,7 @@ class FaultLog:
         suspects = [cycle for cycle in active if old_leader in cycle.fault.nodes and cycle not in self._blamed]
         away = [cycle for cycle in active if cycle.fault.kind.removes_node]
         membership = self.view.membership
-        if not suspects and len(membership.voters) - membership.votes(one.node for one in away) < membership.quorum:
+        if not suspects and len(membership.voters) - membership.votes(cycle.node for cycle in away) < membership.quorum:
             suspects = [cycle for cycle in away[-1:] if cycle not in self._blamed]
         if not suspects:
             return None
@@ -171,7 +175,8 @@ class FaultLog:
     def describe_suspected_action(self, lost: float) -> str:
         """Describe a recent undo or link fault that may have deposed the leader at the time ``lost``; empty if none."""
         for cycle in reversed(self.cycles):
-            kind, ended = cycle.fault.kind, cycle.ended_at
+            kind = cycle.fault.kind
+            ended = cycle.ended_at
             if not cycle.no_effect_reason and ended is not None and 0.0 <= lost - ended < _REJOIN_ELECTION_WINDOW_S:
                 return f"this program had ended the {kind} of a node {lost - ended:.1f} s before"
             if (kind.drops_messages or kind.is_partial) and _may_have_deposed_leader(cycle, lost):
@@ -186,7 +191,8 @@ def external_undo(cycle: FaultCycle) -> Fault | None:
 
 
 def _may_have_deposed_leader(cycle: FaultCycle, at: float) -> bool:
-    fault, command = cycle.fault, cycle.fault.command
+    fault = cycle.fault
+    command = cycle.fault.command
     if cycle.no_effect_reason or (command is not None and command.failed):
         return False
     starts = [cycle.effect_at, None if command is None else command.returned]

@@ -216,7 +216,8 @@ class Guard:
             if self._lasting_faults:
                 with suppress(FaultRefusedError):
                     self.start()
-            process, self._process = self._process, None
+            process = self._process
+            self._process = None
         if process is None:
             return ()
         process.close_input()

@@ -95,7 +95,8 @@ class FaultInjector:
         with self._lock:
             node, peer = self._node_and_peer(kind, node, peer)
             self._check(kind, node, peer)
-            hurts, risk = kind in UNDONE_BY, self.quorum_risk(kind, node, peer)
+            hurts = kind in UNDONE_BY
+            risk = self.quorum_risk(kind, node, peer)
             target = self._control_for(kind).describe(node, kind, peer) if hurts else self.short_name(node)
             effect = "Writes may fail" if kind.takes_amount else "No write will succeed"
             warnings = [f"{effect} until a node is back: {risk}."] if risk else []
@@ -127,7 +128,9 @@ class FaultInjector:
         if kind is not FaultKind.PARTITION:
             return node, ""
         view = self.log.view
-        followers = (one for one in view.responding if one not in (node, view.leader) and view.membership.votes([one]))
+        followers = (
+            other for other in view.responding if other not in (node, view.leader) and view.membership.votes([other])
+        )
         peer = peer or next(followers, "")
         # Healing a node ends all its link faults, so the end without another fault is the better owner.
         swap = self.fault_methods.demo and peer and self.log.awaiting_undo(node) and not self.log.awaiting_undo(peer)

@@ -195,9 +195,13 @@ class FaultCycle:
             if command.problem or self._still_responded or command.returned is None:
                 yield self._mark_no_effect()
             else:
-                self.effect_at, self.confirmed_by = command.returned, "command"
+                self.effect_at = command.returned
+                self.confirmed_by = "command"
                 yield FaultTransition.CONFIRMED
-        self.undo, self.undo_error, self.overdue_reason, self._recovery_wait_started_at = undo, problem, "", undo.at
+        self.undo = undo
+        self.undo_error = problem
+        self.overdue_reason = ""
+        self._recovery_wait_started_at = undo.at
         self.undo_applied = undo.command is None and not problem
 
     def extend_recovery_limit(self, seconds: float) -> None:
@@ -213,7 +217,8 @@ class FaultCycle:
 
     def observe(self, view: ClusterView, lagging: bool = False) -> Iterator[FaultTransition]:
         """Update from the latest poll's view, and yield transitions. ``lagging``: the node's log is still behind."""
-        command, node = self.fault.command, view.node(self.node)
+        command = self.fault.command
+        node = view.node(self.node)
         if self.finished_at is None and command is not None and command.returned is not None:
             self.finished_at = command.returned
             yield FaultTransition.FINISHED
@@ -225,7 +230,8 @@ class FaultCycle:
         if node.state in NO_RESPONSE_STATES:
             self._down_at = self._down_at or view.at
         elif self._down_at is not None:
-            self._down_at, back = None, not self.fault.kind.affects_links
+            self._down_at = None
+            back = not self.fault.kind.affects_links
         if self.ended_at is None and self._responds_again(view):
             self.returned_early_at = self._recovery_wait_started_at = view.at
             yield FaultTransition.RETURNED_EARLY
@@ -240,9 +246,11 @@ class FaultCycle:
         return self.open or (bool(self.no_effect_reason) and late and succeeded)
 
     def _observe_effect(self, view: ClusterView) -> Iterator[FaultTransition]:
-        command, kind = self.fault.command, self.fault.kind
+        command = self.fault.command
+        kind = self.fault.kind
         if self.confirmed_by != "polls" and (seen := self._effect_visible_since(view)) is not None:
-            self.confirmed_by, self.no_effect_reason = "polls", ""
+            self.confirmed_by = "polls"
+            self.no_effect_reason = ""
             if command is not None:
                 self.effect_at = command.seen = max(seen, self.fault.at)
                 yield FaultTransition.CONFIRMED
@@ -250,7 +258,8 @@ class FaultCycle:
             return
         if self.fault.peer and not self.was_leader and not command.problem and view.leader not in self.fault.nodes:
             # Polls can't show a cut between two followers.
-            self.effect_at, self.confirmed_by = self.finished_at, "command"
+            self.effect_at = self.finished_at
+            self.confirmed_by = "command"
             yield FaultTransition.CONFIRMED
             return
         shows_at = self.finished_at + _SIGNAL_DELAY_S
@@ -300,10 +309,13 @@ class FaultCycle:
             return
         # A restart command that runs the server in the foreground never finishes.
         if responds_again or (command.returned is not None and not command.problem):
-            self.undo_applied, self.undo_error, self._recovery_wait_started_at = True, "", view.at
+            self.undo_applied = True
+            self.undo_error = ""
+            self._recovery_wait_started_at = view.at
             yield FaultTransition.UNDONE
         elif command.returned is not None and not self.undo_error:
-            self.undo_error, self._recovery_wait_started_at = f"the command {command.problem}", view.at
+            self.undo_error = f"the command {command.problem}"
+            self._recovery_wait_started_at = view.at
             yield FaultTransition.UNDO_FAILED
 
     def _why_not_caught_up(self, view: ClusterView, ended_at: float, lagging: bool) -> str:
@@ -323,7 +335,9 @@ class FaultCycle:
             if self.caught_up_at is None:
                 self.caught_up_at = self._recovery_wait_started_at = view.at
             if not self.was_voter or view.membership.votes([self.node]):
-                self.recovered_at, self.late_reason, self.overdue_reason = view.at, self.overdue_reason, ""
+                self.recovered_at = view.at
+                self.late_reason = self.overdue_reason
+                self.overdue_reason = ""
                 return
             self.unrecovered_reason = "without a vote"
         if self.recovery_blocked:

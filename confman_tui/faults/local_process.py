@@ -72,9 +72,9 @@ def listening_sockets() -> list[tuple[str, int, int | None]]:
     Takes up to some 100 ms."""
     found: list[tuple[str, int, int | None]] = []
     try:
-        for one in psutil.net_connections(kind="tcp"):
-            if one.status == psutil.CONN_LISTEN and one.laddr:
-                found.append((one.laddr.ip, one.laddr.port, one.pid))
+        for connection in psutil.net_connections(kind="tcp"):
+            if connection.status == psutil.CONN_LISTEN and connection.laddr:
+                found.append((connection.laddr.ip, connection.laddr.port, connection.pid))
         return found
     except psutil.AccessDenied:
         pass  # macOS shows all sockets only to root, but each user's own processes to that user
@@ -130,8 +130,8 @@ def _relatives_listening(pid: int, port: int) -> set[int]:
         for relative in (*process.parents(), *process.children(recursive=True)):
             with suppress(psutil.Error):
                 if any(
-                    one.status == psutil.CONN_LISTEN and one.laddr and one.laddr.port == port
-                    for one in relative.net_connections(kind="tcp")
+                    connection.status == psutil.CONN_LISTEN and connection.laddr and connection.laddr.port == port
+                    for connection in relative.net_connections(kind="tcp")
                 ):
                     found.add(relative.pid)
     return found

@@ -22,7 +22,9 @@ def cut_power(
     injector: FaultInjector, kind: FaultKind, by: str, time_limit: FaultDuration | None = None
 ) -> list[FaultCycle]:
     """Kill, stop or pause every node that runs, and return their faults. Raises FaultRefusedError."""
-    nodes, log, at = _nodes_to_hit(injector, kind), injector.log, injector.clock()
+    nodes = _nodes_to_hit(injector, kind)
+    log = injector.log
+    at = injector.clock()
     for node, command in zip(nodes, _local_cluster(injector).signal_together(nodes, kind.traits.signal), strict=True):
         log.record(Fault(kind, node, at, by, None, command, power_cut=True))
         log.cycles[-1].may_lose_quorum = True

@@ -40,7 +40,8 @@ def why_never_safe(membership: Membership, activity_name: str) -> str:
     """Return why even a healthy cluster can't tolerate one fault, or empty. ``activity_name``: e.g. ``a drill``."""
     if membership.unreadable:
         return f"{activity_name} needs a known quorum, but {_unreadable_text(membership)}"
-    voters, learners = membership.voter_count, len(membership.members) - membership.voter_count
+    voters = membership.voter_count
+    learners = len(membership.members) - membership.voter_count
     if voters - 1 < membership.quorum:
         besides = f" and {learners} without a vote" if learners else ""
         return (
@@ -94,16 +95,18 @@ def quorum_risk_without(health: ClusterHealth, endpoint: str, missing: Mapping[s
 
 
 def _link_problems(members: Sequence[MemberHealth], labels: Mapping[str, str]) -> Iterator[str]:
-    for one, other in combinations(members, 2):
-        link = f"the link between {labels[one.name]} and {labels[other.name]}"
-        if other.name in one.evidence.cut_from or one.name in other.evidence.cut_from:
+    for member, other in combinations(members, 2):
+        link = f"the link between {labels[member.name]} and {labels[other.name]}"
+        if other.name in member.evidence.cut_from or member.name in other.evidence.cut_from:
             yield f"{link} is down"
-        elif other.name in one.evidence.unconfirmed_links or one.name in other.evidence.unconfirmed_links:
+        elif other.name in member.evidence.unconfirmed_links or member.name in other.evidence.unconfirmed_links:
             yield f"{link} is not observed to work"
 
 
 def _too_few_voters_text(health: ClusterHealth, left: Sequence[MemberHealth]) -> str:
-    voters, quorum, certain = health.voter_count, quorum_of(health.voter_count), health.certain_voters(left)
+    voters = health.voter_count
+    quorum = quorum_of(health.voter_count)
+    certain = health.certain_voters(left)
     if certain >= quorum:
         return f"no {quorum} of the {certain} voters that would be left reach each other"
     would_be = "would certainly be" if health.unidentified_non_voters else "would be"

@@ -160,7 +160,8 @@ class RecoveryTimer:
                 self._on_read(timing, operation)
 
     def _on_read(self, timing: _RecoveryMeasurement, read: Operation) -> None:
-        at, answered = timing.recovery.at, read.ok
+        at = timing.recovery.at
+        answered = read.ok
         if answered and at <= read.end < (timing.responded_at or float("inf")):
             # A read waits for its response longer than a poll, which a node that is starting may miss.
             timing.responded_at = timing.record_step(read.end, timing.last_poll_sent_at)
@@ -178,7 +179,12 @@ class RecoveryTimer:
         """Return the step times measured so far for the recovery that began with ``undo``; None once it is complete."""
         key = (undo.node, undo.at)
         return next(
-            (one.with_timings() for one in self._open_recoveries if (one.recovery.node, one.recovery.at) == key), None
+            (
+                timing.with_timings()
+                for timing in self._open_recoveries
+                if (timing.recovery.node, timing.recovery.at) == key
+            ),
+            None,
         )
 
     def tick(self, now: float) -> tuple[NodeRecovery, ...]:
@@ -190,7 +196,8 @@ class RecoveryTimer:
     def _new_results(self, now: float) -> Iterator[NodeRecovery]:
         for timing in self._open_recoveries:
             if not timing.steps_reported and self._step_timing_done(timing, now):
-                timing.steps_reported, timing.recovery = True, timing.with_timings()
+                timing.recovery = timing.with_timings()
+                timing.steps_reported = True
                 timing.attribute_until = timing.recovery.at + (timing.recovery.total_s or 0.0) + ATTRIBUTION_WINDOW_S
                 yield timing.recovery
             if timing.steps_reported and (cost := self._with_impact(timing, now)) is not None:
@@ -209,7 +216,8 @@ class RecoveryTimer:
 
     def _with_impact(self, timing: _RecoveryMeasurement, now: float) -> NodeRecovery | None:
         """Return the recovery with its impact; None while that is unknown."""
-        found, settled = timing.recovery, now - LATE_REPORT_WAIT_S
+        found = timing.recovery
+        settled = now - LATE_REPORT_WAIT_S
         if timing.next_fault_at is not None:
             until = min(timing.next_fault_at, settled)
         elif settled < timing.attribute_until or self._election_continues(timing, now):
@@ -231,7 +239,9 @@ class RecoveryTimer:
 
     def _dip(self, timing: _RecoveryMeasurement, until: float) -> tuple[bool, ThroughputDip | None]:
         """Return (whether throughput is comparable with that before the recovery, the throughput dip or None)."""
-        at, known_from, history = timing.recovery.at, timing.steady_from, self._writes.history
+        at = timing.recovery.at
+        known_from = timing.steady_from
+        history = self._writes.history
         if known_from is None or self._load_since > at:
             return False, None
         rate = rate_before(history, at, known_from)
@@ -292,11 +302,16 @@ def _sliding_sums(counts: list[int], width: int) -> list[int]:
 
 def _largest_shortfall(counts: list[int], expected: float) -> tuple[int, int]:
     """Return the (start, end) indexes of the slice of ``counts`` that falls furthest below ``expected`` per item."""
-    best, found, missing, first = 0.0, (0, 1), 0.0, 0
+    best = 0.0
+    found = (0, 1)
+    missing = 0.0
+    first = 0
     for at, count in enumerate(counts):
         if missing <= 0:
-            missing, first = 0.0, at
+            missing = 0.0
+            first = at
         missing += expected - count
         if missing > best:
-            best, found = missing, (first, at + 1)
+            best = missing
+            found = (first, at + 1)
     return found

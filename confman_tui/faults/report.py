@@ -16,7 +16,8 @@ FAULTS_CHECK_NAME = "faults"
 RECOVERY_CHECK_NAME = "recovery"
 _MIN_LATE_RECOVERY_S = 2.0
 """A node that needs less after the load's end, or after a later undo, has recovered as usual."""
-_MIN_OVERRUN_S, _MAX_OVERRUN_S = 2.0, 10.0
+_MIN_OVERRUN_S = 2.0
+_MAX_OVERRUN_S = 10.0
 """A fault may last half as long again as was asked, within these bounds, before that is a warning."""
 OVERLONG_LABEL = "fault lasted too long"
 NOT_INJECTED_LABEL = "fault not injected"

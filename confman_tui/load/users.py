@@ -173,11 +173,15 @@ class ConfmanUser(FastHttpUser):
         limit_s = inf if shared.balancer is None else shared.balancer.time_left_s(node)
         late_s = schedule.record_start(due, started) if schedule is not None and due is not None else None
         if write is not None:
-            self.write, write.started = write, started
+            self.write = write
+            write.started = started
             if shared.observer is not None:
                 shared.observer.started(started)
-        self.node, self.due, self.late_s = node, due or 0.0, late_s or 0.0
-        start_time, self.begun = time.time(), time.perf_counter()
+        self.node = node
+        self.due = due or 0.0
+        self.late_s = late_s or 0.0
+        start_time = time.time()
+        self.begun = time.perf_counter()
         try:
             failure = self._sender.send(node, prepared, limit_s)
         except BaseException as error:
@@ -203,7 +207,8 @@ class ConfmanUser(FastHttpUser):
         self._back_off(shared.write_route, node)
 
     def _handle_failure(self, failure: RequestFailure, route: Route, started: float) -> None:
-        shared, failed_at = self.shared, now()
+        shared = self.shared
+        failed_at = now()
         if shared.stopping:
             shared.stalls.end_wait(self.number, failed_at)
             return
@@ -220,16 +225,21 @@ class ConfmanUser(FastHttpUser):
 
     def _would_route_to(self, route: Route, node: str) -> bool:
         """Return whether this user's next request could still go to ``node``, given the current targets."""
-        balancer, targets = self.shared.balancer, self.shared.board.current
+        balancer = self.shared.balancer
+        targets = self.shared.board.current
         return balancer.would_use(targets, self.number, node) if balancer else route(targets, self.number) == node
 
     def _report_request_end(
         self, kind: OperationKind, due: float | None, failure: RequestFailure | None, start_time: float
     ) -> None:
         took_s = time.perf_counter() - self.begun
-        shared, sender, write, ended = self.shared, self._sender, self.write, now()
+        shared = self.shared
+        sender = self._sender
+        write = self.write
+        ended = now()
         del shared.in_flight[self.number]
-        self.failure, self.write = failure, None
+        self.failure = failure
+        self.write = None
         if failure is None:
             shared.stalls.on_success(self.number, ended, self.node)
         else:

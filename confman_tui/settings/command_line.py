@@ -175,7 +175,8 @@ def _split_off_locust_words(argv: Sequence[str]) -> tuple[Sequence[str], Sequenc
     """Return (this program's arguments, those for Locust), which follow ``--`` unless the command takes arguments."""
     if "--" not in argv:
         return argv, ()
-    own, rest = argv[: argv.index("--")], argv[argv.index("--") + 1 :]
+    own = argv[: argv.index("--")]
+    rest = argv[argv.index("--") + 1 :]
     try:
         words = _COMMAND_LINE.make_context(PROGRAM, _expand_switch_values(own)[0]).params["words"] or rest
     except click.UsageError:
@@ -187,7 +188,8 @@ def _split_off_locust_words(argv: Sequence[str]) -> tuple[Sequence[str], Sequenc
 
 def _expand_switch_values(argv: Sequence[str]) -> tuple[list[str], list[str]]:
     """Rewrite ``--flag=yes`` as ``--flag``. Return the new arguments and the switches turned off by ``=no``."""
-    words, off = list(argv), list[str]()
+    words = list(argv)
+    off = list[str]()
     end = words.index("--") if "--" in words else len(words)
     for place, word in reversed(list(enumerate(words[:end]))):
         flag, equals, text = word.partition("=")

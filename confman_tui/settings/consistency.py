@@ -90,7 +90,8 @@ def _resolve_format(draft: SettingsDraft) -> None:
     if draft.values["format"] is None and (output := draft.values["output"]) and format_of_file(output) in formats:
         draft.values["format"] = format_of_file(output)
     if draft.given_as_flag("format") and (format := draft.values["format"]) not in formats:
-        allowed, other = ", ".join(formats), REPORT if draft.command == EXPORT else EXPORT
+        allowed = ", ".join(formats)
+        other = REPORT if draft.command == EXPORT else EXPORT
         raise UsageError(f"--format: {draft.command} writes {allowed}; {format} is what {other} writes")
 
 
@@ -118,7 +119,8 @@ def _restrict_to_read_only_scenarios(draft: SettingsDraft) -> None:
 def _resolve_workload(draft: SettingsDraft) -> None:
     """Load ``--workload`` as a scenario. It runs after any ``--scenario`` from the same source (flags, environment or
     file). If their sources differ, only the setting with the higher precedence applies."""
-    source, draft.values["workload_scenario"] = draft.values["workload"], None
+    source = draft.values["workload"]
+    draft.values["workload_scenario"] = None
     if source is None or draft.command not in BY_NAME["workload"].commands:
         return
     custom = load_workload(source)
@@ -133,7 +135,8 @@ def _resolve_locustfiles(draft: SettingsDraft) -> None:
     given = draft.values
     paths = given["locustfiles"] if draft.command in BY_NAME["locustfile"].commands else ()
     own = given["locustfile_scenarios"] = locustfile_scenarios(paths, given["workload_scenario"])
-    rank, rival = draft.rank("locustfile"), max(draft.rank("scenario"), draft.rank("workload"))
+    rank = draft.rank("locustfile")
+    rival = max(draft.rank("scenario"), draft.rank("workload"))
     if own and rank >= rival:
         given["scenario_names"] = (
             *(given["scenario_names"] if rank is rival else ()),
@@ -150,7 +153,8 @@ def _resolve_locustfiles(draft: SettingsDraft) -> None:
 def _apply_capacity_search_defaults(draft: SettingsDraft) -> None:
     if draft.command != CAPACITY:
         return
-    values, names = draft.values, draft.values["scenario_names"]
+    values = draft.values
+    names = draft.values["scenario_names"]
     if len(names) != 1 or names[0].lower() in scenarios.GROUPS:
         draft.refuse_flags(["scenario"], "{flag}: a capacity search takes one scenario or one --workload")
         values["scenario_names"] = (CAPACITY_SCENARIO,)
@@ -281,7 +285,8 @@ def _needs_relay(draft: SettingsDraft) -> bool:
 
 
 def _match_demo_ports_to_node_count(draft: SettingsDraft) -> None:
-    ports, count = draft.values["demo_ports"], draft.values["demo_nodes"]
+    ports = draft.values["demo_ports"]
+    count = draft.values["demo_nodes"]
     if ports is not None and len(ports) in (0, count):
         return
     if ports is None or draft.rank("demo-ports") < draft.rank("demo-nodes"):
@@ -363,7 +368,8 @@ def _split_list_into_first_value_and_series_steps(draft: SettingsDraft, setting_
 
 def _check_bench_flags(draft: SettingsDraft) -> None:
     values = draft.values
-    headless, results_only = values["headless"], values["results_only"]
+    headless = values["headless"]
+    results_only = values["results_only"]
     if draft.given_as_flag("json") and not (headless or results_only):
         raise UsageError("--json needs --headless, --results-only or the command drill or sweep")
     if draft.given_as_flag("report") and not headless:

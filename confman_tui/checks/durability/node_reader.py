@@ -88,7 +88,8 @@ class NodeReader:
 
     async def read(self, key_slice: KeySlice, node: str, keys: Collection[str]) -> None:
         """Read the keys' digests from a node into ``key_slice``; incomplete if stopped or if the node is dropped."""
-        entries, seen = key_slice.namespace_key_count, key_slice.digests_by_node.setdefault(node, {})
+        entries = key_slice.namespace_key_count
+        seen = key_slice.digests_by_node.setdefault(node, {})
         bulk = entries * self._payload <= MAX_LISTING_BYTES and self._payload < BLOB_BYTES
         bulk = bulk and not getattr(self._client, "key_by_key", False)
         with suppress(_ReadAbortedError):
@@ -104,7 +105,8 @@ class NodeReader:
         self, key_slice: KeySlice, node: str, keys: Collection[str], digests: dict[str, int]
     ) -> set[str]:
         """Record the digests of the keys in a node's listing, and return the missing keys. Ends early after a stop."""
-        absent, found = set(keys), 0
+        absent = set(keys)
+        found = 0
         async with aclosing(self._client.each_entry(node, key_slice.namespace)) as entries:
             async for entry in entries:
                 if entry.key not in absent:

@@ -13,9 +13,10 @@ from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 
-BEHIND, HEALED = 1, 2
-"""Bit flags stored in a read-back's `Operation.revision`. BEHIND: its nodes had not caught up. HEALED: the key was
-wrong on a node at first, but correct when read again."""
+BEHIND = 1
+"""A bit flag in a read-back's `Operation.revision`: its nodes had not caught up."""
+HEALED = 2
+"""Another such flag: the key was wrong on a node at first, but correct when read again."""
 
 
 def read_back_operations(

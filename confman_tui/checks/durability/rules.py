@@ -28,9 +28,10 @@ from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification, WriteKind
 
-ERROR_RESPONSE, NO_USABLE_RESPONSE = -1, -2
-"""Stand-ins for the digest of a key whose read keeps failing on a node that serves other keys: with the node's own
-error, or in a way that proves nothing, such as a timeout."""
+ERROR_RESPONSE = -1
+"""Replaces the digest of a key whose read keeps failing with a node's own error, while the node serves other keys."""
+NO_USABLE_RESPONSE = -2
+"""Like `ERROR_RESPONSE`, for reads that fail in a way that proves nothing, such as a timeout."""
 
 
 class KeyState(Enum):

@@ -118,7 +118,8 @@ async def _rewritten_keys(log: OperationLog, namespace: str) -> tuple[dict[str, 
     usually write each key once, so a set of all keys would take hundreds of bytes per key to find nothing. A bitmap of
     the keys' hashes, with 32 bits per write, finds the same keys, and some 3 % of the others by chance."""
     bits = 1 << max(10, (32 * log.read_back_write_count(namespace)).bit_length())
-    bitmap, again = bytearray(bits >> 3), set[str]()
+    bitmap = bytearray(bits >> 3)
+    again = set[str]()
     async for write in iterate_cooperatively(log.writes(namespace)):
         place = hash(write.key) & (bits - 1)
         mask = 1 << (place & 7)
@@ -134,7 +135,7 @@ async def _rewritten_keys(log: OperationLog, namespace: str) -> tuple[dict[str, 
             repeats += 1
             if write.ok:  # a hot key has millions of writes, nearly all replaced by later ones
                 writes[-_RECENT_WRITES:] = [
-                    one for one in writes[-_RECENT_WRITES:] if not one.ok or one.end >= write.start
+                    earlier for earlier in writes[-_RECENT_WRITES:] if not earlier.ok or earlier.end >= write.start
                 ]
             writes.append(write)
     return found, repeats

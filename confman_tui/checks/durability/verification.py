@@ -85,12 +85,11 @@ async def verify(
     With ``has_other_members``, some members have no endpoint, so a key that no node returns may still be readable.
     """
     begun = clock()
-    counts, by_probe = log.outcome_counts(), log.outcome_counts(PROBE_NAMESPACE)[0]
     seeds = log.seeds()
     if mode == "off" or not (log.read_back_write_count() or seeds):
-        note = "not verified (--verify off)" if mode == "off" else "nothing to check: no write was recorded"
-        configured = len(nodes) + len(skipped_nodes)
-        return Verification(*counts, note=note, asked=mode != "off", by_probe=by_probe, nodes=configured)
+        return _unchecked_result(log, len(nodes) + len(skipped_nodes), asked=mode != "off")
+    counts = log.outcome_counts()
+    by_probe = log.outcome_counts(PROBE_NAMESPACE)[0]
     run = _ReadBack(
         NodeReader(client, nodes, payload_bytes, stop or asyncio.Event()),
         tuple(skipped_nodes),
@@ -101,15 +100,22 @@ async def verify(
         log,
         clock,
     )
-    run.counts.violations, run.has_other_members = violations or Violations(), has_other_members
+    run.counts.violations = violations or Violations()
+    run.has_other_members = has_other_members
     chosen = sample_writes(log, sample) if mode == "sample" else None
-    run.total_writes = sum(len(some) for some in chosen.values()) if chosen is not None else log.read_back_write_count()
-    run.total_writes += sum(map(len, seeds.values()))
+    write_count = log.read_back_write_count() if chosen is None else sum(map(len, chosen.values()))
+    run.total_writes = write_count + sum(map(len, seeds.values()))
     await run.check_all(chosen, entries_before, seeds)
     await run.recheck_mismatches()
     if phantoms is not None:
         phantoms |= run.counts.phantoms
     return replace(run.result(counts, clock() - begun), by_probe=by_probe)
+
+
+def _unchecked_result(log: OperationLog, node_count: int, *, asked: bool) -> Verification:
+    note = "nothing to check: no write was recorded" if asked else "not verified (--verify off)"
+    by_probe = log.outcome_counts(PROBE_NAMESPACE)[0]
+    return Verification(*log.outcome_counts(), note=note, asked=asked, by_probe=by_probe, nodes=node_count)
 
 
 class _ReadBack:
@@ -126,10 +132,11 @@ class _ReadBack:
         log: OperationLog,
         clock: Clock,
     ) -> None:
-        self._log, self._clock = log, clock
+        self._log = log
+        self._clock = clock
         self._log_capacity = MAX_SAVED_OPERATIONS - len(log)
         """How many more read-back results fit in the saved history. One extra is logged to mark the truncation."""
-        self.counts = VerificationCounts((*reader.nodes, *(one.node for one in skipped_nodes)))
+        self.counts = VerificationCounts((*reader.nodes, *(skipped.node for skipped in skipped_nodes)))
         self.total_writes = 0
         self.has_other_members = False
         self._example_error = (0, "")
@@ -188,7 +195,8 @@ class _ReadBack:
                 again = self._mismatched.setdefault(
                     key_slice.namespace, KeySlice(key_slice.namespace, key_slice.namespace_key_count)
                 )
-                again.expectations[key], self._first_wrong_nodes[key_slice.namespace, key] = expected, wrong
+                again.expectations[key] = expected
+                self._first_wrong_nodes[key_slice.namespace, key] = wrong
                 for node, digest in observed.items():
                     again.digests_by_node.setdefault(node, {})[key] = digest
                 if key in key_slice.errors:
@@ -201,12 +209,15 @@ class _ReadBack:
 
     async def recheck_mismatches(self) -> None:
         """Reread and count all mismatched keys together, so that a slow node is waited for only once."""
-        mismatched, firsts = self._mismatched, self._first_wrong_nodes
-        self._mismatched, self._first_wrong_nodes = {}, {}
+        mismatched = self._mismatched
+        firsts = self._first_wrong_nodes
+        self._mismatched = {}
+        self._first_wrong_nodes = {}
         late = await self._reread_until_settled(mismatched.values())
         async for (namespace, key), first in iterate_cooperatively(firsts.items()):
             part = mismatched[namespace]
-            expected, observed = part.expectations[key], part.digests_of(key, self._reader.nodes)
+            expected = part.expectations[key]
+            observed = part.digests_of(key, self._reader.nodes)
             wrong = [node for node, digest in observed.items() if expected.violated_by(digest)]
             if not observed or (wrong and late is None):
                 continue
@@ -246,13 +257,17 @@ class _ReadBack:
 
     async def _reread_until_settled(self, mismatched: Collection[KeySlice]) -> dict[str, str] | None:
         """Reread with back-off while a mismatch may resolve. Return each lagging node's reason; None if aborted."""
-        loop, reader, pauses = asyncio.get_running_loop(), self._reader, iter(RETRY_DELAYS_S)
+        loop = asyncio.get_running_loop()
+        reader = self._reader
+        pauses = iter(RETRY_DELAYS_S)
         until = loop.time() + self._reread_s + self._wait_s
         since: dict[str, float] = {}
         diverged = set[str]()
         while not reader.aborted:
             wrong = {node for node in reader.nodes if any(part.mismatched_keys(node) for part in mismatched)}
-            at, late, left = loop.time(), dict[str, str](), dict[str, float]()
+            at = loop.time()
+            late = dict[str, str]()
+            left = dict[str, float]()
             for node in wrong - diverged:
                 if why := self._catch_up_status.why_behind(node):
                     since.pop(node, None)
@@ -293,7 +308,8 @@ class _ReadBack:
     def result(self, outcomes: tuple[int, int, int], seconds: float) -> Verification:
         """Build the result. ``outcomes`` counts (acknowledged, refused, indeterminate) writes; ``seconds``:
         duration."""
-        counts, nodes = self.counts, len(self.counts.configured_nodes)
+        counts = self.counts
+        nodes = len(self.counts.configured_nodes)
         read = nodes - len(self.excluded_nodes) if counts.checked else 0
         found = Verification(
             seconds=seconds, without=self.excluded_nodes, unread=self._unread_writes, nodes_read=read, nodes=nodes
@@ -306,14 +322,17 @@ class _ReadBack:
         return max(0, self.total_writes - self.counts.checked) if self._reader.aborted else 0
 
     def _result_notes(self, result: Verification) -> list[str]:
-        notes, reader = list[str](), self._reader
+        notes = list[str]()
+        reader = self._reader
         checked = self.counts.checked
         names = short_names(self.counts.configured_nodes)
         if result.has_writes and not result.acknowledged:
             notes.append("nothing to check: no write was acknowledged")
         if reader.nodes and self._unread_writes:
             notes.append(f"stopped after {checked:,} of {self.total_writes:,} writes")
-        left_out = [f"{names[one.node]} ({one.why})" for one in result.without if one.node not in reader.unreadable]
+        left_out = [
+            f"{names[unread.node]} ({unread.why})" for unread in result.without if unread.node not in reader.unreadable
+        ]
         if left_out:
             notes.append(f"{'checked without' if checked else 'not read:'} {' and '.join(left_out)}")
         if result.not_caught_up:

@@ -13,11 +13,14 @@ _HISTORY_S = 180.0
 
 def count_by_bin(times: Iterable[float], bins_per_second: int) -> dict[int, int]:
     """Return how many of the times fall into each bin, by its number since the epoch and in order."""
-    counts, first, times = {}, 0, sorted(times)
+    counts = {}
+    first = 0
+    times = sorted(times)
     while first < len(times):
         index = floor(times[first] * bins_per_second)
         end = bisect_right(times, index, first, key=lambda at: floor(at * bins_per_second))
-        counts[index], first = end - first, end
+        counts[index] = end - first
+        first = end
     return counts
 
 
@@ -37,7 +40,8 @@ class AckHistory:
 
     def count_between(self, since: float, until: float) -> int:
         """Count the acknowledgements in [since, until), both rounded to 100 ms."""
-        first, last = round(since * BINS_PER_SECOND), round(until * BINS_PER_SECOND)
+        first = round(since * BINS_PER_SECOND)
+        last = round(until * BINS_PER_SECOND)
         counts = self._counts
         return sum(counts[index] for index in range(first, last))
 

@@ -15,7 +15,8 @@ from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 
-_MAX_FAILURES, _MAX_LEADER_CHANGES = 2000, 256
+_MAX_FAILURES = 2000
+_MAX_LEADER_CHANGES = 256
 _TIMEOUT_SHARE = 0.95
 """A write that fails after this share of its timeout has timed out: timers may fire slightly early."""
 _NEW_LEADER_GRACE_S = 2.0

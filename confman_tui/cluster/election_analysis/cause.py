@@ -235,11 +235,11 @@ def _worst_silence(evidence: ElectionEvidence, node: str) -> _Silence | None:
     ends = max(evidence.campaigned_at, *(poll.answered for poll in evidence.responses.polls))
     return max(
         (
-            one
-            for one in _silences(replies, failed, ends)
-            if one.until > begins and one.since <= evidence.campaigned_at - MIN_SILENCE_BEFORE_CAMPAIGN_S
+            silence
+            for silence in _silences(replies, failed, ends)
+            if silence.until > begins and silence.since <= evidence.campaigned_at - MIN_SILENCE_BEFORE_CAMPAIGN_S
         ),
-        key=lambda one: (one.refused, one.is_node_dead_or_hung, one.seconds),
+        key=lambda silence: (silence.refused, silence.is_node_dead_or_hung, silence.seconds),
         default=None,
     )
 
@@ -271,8 +271,11 @@ def _format_silence(evidence: ElectionEvidence, silence: _Silence) -> str:
 
 
 def _describe_leader_responses(evidence: ElectionEvidence, leader_silence: _Silence) -> str:
-    since, until = evidence.campaigned_at - evidence.look_back_s, evidence.campaigned_at
-    polled = [one for one in evidence.responses.polls if one.node == evidence.old_leader and since <= one.sent < until]
+    since = evidence.campaigned_at - evidence.look_back_s
+    until = evidence.campaigned_at
+    polled = [
+        poll for poll in evidence.responses.polls if poll.node == evidence.old_leader and since <= poll.sent < until
+    ]
     replies = [poll.answered - poll.sent for poll in polled if poll.kind is PollKind.ANSWER]
     polls = f"polls of the {evidence.look_back_s:g} s before"
     if polled and len(replies) == len(polled):

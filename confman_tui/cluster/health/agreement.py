@@ -56,7 +56,8 @@ class MemberListComparison:
         """Describe how the serving ``member`` contradicts ``other``; empty if ``other`` may just be lagging."""
         assert member.poll is not None
         assert other.poll is not None
-        own, others = set(member.listed_voters.raft_ids), set(other.listed_voters.raft_ids)
+        own = set(member.listed_voters.raft_ids)
+        others = set(other.listed_voters.raft_ids)
         if own == others or not member.poll.leader or not member.serves(now, member.leader_reported_since):
             return ""
         if member.poll.leader == other.poll.leader:

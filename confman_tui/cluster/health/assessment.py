@@ -201,7 +201,8 @@ def _with_read_error(evidence: MemberEvidence, text: str, advice: str) -> tuple[
 
 
 def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthFinding]:
-    name, evidence = member.name, member.evidence
+    name = member.name
+    evidence = member.evidence
     if evidence.refuses_polls:
         advice = "That says nothing about the cluster. Check the credentials, or the rate limit for this client."
         yield HealthFinding(

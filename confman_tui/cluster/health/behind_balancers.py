@@ -58,11 +58,17 @@ class BalancedMembers:
     def recent(self, membership: Membership, now: float) -> dict[RaftMember, EndpointReports]:
         """Return the reports of each member that has responded within `RECENT_S`."""
         self._reports_by_raft_id = {
-            key: one for key, one in self._reports_by_raft_id.items() if one.poll and now - one.poll.sent < RECENT_S
+            key: reports
+            for key, reports in self._reports_by_raft_id.items()
+            if reports.poll and now - reports.poll.sent < RECENT_S
         }
         self._served_at_by_id = {key: at for key, at in self._served_at_by_id.items() if now - at < STALE_S}
-        self._scrapes_by_id = {key: one for key, one in self._scrapes_by_id.items() if now - one.at < STALE_S}
-        found = {one: reports for one in membership.members if (reports := self._reports_by_raft_id.get(one.raft_id))}
+        self._scrapes_by_id = {key: scrape for key, scrape in self._scrapes_by_id.items() if now - scrape.at < STALE_S}
+        found = {
+            member: reports
+            for member in membership.members
+            if (reports := self._reports_by_raft_id.get(member.raft_id))
+        }
         for member, reports in found.items():
             scrape = self._scrapes_by_id.get(member.id)
             reports.served_at = self._served_at_by_id.get(member.id, -inf)
@@ -101,7 +107,9 @@ def health_through_balancer(
 ) -> MemberHealth:
     """Return the health of a member without its own endpoint, updated with its responses through a balancer.
     ``commits`` follows the leader's commit index."""
-    poll, vitals, applied = reports.poll, reports.vitals, reports.vitals.applied_index
+    poll = reports.poll
+    vitals = reports.vitals
+    applied = reports.vitals.applied_index
     assert poll is not None
     role = member.role if member.role in (Role.LEADER, Role.LEARNER) else Role.FOLLOWER
     observable = {"responds": True, "serves": role is not Role.LEARNER, "progresses": applied is not None}

@@ -257,7 +257,7 @@ class ClusterHealth:
     @property
     def contradictions(self) -> tuple[HealthFinding, ...]:
         """The findings that members contradict each other. Nothing may be written to such a cluster."""
-        return tuple(one for one in self.findings if one.kind in CONTRADICTIONS)
+        return tuple(finding for finding in self.findings if finding.kind in CONTRADICTIONS)
 
     @property
     def not_checked(self) -> tuple[str, ...]:
@@ -270,7 +270,7 @@ class ClusterHealth:
         voters = [member for member in observed if member.voter and member.works is not False]
         labels = []
         for sign in HEALTH_SIGNALS:
-            if who := [one.name for one in voters if getattr(one.evidence, sign) is None]:
+            if who := [voter.name for voter in voters if getattr(voter.evidence, sign) is None]:
                 labels.append(wording.get(sign, sign) + (f" ({', '.join(who)})" if len(who) < len(voters) else ""))
         labels += [finding.subject for finding in self.findings if finding.kind is Problem.NOT_CHECKED]
         return (*labels, *filter(None, ("cluster size" if self.size_assumed else "", self.data_not_compared)))
@@ -281,8 +281,8 @@ class ClusterHealth:
         if ALL_CHECKS_REFUSED_FINDING in self.findings:
             return True
         return any(
-            one.voter and one.works and (one.evidence.lacks_credentials or one.evidence.reads_elsewhere)
-            for one in self.members
+            member.voter and member.works and (member.evidence.lacks_credentials or member.evidence.reads_elsewhere)
+            for member in self.members
         )
 
     @property
@@ -307,13 +307,13 @@ class ClusterHealth:
     def certain_voters(self, members: Sequence[MemberHealth]) -> int:
         """Return how many of these members vote at least."""
         possible = [member for member in members if member.voter]
-        return max(sum(one.role is Role.LEADER for one in possible), len(possible) - self.unidentified_non_voters)
+        return max(sum(member.role is Role.LEADER for member in possible), len(possible) - self.unidentified_non_voters)
 
     def has_vote(self, member: MemberHealth) -> bool | None:
         """Return whether the member votes; None if the member list leaves that open. A leader always votes."""
         if not member.voter or member.role is Role.LEADER or not (self.unidentified_non_voters or self.size_unknown):
             return member.voter
-        leader_is_only_voter = self.counted_voters == 1 and any(one.role is Role.LEADER for one in self.members)
+        leader_is_only_voter = self.counted_voters == 1 and any(member.role is Role.LEADER for member in self.members)
         return False if leader_is_only_voter else None
 
     def member(self, endpoint: str) -> MemberHealth | None:

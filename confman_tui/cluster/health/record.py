@@ -24,10 +24,12 @@ class SeenFinding:
 def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
     """Return whether this assessment, which lacks the finding, is evidence that the problem is gone."""
     down = {member.name for member in health.members if member.role is Role.DOWN}
-    unobserved = finding.subject in down or all(one.role in (Role.DOWN, Role.UNKNOWN) for one in health.members)
-    unobserved |= any(one.kind is Problem.UNREACHABLE for one in health.findings)
+    unobserved = finding.subject in down or all(member.role in (Role.DOWN, Role.UNKNOWN) for member in health.members)
+    unobserved |= any(other.kind is Problem.UNREACHABLE for other in health.findings)
     kinds = (finding.kind, Problem.NO_QUORUM) if finding.kind is Problem.NO_LEADER else (finding.kind,)
-    return not (unobserved or any(one.kind in kinds and one.subject == finding.subject for one in health.findings))
+    return not (
+        unobserved or any(other.kind in kinds and other.subject == finding.subject for other in health.findings)
+    )
 
 
 class HealthRecord:

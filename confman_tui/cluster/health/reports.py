@@ -67,7 +67,8 @@ class LocalReads:
 
     def add(self, check: MemberCheck) -> None:
         if check.answers:
-            self.answered_at, self.failed_at = check.at, ()
+            self.answered_at = check.at
+            self.failed_at = ()
         elif check.answers is False and check.at not in self.failed_at:
             self.failed_at = (*self.failed_at[-1:], check.at)
 
@@ -166,15 +167,18 @@ class EndpointReports:
             self.commits.add(poll.answered, committed)
 
     def record_scrape(self, scrape: NodeScrape) -> None:
-        self.metrics_hint, self.scraped = scrape.hint, True
+        self.metrics_hint = scrape.hint
+        self.scraped = True
         if (metrics := scrape.health) is None:
             return
-        self.metrics, self.metrics_at = metrics, scrape.at
+        self.metrics = metrics
+        self.metrics_at = scrape.at
         if metrics.commits is not None:
             self.commits.add(scrape.at, metrics.commits)
         if metrics.live_peers is not None:
             self.peer_missing_since |= dict.fromkeys(set(self.live_peers).difference(metrics.live_peers), scrape.at)
-            self.live_peers, self.live_peers_at = metrics.live_peers, scrape.at
+            self.live_peers = metrics.live_peers
+            self.live_peers_at = scrape.at
             self.peers_first_listed_at = min(self.peers_first_listed_at, scrape.at)
 
     @property

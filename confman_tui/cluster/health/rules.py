@@ -57,10 +57,10 @@ def _severity_if_exceeded(value: float | None, limit: Limit) -> Severity | None:
 
 
 def check_certificates(expiries: Sequence[Expiry], now: float) -> Iterator[HealthFinding]:
-    for one in expiries:
-        if one.at - now < EXPIRY_WARNING_S:
+    for expiry in expiries:
+        if expiry.at - now < EXPIRY_WARNING_S:
             yield HealthFinding(
-                Problem.CERTIFICATE_EXPIRY, Severity.WARNING, one.describe(now), "Renew it.", one.certificate
+                Problem.CERTIFICATE_EXPIRY, Severity.WARNING, expiry.describe(now), "Renew it.", expiry.certificate
             )
 
 
@@ -84,7 +84,8 @@ class ExpectedVoters:
             return None
         if membership.identity and self._cluster_identity.isdisjoint(membership.identity):
             self._most = 0  # restored or recreated
-        voters, self._cluster_identity = membership.voter_count, set(membership.identity)
+        voters = membership.voter_count
+        self._cluster_identity = set(membership.identity)
         self._most = max(self._most, voters)
         if voters >= max(self._most, configured):
             return None
@@ -128,7 +129,8 @@ def unobserved_findings(
 ) -> Iterator[HealthFinding]:
     """Yield what could not be checked. ``metrics_hints``: how to get the missing metrics, by endpoint."""
     if unlisted := ", ".join(member.name for member in members if not (member.endpoint or member.evidence.responds)):
-        text, advice = f"not observed: {unlisted}", "Add them to --nodes, or use --discover."
+        text = f"not observed: {unlisted}"
+        advice = "Add them to --nodes, or use --discover."
         yield HealthFinding(Problem.NOT_OBSERVED, Severity.INFO, text, advice)
     if any(member.evidence.lacks_credentials for member in members):
         text = "serving was not checked: the nodes deny the read"

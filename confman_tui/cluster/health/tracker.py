@@ -82,8 +82,10 @@ class HealthTracker:
         self.certificate_expiries: Sequence[Expiry] = ()
         self.advice_on: Callable[[str], str] = lambda reason: ""
         """Returns the system's advice for a node's reason for not being ready."""
-        self._limits, self._expected_voters = limits, rules.ExpectedVoters()
-        self._has_linearizable_checks, self._scrapes_list_peers = checks, links
+        self._limits = limits
+        self._expected_voters = rules.ExpectedVoters()
+        self._has_linearizable_checks = checks
+        self._scrapes_list_peers = links
         self._reports: defaultdict[str, EndpointReports] = defaultdict(EndpointReports)
         self._alarms: tuple[Alarm, ...] = ()
         self._balanced_members = BalancedMembers()
@@ -123,7 +125,8 @@ class HealthTracker:
         """Record the members that an endpoint is connected to: the only evidence about members without an endpoint."""
         with self._lock:
             reports = self._reports[endpoint]
-            reports.live_peers, reports.live_peers_at = member_ids, at
+            reports.live_peers = member_ids
+            reports.live_peers_at = at
 
     def balancers(self, membership: Membership) -> tuple[str, ...]:
         """Return the endpoints that were found to be load balancers, at the start or since."""

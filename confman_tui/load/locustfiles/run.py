@@ -97,7 +97,8 @@ class LocustfileRun(BaseRun):
     def health(self) -> EngineHealth:
         """The run's current state; safe to read from any thread."""
         seconds = [report.counts for report in tuple(self._latest_reports.values())]
-        users, in_flight = sum(second.users for second in seconds), sum(second.in_flight for second in seconds)
+        users = sum(second.users for second in seconds)
+        in_flight = sum(second.in_flight for second in seconds)
         return EngineHealth(self.began is not None, self._stop_requested.is_set(), users, in_flight)
 
     def stop(self, within_s: float | None = None) -> None:
@@ -123,7 +124,8 @@ class LocustfileRun(BaseRun):
             worker.send(message)
 
     def close(self) -> None:
-        workers, self._workers = self._workers, []
+        workers = self._workers
+        self._workers = []
         for worker in workers:
             worker.close()
 

@@ -99,7 +99,8 @@ def t_quantile(dof: float, confidence: float = CONFIDENCE) -> float:
     """Return the two-sided critical t, to 1e-9. Raises ValueError unless ``dof`` ≥ 1 and 0 < ``confidence`` < 1."""
     if dof < 1 or not 0 < confidence < 1:
         raise ValueError("at least one degree of freedom, and a probability between 0 and 1")
-    low, high = 0.0, 1.0
+    low = 0.0
+    high = 1.0
     while t_central_probability(high, dof) < confidence:
         high *= 2
     while high - low > 1e-9 * max(1.0, high):

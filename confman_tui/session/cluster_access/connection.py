@@ -108,41 +108,20 @@ class ClusterConnection:
         host = parse_node(settings.host)
         self.first_endpoint = host if host in nodes else nodes[0]
         """The endpoint that gets the first user: ``--host`` if it is a node, else the first node."""
-        timeout_s = self.request_timeout_s
-        options = TlsOptions.of(settings)
-        self.insecure = options.insecure and needs_tls(nodes)
+        tls = TlsOptions.of(settings)
+        self.insecure = tls.insecure and needs_tls(nodes)
         # --consistency applies only to the measured reads.
         access = replace(found.access, consistency="")
         written = WrittenKeys() if self.system.facts.is_plugin else None
         make_client = partial(KeyByKeyClient, written) if written else partial(ClusterClient)
-        new_client = partial(make_client, self.api_key, nodes=nodes, tls=context_for(nodes, options), access=access)
-        self.client = new_client(timeout_s=max(CONTROL_TIMEOUT_S, timeout_s))
-        self.data_client = new_client(timeout_s=max(DATA_TIMEOUT_S, timeout_s))
+        new_client = partial(make_client, self.api_key, nodes=nodes, tls=context_for(nodes, tls), access=access)
+        self.client = new_client(timeout_s=max(CONTROL_TIMEOUT_S, self.request_timeout_s))
+        self.data_client = new_client(timeout_s=max(DATA_TIMEOUT_S, self.request_timeout_s))
         """The client for seeding, removal and hashing, with a longer timeout than `client`."""
-        polling = ObserverOptions(
-            nodes,
-            self.api_key,
-            MonitoringIntervals(settings.poll_s, settings.poll_alert_s, settings.probe_s, settings.poll_timeout_s),
-            probe_timeout_s=min(max(PROBE_TIMEOUT_S, settings.request_timeout_s or 0.0), MAX_PROBE_TIMEOUT_S),
-            tls=options,
-            registers=request_rates_for_registers(settings),
-            metrics=not settings.no_metrics,
-            access=found.access,
-            membership=found.membership,
-            discover=settings.discover,
-        )
-        self.monitor = Monitor(polling, emit, self.on_view, clock, self.start_child)
-        self._expiry_reader = ExpiryReader(self.monitor, options, clock)
-        if demo is not None and settings.sets_raft_timing:
-            longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)
-            self.monitor.facts = replace(self.monitor.facts, longest_election_timeout_s=longest_s)
+        self.monitor = self._make_monitor(tls)
+        self._expiry_reader = ExpiryReader(self.monitor, tls, clock)
         if written is not None:
-            self.monitor.recorder.max_logged_refusals = MAX_REFUSED_WRITES_READ_BACK
-            self.monitor.recorder.on_writes, written.flush = (
-                written.add_all,
-                partial(self.monitor.recorder.settle, wait=True),
-            )
-            self.monitor.register_listeners.append(lambda operation: written.add_all([operation]))
+            self._track_written_keys(written)
         for client in (self.client, self.data_client):
             client.set_aliases(self.monitor.view_machine.names.aliases)
         self.generator_monitor = GeneratorMonitor(
@@ -157,6 +136,34 @@ class ClusterConnection:
             settings, self.data_client, self.monitor, emit, stop, clock, exiting
         )
         self.dataset.permanent_space.matters = demo is None
+
+    def _make_monitor(self, tls: TlsOptions) -> Monitor:
+        settings = self._settings
+        options = ObserverOptions(
+            self.found.nodes,
+            self.api_key,
+            MonitoringIntervals(settings.poll_s, settings.poll_alert_s, settings.probe_s, settings.poll_timeout_s),
+            probe_timeout_s=min(max(PROBE_TIMEOUT_S, settings.request_timeout_s or 0.0), MAX_PROBE_TIMEOUT_S),
+            tls=tls,
+            registers=request_rates_for_registers(settings),
+            metrics=not settings.no_metrics,
+            access=self.found.access,
+            membership=self.found.membership,
+            discover=settings.discover,
+        )
+        monitor = Monitor(options, self._emit, self.on_view, self._clock, self.start_child)
+        if self.demo is not None and settings.sets_raft_timing:
+            longest_s = max(monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)
+            monitor.facts = replace(monitor.facts, longest_election_timeout_s=longest_s)
+        return monitor
+
+    def _track_written_keys(self, written: WrittenKeys) -> None:
+        """Tell ``written`` of every write, for a plug-in whose keys are read back and deleted one by one."""
+        recorder = self.monitor.recorder
+        recorder.max_logged_refusals = MAX_REFUSED_WRITES_READ_BACK
+        recorder.on_writes = written.add_all
+        written.flush = partial(recorder.settle, wait=True)
+        self.monitor.register_listeners.append(lambda operation: written.add_all([operation]))
 
     @property
     def nodes(self) -> tuple[str, ...]:
@@ -181,7 +188,8 @@ class ClusterConnection:
         return api_key_for(self.system, self._settings)
 
     def make_cpu_meter(self) -> CpuMeter:
-        demo, engine = self.demo, self._engine
+        demo = self.demo
+        engine = self._engine
         return CpuMeter(
             self.nodes,
             demo_pids=(lambda: demo.pids) if demo is not None else None,
@@ -197,7 +205,9 @@ class ClusterConnection:
         return (*serving[first:], *serving[:first])
 
     def _fault_injector(self) -> FaultInjector:
-        monitor, clock, demo = self.monitor, self._clock, self.demo
+        monitor = self.monitor
+        clock = self._clock
+        demo = self.demo
         means = FaultInjectionMethods.from_settings(vars(self._settings), demo=demo is not None)
         limits = FaultTimeLimits(
             self._settings.wait_s,
@@ -223,7 +233,8 @@ class ClusterConnection:
     def on_view(self, view: ClusterView) -> None:
         """React to a new view of the cluster: redirect the load, and check the quota."""
         self._pause_probe_while_full()
-        nodes, aliases = self._nodes_in_assignment_order, self.monitor.view_machine.names.aliases
+        nodes = self._nodes_in_assignment_order
+        aliases = self.monitor.view_machine.names.aliases
         balancers = self.monitor.health.tracker.balancers(view.membership)
         if balancers and not isinstance(self.system, NamesResponder):
             balancers = ()  # no request could be attributed to a member
@@ -285,7 +296,8 @@ class ClusterConnection:
     async def _refuse_wrong_endpoints(self) -> None:
         """Raise ClusterError for a wrong system or rejected credentials. Commands that only monitor get a warning about
         a wrong system instead, as long as one endpoint responds."""
-        view, now = self.monitor.view, self._clock()
+        view = self.monitor.view
+        now = self._clock()
         try:
             if self.demo is None and not self.found.assumed:
                 foreign = [node.node for node in view.nodes if node.state is NodeState.NOT_CONFMAN]
@@ -303,8 +315,11 @@ class ClusterConnection:
     async def wait_for_leader(self, phase: Phase = Phase.WAITING) -> str | None:
         """Return the write endpoint, waiting up to ``--wait`` with progress in ``phase``; None after a stop. Raises
         ClusterError on timeout, and in `Phase.FINDING` for a wrong system or certificate."""
-        monitor, wait_s, stop = self.monitor, self._settings.wait_s, self._stop
-        began, announced = self._clock(), phase is not Phase.WAITING
+        monitor = self.monitor
+        wait_s = self._settings.wait_s
+        stop = self._stop
+        began = self._clock()
+        announced = phase is not Phase.WAITING
         while monitor.view.write_endpoint is None and not stop.is_set():
             if phase is Phase.FINDING:
                 # a node whose first response was late or missing may turn out to be another system
@@ -365,14 +380,16 @@ class ClusterConnection:
         return {**summary, "insecure": True} if self.insecure else summary
 
     def _possible_faults(self) -> tuple[FaultKind, ...]:
-        means, near = self.incidents.injector.fault_methods, all(map(is_loopback, self.nodes))
+        means = self.incidents.injector.fault_methods
+        near = all(map(is_loopback, self.nodes))
         return tuple(
             kind for kind in ALL_FAULTS if not means.why_unsupported(kind) and (near or kind in means.commands)
         )
 
     def configuration_event(self, settings: Settings) -> ConfigurationChanged:
         """Build the event that tells the TUI or headless output about this cluster and the next runs' settings."""
-        tier, ours = self.dataset.tier, self.demo is not None
+        tier = self.dataset.tier
+        ours = self.demo is not None
         return ConfigurationChanged(
             **settings.next_runs(),
             tier=tier.name,

@@ -12,7 +12,8 @@ from confman_tui.core.text.log_lines import LOG_FILE, printable
 
 _MAX_LOG_BYTES = 4 * 1024 * 1024
 """Servers log their configuration when they start."""
-_CHARS_BEFORE, _CHARS_AFTER = 120, 80
+_CHARS_BEFORE = 120
+_CHARS_AFTER = 80
 
 
 def line_that_names(variable: str, node_folders: Iterable[Path]) -> str:

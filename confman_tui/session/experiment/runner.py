@@ -70,7 +70,8 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         self._make_demo = make_demo
         self._report = report
         self._chance = chance or Random()
-        self._pair, self._side = 1, SIDES[0]
+        self._pair = 1
+        self._side = SIDES[0]
         self._activity = ""
         self._scenario: ScenarioStarted | None = None
         self._sample_began = now()
@@ -121,8 +122,11 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
 
     async def _take_sample(self, folder: ExperimentFolder) -> bool:
         """Take the present sample and add it to the experiment. Return False if it was disturbed."""
-        self._sample_began, self._activity, self._scenario = now(), "starting", None
-        settings, name = self._plan.sides[self._side].settings, f"{self._side}{self._pair}"
+        self._sample_began = now()
+        self._activity = "starting"
+        self._scenario = None
+        settings = self._plan.sides[self._side].settings
+        name = f"{self._side}{self._pair}"
         taker = SampleTaker(self._plan.experiment, settings, self._on_event, self._make_demo, folder.path / name)
         self._session = taker.session
         taker.session.saver.run_fields = {"parent": folder.id, "sample": name}
@@ -132,7 +136,8 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
                 await taker.take()
         finally:
             self._session = None
-        pause, was_stopped = watch.pause, self._is_over
+        pause = watch.pause
+        was_stopped = self._is_over
         is_valid = not self._has_changed(self._side) and pause is None
         reasons = taker.reasons(is_valid=is_valid)
         if is_valid and not was_stopped:
@@ -167,7 +172,8 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         return ()
 
     def _add_sample(self, taker: SampleTaker, reasons: tuple[ExitReason, ...], name: str, *, is_valid: bool) -> None:
-        experiment, measurements = self.result.experiment, taker.measurements(is_valid=is_valid)
+        experiment = self.result.experiment
+        measurements = taker.measurements(is_valid=is_valid)
         if not (measurements or reasons):
             return
         sample = ExperimentSample(
@@ -238,8 +244,10 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         self._report_progress()
 
     def _load_text(self, scenario: ScenarioStarted, event: SampleRecorded) -> str:
-        sample, warmup_s = event.sample, scenario.warmup_s
-        since, speed = sample.end - scenario.at, f"{rate(sample.ok / max(sample.end - sample.start, 1e-3))} req/s"
+        sample = event.sample
+        warmup_s = scenario.warmup_s
+        since = sample.end - scenario.at
+        speed = f"{rate(sample.ok / max(sample.end - sample.start, 1e-3))} req/s"
         if sample.warmup:
             return f"warming up, {min(since, warmup_s):.0f} of {warmup_s:g} s: {speed}"
         if scenario.duration_s is None:
@@ -251,9 +259,7 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
     def _report_progress(self, notice: str = "") -> None:
         times = self._sample_times or [self._plan.estimated_sample_s]
         done = sum(sample.finished for sample in self.result.experiment.samples)
-        sample_s, samples_left = (
-            sum(times) / len(times),
-            0 if self._is_over else 2 * self._plan.experiment.planned_pairs - done,
-        )
+        sample_s = sum(times) / len(times)
+        samples_left = 0 if self._is_over else 2 * self._plan.experiment.planned_pairs - done
         left_s = max(0.0, samples_left * sample_s - min(sample_s, now() - self._sample_began))
         self._report(ExperimentProgress(self.result, self._pair, self._side, self._activity, left_s, notice))

@@ -56,7 +56,9 @@ RECOVERY_IMPACT_WAIT_S = 10.0
 """The minimum time to wait, after a node has recovered, for the measurement of the effect on clients."""
 ROLLING_RESTART_DOWN_S = 2.0
 """How long a rolling restart leaves a member down, to see that the others accept writes without it."""
-_GRAPH_BEFORE_FAULT_S, _GRAPH_AFTER_RECOVERY_S, _MAX_GRAPH_S = 2.0, 2.0, 30.0
+_GRAPH_BEFORE_FAULT_S = 2.0
+_GRAPH_AFTER_RECOVERY_S = 2.0
+_MAX_GRAPH_S = 30.0
 """The time range of a round's throughput graph."""
 
 
@@ -146,13 +148,13 @@ class _RoundRunner:
             else:
                 resumed = cycle.effect_at is not None and await self._wait_for_writes_to_resume(cycle)
         finally:
-            for one in cycles:
-                if not self._plan.power_cut or one.undo is None:
-                    await self._undo(one)
+            for injected in cycles:
+                if not self._plan.power_cut or injected.undo is None:
+                    await self._undo(injected)
         back = await self._wait_for_recovery(cycle)
-        await self._wait_for(lambda: not any(one.recovering for one in others), 2 * cycle.limits.recovery_s)
+        await self._wait_for(lambda: not any(other.recovering for other in others), 2 * cycle.limits.recovery_s)
         harmful = cycle.leaderless_s is not None or (bool(self._plan.members) and not resumed)
-        self.halted = harmful or any(one.recovered_at is None for one in cycles)
+        self.halted = harmful or any(injected.recovered_at is None for injected in cycles)
         still_down = await self._why_writes_are_down_again() if resumed else ""
         stall = await self._host.stall_since(cycle.fault.at, wait=not self.halted)
         await self._wait_for(lambda: not self._host.writes.has_undecided_gap(cycle.fault.at), _HANGING_WRITES_WAIT_S)
@@ -164,7 +166,8 @@ class _RoundRunner:
     async def _inject_when_steady(self) -> list[FaultCycle]:
         """Request the round's faults as soon as the cluster is steady; the leader's is first. Raises
         FaultRefusedError."""
-        host, plan = self._host, self._plan
+        host = self._host
+        plan = self._plan
         began = host.now()
         while not host.stopping:
             if not self._why_not_ready_to_inject():
@@ -173,7 +176,7 @@ class _RoundRunner:
             if not (why := self._why_not_ready_to_inject()) and not host.stopping:
                 self.halted = True  # if it is refused in a steady state, it always will be
                 if plan.power_cut:
-                    return sorted(host.tracker.cut_power(plan.kind, DRILL_NAME), key=lambda one: not one.was_leader)
+                    return sorted(host.tracker.cut_power(plan.kind, DRILL_NAME), key=lambda cycle: not cycle.was_leader)
                 time_limit = FaultDuration(MAX_HOLD_UP_S, is_renewed=True)
                 host.tracker.inject(plan.kind, self._next_target_node(), DRILL_NAME, time_limit=time_limit)
                 return self._log.cycles[-1:]
@@ -225,7 +228,8 @@ class _RoundRunner:
     async def _wait_for_writes_to_resume(self, cycle: FaultCycle) -> bool:
         """Wait until the cluster accepts writes without the faulted node. Returns False if it does not, or if a leader
         with impaired links stays the leader."""
-        host, plan = self._host, self._plan
+        host = self._host
+        plan = self._plan
 
         def election_has(step: str) -> bool:
             return getattr(host.election_of(cycle.fault), step, None) is not None
@@ -259,7 +263,9 @@ class _RoundRunner:
     async def _why_writes_are_down_again(self) -> str:
         """Wait for one more acknowledged write, so that an outage that has begun again ends within the round. Return
         an empty text if there is none or it ends."""
-        host, limit_s, since = self._host, self._plan.recovery_limit_s, self._host.now()
+        host = self._host
+        limit_s = self._plan.recovery_limit_s
+        since = self._host.now()
         if await self._wait_for(lambda: (host.writes.last_processed_ack or 0.0) > since, limit_s):
             return ""
         if host.stopping:
@@ -282,7 +288,8 @@ class _RoundRunner:
 
     async def _wait_for_recovery(self, cycle: FaultCycle) -> NodeRecovery | None:
         """Wait until the node has caught up and votes (or is overdue), then until the client impact is measured."""
-        host, limit_s = self._host, cycle.limits.recovery_s
+        host = self._host
+        limit_s = cycle.limits.recovery_s
         if (
             not await self._wait_for(lambda: not cycle.open or cycle.ended_at is not None, limit_s)
             and not host.stopping

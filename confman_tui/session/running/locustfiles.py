@@ -72,7 +72,8 @@ async def with_locustfile_loaded(session: Session, plan: RunPlan, *, is_step: bo
 
 def _announce_overrides(session: Session, file: LocustfileLoaded) -> None:
     """Say, once in a session, which of the user's values have no effect."""
-    texts, given = [], _given_notices.setdefault(session, set())
+    texts = []
+    given = _given_notices.setdefault(session, set())
     if file.overridden:
         texts.append(
             f"overrode Locust's {', '.join(file.overridden)}: confman-tui sets users, spawn rate, duration, host, "
@@ -98,10 +99,19 @@ def finding_on_locustfile(run: ScenarioRun, outcome: RunOutcome) -> Finding:
 
 def thresholds_cover_failures(thresholds: Iterable[Threshold], outcome: RunOutcome) -> bool:
     """Return whether there are thresholds on failures, and they select every request name or kind that failed."""
-    selections = [one.definition.selection for one in thresholds if one.definition.family is MetricFamily.FAILURES]
+    selections = [
+        threshold.definition.selection
+        for threshold in thresholds
+        if threshold.definition.family is MetricFamily.FAILURES
+    ]
     kinds = {kind for selection in selections for kind in operation_kinds_of(selection)}
     failed_names = {name: name for name, row in outcome.named.items() if row.failures}
-    names = {name for one in selections if isinstance(one, NamedRequests) for name in one.matching_rows(failed_names)}
+    names = {
+        name
+        for selection in selections
+        if isinstance(selection, NamedRequests)
+        for name in selection.matching_rows(failed_names)
+    }
     by_kind = all(kind in kinds for kind, row in outcome.operations.items() if row.failures)
     return bool(selections) and (by_kind or names == failed_names.keys())
 

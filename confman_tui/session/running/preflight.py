@@ -47,7 +47,8 @@ async def preflight(
     """Check the planned runs (one plan per repeat) and raise the open-file limit. Raises UsageError for an unsafe or
     impossible run. ``fault`` is a drill's kind of fault; ``scheduled`` is whether ``--faults`` applies. A sweep seeds
     ``extra_keys`` besides the tier's, and a search may go on to any number of runs up to the ``heaviest``."""
-    settings, cluster = session.settings, session.cluster
+    settings = session.settings
+    cluster = session.cluster
     await session.require_consistent_members()
     warnings: dict[str, None] = {}
     schedules: list[Schedule] = []
@@ -74,7 +75,8 @@ async def preflight(
         writing = [plan for plan in plans if not plan.workload.read_only]
         await _check_quota(session, writing)
         sizes = {
-            (max(one.workload.size_weights(one.payload_bytes)), OperationKind.CAS in one.workload.mix) for one in plans
+            (max(plan.workload.size_weights(plan.payload_bytes)), OperationKind.CAS in plan.workload.mix)
+            for plan in plans
         }
         for size, cas in sorted(sizes):
             await check_value_size(cluster.client, cluster.monitor.view.write_endpoint, size, cas=cas)
@@ -87,7 +89,8 @@ async def preflight(
 def _unconfirmed_commands_error(session: Session, schedules: Sequence[Schedule]) -> UsageError:
     """Return an error that lists each run's fault commands, for the user to confirm. A role such as ``leader`` is
     resolved to a node only for the first step, because another node may have that role later."""
-    injector, seed = session.cluster.incidents.injector, session.settings.seed
+    injector = session.cluster.incidents.injector
+    seed = session.settings.seed
     lines: list[str] = []
 
     def commands_of(step: FaultStep, kind: FaultKind) -> list[str]:
@@ -141,8 +144,11 @@ async def _check_quota(session: Session, plans: Sequence[RunPlan]) -> None:
 def _check_permanent_space(session: Session, plans: Sequence[RunPlan], extra_keys: int) -> None:
     """Warn of the disk space that no cleanup frees. Raises UnconfirmedVolumeError if it is too much."""
     dataset = session.cluster.dataset
-    space, tier_keys, usual = dataset.permanent_space, dataset.tier.key_count, {dataset.default_value_bytes: 1.0}
-    seeded, written = space.bytes_of_values(extra_keys, usual), 0
+    space = dataset.permanent_space
+    tier_keys = dataset.tier.key_count
+    usual = {dataset.default_value_bytes: 1.0}
+    seeded = space.bytes_of_values(extra_keys, usual)
+    written = 0
     for plan in plans:
         reseeds = bool(session.settings.payload_steps) and plan.write_share < 1
         keys = plan.workload.seeded_key_count + (tier_keys if reseeds else 0)

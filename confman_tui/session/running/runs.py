@@ -30,7 +30,8 @@ from confman_tui.session.running.locustfiles import (
 )
 from confman_tui.session.running.seeded_keys import value_check_mode
 from confman_tui.session.running.warmup import after_separate_warmup, recount_keys_after_warmup, with_warmup_keys_seeded
-from confman_tui.session.saving.run_recorder import MAX_STOP_DELAY_S, ScenarioRun
+from confman_tui.session.saving.quota_guard import MAX_STOP_DELAY_S
+from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.schedule import Schedule

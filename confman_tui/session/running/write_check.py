@@ -134,7 +134,9 @@ def _copies_note(reader: ReplicaReader) -> str:
 
 async def _wait_for_all_caught_up(session: Session, status: _CatchUpStatus, phase_text: str) -> tuple[UnreadNode, ...]:
     """Wait up to ``--wait`` for the lagging nodes that are expected to catch up; return the unreadable nodes."""
-    monitor, stop, announced = session.cluster.monitor, session.stop_verifying, ""
+    monitor = session.cluster.monitor
+    stop = session.stop_verifying
+    announced = ""
 
     def over(view: ClusterView) -> bool:
         nonlocal announced

@@ -11,7 +11,6 @@ from typing import Any
 from confman_tui.checks.failed_requests import FailedRequests, election_periods, unexplained_failures
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import Basis, NodeAvailability, ReadAvailability
-from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.clock import Clock
@@ -25,7 +24,7 @@ from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult
+from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult, Trend
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.results.shown_names import display_names
 from confman_tui.results.statistics.repeats import repeated
@@ -50,10 +49,12 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.monitors.streams import StreamMonitor
 from confman_tui.session.monitors.threshold_monitor import ThresholdMonitor
+from confman_tui.session.saving.quota_guard import QuotaGuard
 from confman_tui.session.saving.run_failures import RunFailures
 from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.session.saving.run_files import RunFiles
 from confman_tui.session.saving.run_nodes import RunNodes, written_bytes_of
+from confman_tui.session.saving.timeline_row import NextTimelineRow
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.settings.faults.schedule import Schedule, format_schedule
@@ -61,14 +62,11 @@ from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS, USED_P
 from confman_tui.settings.scenarios import Routing, Target, name_with_users
 from confman_tui.settings.values import MAX_RATE, MIN_RATE
 from confman_tui.settings.workload import OperationKind
-from confman_tui.storage.files.timeline_csv import downtime_mark, election_mark
+from confman_tui.storage.files.timeline_csv import election_mark
 from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.storage.runs.writer import ResultWriter
 from confman_tui.wording.verdicts import run_note
 from confman_tui.workloads.data.space import QuotaSpace
-
-MAX_STOP_DELAY_S = 3.0
-"""How long writes may go on after a sample shows that the run must stop because the storage quota is nearly full."""
 
 
 class ScenarioRun:
@@ -107,10 +105,9 @@ class ScenarioRun:
         self.timeline = RunTimeline()
         self.findings: list[Finding] = []
         self.availability = ReadAvailability(cluster.monitor.view.readable, plan.request_timeout_s, settings.poll_s)
-        self.is_series_step, self.is_trial = bool(stem), is_trial
-        # the number of users of an open loop follows from its rate, so it is not part of the name
-        named = bool(stem) or plan.rate is not None
-        self.name = plan.scenario if named else name_with_users(plan.scenario, plan.users)
+        self.is_series_step = bool(stem)
+        self.is_trial = is_trial
+        self.name = plan.scenario if self.is_series_step else _name_of_run(plan)
         self.stem = stem or self.name
         self.faults = RunFaults(cluster.incidents.injector, schedule)
         self.nodes = RunNodes(clock())
@@ -125,17 +122,15 @@ class ScenarioRun:
         self._clock = clock
         self.post_sample = threadsafe(self.record_sample)
         """Hands a second's sample to the session's loop. Called on the engine's thread; returns at once."""
-        self._pending_timeline_notes: list[str] = []
-        self._in_write_downtime = False
+        self._next_row = NextTimelineRow(cluster.monitor, clock())
         self._write_errors: list[str] = []
         self._report_finding = report_finding
         self._generator_bound_rule = GeneratorBoundDetector(plan, usable_cores())
         self._generator_use = GeneratorUseTotals()
         self._trend = TrendDetector()
         self._monitoring_overhead: MonitoringLoad | None = None
-        self._began = clock()
-        self._last_scrape_end_by_node: dict[str, float] = {}
-        self._quota_before_run, self._successful_writes, self._quota_stop_reason = free_quota or QuotaSpace(), 0, ""
+        self._quota_guard = QuotaGuard(free_quota or QuotaSpace(), plan.value_bytes)
+        self._quota_stop_reason = ""
         self.failures = RunFailures(plan)
         self.thresholds = tuple(thresholds)
         self._open_election_origin: float | None = None
@@ -157,15 +152,15 @@ class ScenarioRun:
         match event:
             case FaultCaused(fault):
                 self.record_load_start()
-                self._pending_timeline_notes.append(fault_text(fault))
+                self._next_row.notes.append(fault_text(fault))
             case ElectionMeasured(election) if len(self.timeline.elections) > elections:
-                self._pending_timeline_notes.append(election_mark(election))
+                self._next_row.notes.append(election_mark(election))
             case ElectionAdvanced(election):
                 self._open_election_origin = election.origin
             case NodesSampled():
                 self.nodes.record(event)
             case WritesAcknowledged(open_window=window) if window is not None:
-                self._in_write_downtime = True
+                self._next_row.has_downtime = True
 
     def record_load_start(self) -> None:
         """Store the time at which the first users started, once the engine knows it."""
@@ -181,7 +176,8 @@ class ScenarioRun:
 
     def _read_availability_by_node(self, outcome: RunOutcome, *, from_read_check: bool) -> tuple[NodeAvailability, ...]:
         failed = {held.node: held.reads_failed for held in outcome.by_node}
-        basis, span = Basis.READS if from_read_check else Basis.POLLS, (outcome.started, outcome.ended)
+        basis = Basis.READS if from_read_check else Basis.POLLS
+        span = (outcome.started, outcome.ended)
         found = self.availability.between(*span, basis, self.timeline.unobserved(*span))
         return tuple(replace(node, reads_failed=failed.get(node.node, 0)) for node in found)
 
@@ -199,7 +195,7 @@ class ScenarioRun:
         self._engine.set_rate(rate)
         self._rate = rate
         self._rate_changes.append((at, rate))
-        self._pending_timeline_notes.append(rate_change_text(rate))
+        self._next_row.notes.append(rate_change_text(rate))
         self._emit(RateChanged(self.plan.scenario, at, rate, before))
         return True
 
@@ -228,12 +224,7 @@ class ScenarioRun:
         return unexplained_failures(self.failures.of_cluster, [*self.faults.periods(), *elections])
 
     def _stop_before_quota_is_full(self, sample: SecondSample) -> None:
-        self._successful_writes += sample.writes_ok
-        soon, size = MAX_STOP_DELAY_S * sample.writes_ok, self.plan.value_bytes
-        # the polled size includes what other clients write
-        fits = self._quota_before_run.fits(
-            self._successful_writes + soon, size
-        ) and self._cluster.dataset.estimated_free_quota.fits(soon, size)
+        fits = self._quota_guard.add_second(sample.writes_ok, self._cluster.dataset.estimated_free_quota)
         if not (self._quota_stop_reason or self.outcome or fits):
             self._quota_stop_reason = "its writes were about to use up the cluster's quota"
             self._emit(NoticeGiven(Level.WARNING, f"{self.name} is stopped: {self._quota_stop_reason}", self._clock()))
@@ -253,32 +244,16 @@ class ScenarioRun:
             return
         bound = self._generator_bound_rule.ongoing
         assert bound is not None
-        self._pending_timeline_notes.append(generator_bound_text(bound))
+        self._next_row.notes.append(generator_bound_text(bound))
         if first:
             self._emit(GeneratorLimitReached(self.plan.scenario, self._clock(), bound))
 
     def _write_timeline_row(self, sample: SecondSample, view: ClusterView, cpu_sample: GeneratorSample | None) -> None:
-        closed = [window for window in self.timeline.windows if window.end is not None and window.end >= sample.start]
-        marks = [
-            *self._pending_timeline_notes,
-            *(downtime_mark(window) for window in closed if window.end and window.end < sample.end),
-        ]
-        without = self._in_write_downtime or any(window.start < sample.end for window in closed)
-        self._pending_timeline_notes.clear()
-        self._in_write_downtime = self._monitor.ongoing_downtime is not None
+        marks, had_downtime = self._next_row.take_marks(sample, self.timeline.windows)
         if self._files is not None:
-            self._files.timeline.append_row(
-                sample, view, marks, without, cpu_sample, self._scrapes_since_last_row(), self.nodes.latest
-            )
+            scrapes = self._next_row.take_scrapes()
+            self._files.timeline.append_row(sample, view, marks, had_downtime, cpu_sample, scrapes, self.nodes.latest)
             self._files.report_write_errors()
-
-    def _scrapes_since_last_row(self) -> dict[str, NodeActivity]:
-        metrics, new = self._monitor.metrics, dict[str, NodeActivity]()
-        for node in self._monitor.nodes:
-            activity = metrics.activity_in_run(node, self._last_scrape_end_by_node.get(node, self._began))
-            if activity is not None:
-                new[node], self._last_scrape_end_by_node[node] = activity, activity.until
-        return new
 
     def report_write_error(self, message: str) -> None:
         """Report the error message of a failed file write, unless it is empty or was already reported."""
@@ -292,7 +267,8 @@ class ScenarioRun:
     def recording(self) -> Iterator[RunPlan]:
         """Record samples within this context, and yield the plan with ``csv_prefix`` set for Locust's CSV files. The
         caller sets `outcome` inside; the files get their final names at the end. File errors don't stop the run."""
-        names, at = (self.name, self.stem), self._clock()
+        names = (self.name, self.stem)
+        at = self._clock()
         files = self._files = RunFiles(
             self.plan, self.settings, self.folder, names, self._monitor.nodes, at, self.report_write_error
         )
@@ -334,10 +310,7 @@ class ScenarioRun:
         if planned_stop and not aborted:
             outcome = replace(outcome, stopped_early=False)
         began = outcome.started - self.plan.warmup_s
-        puts = None if self.plan.workload.locustfile else outcome.operations.get(OperationKind.PUT)
-        is_disturbed = self.faults.cycles or any(outage.lasting for outage in self.outages)
-        trend = None if is_disturbed else self._trend.trend(self.entries_before, puts.ok if puts else 0)
-        written_bytes = self.plan.payload_bytes if outcome.writes_ok else 0
+        trend = self._trend_unless_disturbed(outcome)
         saved = saved_parameters_of(self.plan)
         result = ScenarioResult(
             **{name: saved[name] for name in USED_PARAMETERS},
@@ -368,22 +341,37 @@ class ScenarioRun:
             note=run_note(outcome, aborted, trend),
             faults=self.faults.as_results(began),
             fault_schedule=format_schedule(self.faults.schedule),
-            node_metrics=self._node_metrics(outcome),
-            node_resources=self.nodes.totals.between(outcome.started, outcome.ended),
             written_bytes=written_bytes_of(self.plan, outcome),
-            fsync=self._cluster.fsync,
-            protocol=self.plan.access.protocol,
-            remarks=self._cluster.system.facts.remarks_on(written_bytes, self.plan.access.protocol),
             strict=self.settings.strict,
             is_trial=self.is_trial,
             trend=trend,
-            node_names=display_names(self._monitor.nodes, self._monitor.health.current),
             longest_failure_s=self.failures.longest_s or None,
             strict_reads=self.settings.check_reads == "strict",
             caveat=self._quota_stop_reason,
+        )
+        result = self._with_facts_of_cluster(result, began)
+        return replace(result, thresholds=self._thresholds.final_results(result))
+
+    def _trend_unless_disturbed(self, outcome: RunOutcome) -> Trend | None:
+        if self.faults.cycles or any(outage.lasting for outage in self.outages):
+            return None
+        puts = None if self.plan.workload.locustfile else outcome.operations.get(OperationKind.PUT)
+        return self._trend.trend(self.entries_before, puts.ok if puts else 0)
+
+    def _with_facts_of_cluster(self, result: ScenarioResult, began: float) -> ScenarioResult:
+        """Add what is known of the system and its nodes. ``began`` is the start of the warm-up."""
+        outcome = result.outcome
+        written_bytes = self.plan.payload_bytes if outcome.writes_ok else 0
+        return replace(
+            result,
+            node_metrics=self._node_metrics(outcome),
+            node_resources=self.nodes.totals.between(outcome.started, outcome.ended),
+            fsync=self._cluster.fsync,
+            protocol=self.plan.access.protocol,
+            remarks=self._cluster.system.facts.remarks_on(written_bytes, self.plan.access.protocol),
+            node_names=display_names(self._monitor.nodes, self._monitor.health.current),
             node_times=node_times(self.timeline, began, self._clock()),
         )
-        return replace(result, thresholds=self._thresholds.final_results(result))
 
     def _recoveries(self) -> tuple[NodeRecovery, ...]:
         """Return the nodes' recoveries, with the steps so far of those that are still being measured."""
@@ -394,7 +382,8 @@ class ScenarioRun:
         return tuple(sorted(known.values(), key=lambda recovery: recovery.at))
 
     def _node_metrics(self, outcome: RunOutcome) -> tuple[NodeMetrics, ...]:
-        began, ended = outcome.started - self.plan.warmup_s, outcome.ended
+        began = outcome.started - self.plan.warmup_s
+        ended = outcome.ended
         found = {node: self._monitor.metrics.activity_in_run(node, began, ended) for node in self._monitor.nodes}
         return tuple(NodeMetrics(node, activity) for node, activity in found.items() if activity is not None)
 
@@ -422,6 +411,11 @@ class ScenarioRun:
 
     def publish(self, result: ScenarioResult) -> ScenarioResult:
         return self.writer.publish_scenario(result, self.stem if self.is_series_step else "")
+
+
+def _name_of_run(plan: RunPlan) -> str:
+    # the number of users of an open loop follows from its rate, so it is not part of the name
+    return name_with_users(plan.scenario, plan.users) if plan.rate is None else plan.scenario
 
 
 def saved_parameters_of(plan: RunPlan) -> dict[str, Any]:

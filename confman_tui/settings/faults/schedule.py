@@ -32,8 +32,12 @@ from confman_tui.settings.faults.waits import (
 )
 from confman_tui.settings.values import parse_file_path, quote_input, seconds
 
-REVIVE, END = "revive", "end"
-LEADER, FOLLOWER, MAJORITY, ALL = "leader", "follower", "majority", "all"
+REVIVE = "revive"
+END = "end"
+LEADER = "leader"
+FOLLOWER = "follower"
+MAJORITY = "majority"
+ALL = "all"
 NODE_TARGET_PREFIX = "node:"
 EXAMPLE_SCHEDULE = "kill leader @10s for 8s"
 MAX_STEPS = 1000

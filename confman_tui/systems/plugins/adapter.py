@@ -137,7 +137,8 @@ class PluginSystem:
             leader_only=plugin.leader_only or leader_only,
         )
         series = {
-            key: (MetricSelector(one, ms=1000.0 if "_seconds" in one else 1.0),) for key, one in plugin.metrics.items()
+            key: (MetricSelector(name, ms=1000.0 if "_seconds" in name else 1.0),)
+            for key, name in plugin.metrics.items()
         }
         self.metrics = Metrics(plugin.metrics_path, series)
         _validate_plugin(plugin, guard)
@@ -207,7 +208,7 @@ class PluginSystem:
     def batch(self, entries: Sequence[Entry]) -> HttpRequest | None:
         if not self.guard.supports("put_many"):
             return None
-        values = {f"{one.namespace}/{one.key}": one.value for one in entries or [Entry(*_DUMMY_KEY, "")]}
+        values = {f"{entry.namespace}/{entry.key}": entry.value for entry in entries or [Entry(*_DUMMY_KEY, "")]}
         return self.guard.request("put_many", values)
 
     def read(
@@ -254,13 +255,16 @@ class _PluginStatusReader:
         self._begin_new_poll()
 
     def _begin_new_poll(self) -> None:
-        self._steps, self._requests_sent = self._system.guard.steps("status", _convert_status), 0
+        self._steps = self._system.guard.steps("status", _convert_status)
+        self._requests_sent = 0
         self._throttled: StatusError | None = None
         self._failure: PluginCallError | None = None
         try:
             self._set_next_request(next(self._steps))
         except PluginCallError as error:  # reported with the next poll, whose result it is
-            self._failure, self.status_request, self._may_cache_response = error, self._system.status_request, False
+            self._failure = error
+            self.status_request = self._system.status_request
+            self._may_cache_response = False
 
     def _set_next_request(self, step: Step) -> None:
         self._requests_sent += 1
@@ -357,6 +361,7 @@ def _convert_status(reported: public.NodeStatus) -> Status:
     leads = leader is not None and bool(own == leader if reported.is_leader is None else reported.is_leader)
     version = line(reported.version)
     vitals = Vitals(version, unsigned(reported.commit_index), unsigned(reported.applied_index))
-    term, detail = unsigned(reported.term), line(reported.not_ready)
+    term = unsigned(reported.term)
+    detail = line(reported.not_ready)
     identity = tuple(filter(None, [line(reported.cluster_id)]))
     return Status(leads, leader is not None, term, leader, own, version, identity, vitals=vitals, detail=detail)

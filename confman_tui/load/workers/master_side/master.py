@@ -142,7 +142,10 @@ class Master:
         self.run_number += 1
         self.run = run
         for worker in workers:
-            worker.in_run, worker.prepared, worker.late, worker.drained = True, False, False, None
+            worker.in_run = True
+            worker.prepared = False
+            worker.late = False
+            worker.drained = None
             worker.last_message_at = now()
             worker.latest_status = None
         return workers
@@ -206,7 +209,8 @@ class Master:
         while True:
             gevent.sleep(CHECK_EVERY_S)
             at = now()
-            delayed, then = at - then > 2 * CHECK_EVERY_S, at
+            delayed = at - then > 2 * CHECK_EVERY_S
+            then = at
             if delayed:
                 continue  # this thread was held up: first read what the workers sent meanwhile
             for worker in list(self.workers.values()):
