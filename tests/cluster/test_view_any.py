@@ -84,6 +84,29 @@ def check_step(before, after, facts):
         assert {node for one, node in changes if one is kind} == entered
 
 
+def check_leaderships(facts, serving, led):
+    """Return the (node, term) that serves after these facts, and the highest term in which one has."""
+    for fact in facts:
+        if fact.kind is FactKind.LEADER_SERVING:
+            # Once for each leadership, and never for an older one.
+            assert serving is None
+            serving = (fact.node, fact.term)
+            assert fact.term is not None
+            assert fact.term >= led
+            led = fact.term
+        elif fact.kind is FactKind.LEADER_LOST:
+            assert serving == (fact.node, fact.term)
+            serving = None
+    return serving, led
+
+
+def check_leaders_term(machine, after, claimed):
+    assert machine.leader_term is not None
+    assert machine.leader_term >= claimed
+    assert after.term is not None
+    assert machine.leader_term <= after.term
+
+
 @pytest.mark.heavy
 @given(st.lists(any_poll(), max_size=80) | any_run())
 @settings(max_examples=300, deadline=None)
@@ -115,23 +138,10 @@ def test_any_polls_give_one_leader_at_most_and_each_change_once(polls):
         elif taken:
             (down.add if poll.kind is PollKind.REFUSED else down.discard)(poll.node)
             reborn = reborn or len(down) == len(NODES)
-        for fact in facts:
-            if fact.kind is FactKind.LEADER_SERVING:
-                # Once for each leadership, and never for an older one.
-                assert serving is None
-                serving = (fact.node, fact.term)
-                assert fact.term is not None
-                assert fact.term >= led
-                led = fact.term
-            elif fact.kind is FactKind.LEADER_LOST:
-                assert serving == (fact.node, fact.term)
-                serving = None
+        serving, led = check_leaderships(facts, serving, led)
         assert (serving[0] if serving is not None else None) == after.leader
         if after.leader is not None:
-            assert machine.leader_term is not None
-            assert machine.leader_term >= claimed
-            assert after.term is not None
-            assert machine.leader_term <= after.term
+            check_leaders_term(machine, after, claimed)
 
 
 @pytest.mark.heavy

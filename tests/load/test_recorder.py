@@ -122,46 +122,58 @@ requests = st.tuples(
 )
 
 
-@given(st.lists(st.lists(requests, max_size=40), min_size=1, max_size=6), st.integers(1, 9))
-def test_the_seconds_add_up_to_the_run(seconds, tick):
-    recorder, totals, context = Recorder(100.0), RunTotals(100.0), a_context()
-    samples: list[SecondSample] = []
-    for number, second in enumerate(seconds):
-        for place, (method, milliseconds, cause) in enumerate(second):
-            if place % tick == 0:
-                recorder.mark_reads(100.0 + number + place / 1000)
-            failure: Any = RequestFailure(cause) if cause is not None else None
-            meta: dict[str, Any] = {"exception": failure, "response": None, "node": NODES[place % 3]}
-            recorder.on_request(request_type=method, response_time=milliseconds, **meta)
-        samples.append(totals.add(recorder.close_second(101.0 + number, context, users=3)))
-        good = Counter(int(ms * 1000) for _method, ms, cause in second if cause is None)
-        figures = (samples[-1].p50_us, samples[-1].p99_us, samples[-1].max_us)
-        assert figures == (tuple(histogram_percentiles(good, [50, 99, 100])) if good else (None, None, None))
-    outcome = totals.outcome(101.0 + len(seconds), stopped_early=False)
+def assert_node_has_its_requests(outcome, samples, node, sent):
+    good = Counter(int(ms * 1000) for _method, ms, cause in sent if cause is None)
+    found = next((held for held in outcome.by_node if held.node == node), None)
+    assert outcome.per_node.get(node, 0) == len(sent)
+    assert sum(sample.per_node.get(node, 0) for sample in samples) == len(sent)
+    if found is None:
+        assert not sent
+        return
+    assert (found.requests, found.ok, found.failed) == (len(sent), good.total(), len(sent) - good.total())
+    assert found.reads == sum(method == "GET" for method, *_ in sent)
+    if not good:
+        assert found.p50_us is found.p99_us is None
+        return
+    assert found.p50_us is not None
+    assert found.p99_us is not None
+    for figure, exact in zip((found.p50_us, found.p99_us), histogram_percentiles(good, [50, 99]), strict=True):
+        assert exact <= figure <= exact * 1.001
+
+
+def record_second(recorder, start, second, tick):
+    for place, (method, milliseconds, cause) in enumerate(second):
+        if place % tick == 0:
+            recorder.mark_reads(start + place / 1000)
+        failure: Any = RequestFailure(cause) if cause is not None else None
+        meta: dict[str, Any] = {"exception": failure, "response": None, "node": NODES[place % 3]}
+        recorder.on_request(request_type=method, response_time=milliseconds, **meta)
+
+
+def assert_counts_add_up(outcome, samples, seconds):
     everything = [each for second in seconds for each in second]
     assert outcome.requests == len(everything) == sum(sample.ok + sample.failures for sample in samples)
     assert outcome.reads_ok == sum(sample.reads_ok for sample in samples)
     assert outcome.writes_ok == sum(sample.writes_ok for sample in samples)
     assert outcome.failures_by_cause == Counter(cause for _m, _ms, cause in everything if cause is not None)
     assert outcome.reads_failed + outcome.writes_failed == outcome.failures
+
+
+@given(st.lists(st.lists(requests, max_size=40), min_size=1, max_size=6), st.integers(1, 9))
+def test_the_seconds_add_up_to_the_run(seconds, tick):
+    recorder, totals, context = Recorder(100.0), RunTotals(100.0), a_context()
+    samples: list[SecondSample] = []
+    for number, second in enumerate(seconds):
+        record_second(recorder, 100.0 + number, second, tick)
+        samples.append(totals.add(recorder.close_second(101.0 + number, context, users=3)))
+        good = Counter(int(ms * 1000) for _method, ms, cause in second if cause is None)
+        figures = (samples[-1].p50_us, samples[-1].p99_us, samples[-1].max_us)
+        assert figures == (tuple(histogram_percentiles(good, [50, 99, 100])) if good else (None, None, None))
+    outcome = totals.outcome(101.0 + len(seconds), stopped_early=False)
+    assert_counts_add_up(outcome, samples, seconds)
     for index, node in enumerate(NODES):
         sent = [each for second in seconds for each in second[index::3]]
-        good = Counter(int(ms * 1000) for _method, ms, cause in sent if cause is None)
-        found = next((held for held in outcome.by_node if held.node == node), None)
-        assert outcome.per_node.get(node, 0) == len(sent)
-        assert sum(sample.per_node.get(node, 0) for sample in samples) == len(sent)
-        if found is None:
-            assert not sent
-            continue
-        assert (found.requests, found.ok, found.failed) == (len(sent), good.total(), len(sent) - good.total())
-        assert found.reads == sum(method == "GET" for method, *_ in sent)
-        if not good:
-            assert found.p50_us is found.p99_us is None
-            continue
-        assert found.p50_us is not None
-        assert found.p99_us is not None
-        for figure, exact in zip((found.p50_us, found.p99_us), histogram_percentiles(good, [50, 99]), strict=True):
-            assert exact <= figure <= exact * 1.001
+        assert_node_has_its_requests(outcome, samples, node, sent)
     assert sum(outcome.per_node.values()) == outcome.requests
     assert sum(outcome.error_texts.values()) == outcome.failures
     assert decode(outcome.histogram).get_total_count() == outcome.reads_ok + outcome.writes_ok

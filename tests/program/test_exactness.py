@@ -37,6 +37,17 @@ def figures(ended_stdout):
     return scenario
 
 
+def _agree_with_the_saved_table(outcome, tmp_path, rate):
+    table = run(["--results-only"], tmp_path)
+    assert table.returncode == 0, table.stderr
+    lines = {line.split()[0]: line.split() for line in table.stdout.splitlines() if line.strip()}
+    shown = [milliseconds(outcome[name]) for name in ("p50_us", "p95_us", "p99_us", "max_us")]
+    assert lines["read-10u"][4:8] == shown
+    if rate:
+        actual = outcome["uncorrected"]
+        assert lines["uncorrected"][1:] == [milliseconds(actual[f"{name}_us"]) for name in ("p50", "p95", "p99", "max")]
+
+
 @pytest.mark.heavy
 @pytest.mark.parametrize("rate", [pytest.param(None, marks=pytest.mark.slow), "50"])
 def test_planned_delays_come_out_everywhere_as_planned(rate, tmp_path):
@@ -70,14 +81,7 @@ def test_planned_delays_come_out_everywhere_as_planned(rate, tmp_path):
     assert int(rows["Aggregated"]["Request Count"]) == outcome["requests"]
     _agree_with_locust(summary["histograms"]["uncorrected" if rate else "all"], rows["Aggregated"])
 
-    table = run(["--results-only"], tmp_path)
-    assert table.returncode == 0, table.stderr
-    lines = {line.split()[0]: line.split() for line in table.stdout.splitlines() if line.strip()}
-    shown = [milliseconds(outcome[name]) for name in ("p50_us", "p95_us", "p99_us", "max_us")]
-    assert lines["read-10u"][4:8] == shown
-    if rate:
-        actual = outcome["uncorrected"]
-        assert lines["uncorrected"][1:] == [milliseconds(actual[f"{name}_us"]) for name in ("p50", "p95", "p99", "max")]
+    _agree_with_the_saved_table(outcome, tmp_path, rate)
 
 
 def _agree_with_the_histogram(outcome, histograms):

@@ -43,12 +43,17 @@ class AnyValue:
             return tuple(self.of(arg) for arg in held)
         if isinstance(origin, type) and issubclass(origin, Mapping):
             return {self.of(args[0]): self.of(args[1]) for _ in range(draw.randrange(1, 4))}
-        if isinstance(kind, type) and issubclass(kind, Enum):
+        if isinstance(kind, type):
+            return self._of_class(kind)
+        raise NotImplementedError(f"values of {kind} are not made here")
+
+    def _of_class(self, kind: type) -> Any:
+        if issubclass(kind, Enum):
             # loading fills in a reason's empty short form
-            return draw.choice([member for member in kind if member.value != ""])
-        if isinstance(kind, type) and issubclass(kind, tuple):
+            return self._random.choice([member for member in kind if member.value != ""])
+        if issubclass(kind, tuple):
             return kind(*map(self.of, typing.get_type_hints(kind).values()))
-        if dataclasses.is_dataclass(kind) and isinstance(kind, type):
+        if dataclasses.is_dataclass(kind):
             return self._instance_of(kind)
         raise NotImplementedError(f"values of {kind} are not made here")
 

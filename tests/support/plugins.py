@@ -95,6 +95,9 @@ class OddStore:
             return 301, {}
         if path != f"/{self.table}":
             return 400, {"message": "no such table"}
+        return self._execute(call)
+
+    def _execute(self, call: dict) -> tuple[int, object]:
         if "get" in call:
             key = call["get"]
             return 200, {key if self.keyed else "value": self.data.get(key), "revision": self.revisions[key]}
@@ -108,8 +111,11 @@ class OddStore:
             if self.deletes:
                 self.data.pop(call["delete"], None)
             return 204, None
-        self.largest_batch = max(self.largest_batch, len(call["put"]))
-        for key, value in call["put"].items():
+        return self._put(call["put"])
+
+    def _put(self, values: dict) -> tuple[int, object]:
+        self.largest_batch = max(self.largest_batch, len(values))
+        for key, value in values.items():
             # Seeded keys are random. The first keys of the load have a counter that begins with five zeros.
             action = self.on_load_write(key) if re.search(r"-\d{3}/key-.{5}00000", key) else "store"
             if action == "error":

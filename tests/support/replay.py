@@ -128,11 +128,23 @@ def led_by(leader: str, term: int, *nodes: str) -> dict[str, Any]:
     return {node: (200, "leader" if node == leader else "follower", leader, term) for node in nodes or NODES}
 
 
-def timeline(name: str, every: float = 0.1) -> Replay:
-    """A recorded timeline (tests/data): polls as often as asked for, writes every 50 ms where they were served."""
-    rows = json.loads((DATA / f"{name}.json").read_text())
-    replay = Replay()
-    end = max(row["t"] for row in rows) + 6.0
+def _status_changes(rows: list[dict[str, Any]], node: str, silent: dict[str, float]) -> list[tuple[float, Any]]:
+    """When the node's response to polls changed, and to what; None while it is silent."""
+    changes: list[tuple[float, Any]] = []
+    for row in rows:
+        if row["what"] == "ready" and row["node"] == node:
+            if row["answer"] == "ReadTimeout":
+                changes.append((silent.get(node, row["t"]), None))
+            elif isinstance(row["answer"], str):
+                changes.append((row["t"], row["answer"]))
+            else:
+                status, _, cluster = row["answer"]
+                changes.append((row["t"], (status, cluster["role"], cluster["leader"], cluster["term"])))
+    return changes
+
+
+def _add_faults(replay: Replay, rows: list[dict[str, Any]]) -> dict[str, float]:
+    """Add the recorded signals and restarts; return when each node was killed or paused."""
     silent: dict[str, float] = {}
     for row in rows:
         if row["what"] == "signal" and row["signal"] != "SIGCONT":
@@ -144,31 +156,36 @@ def timeline(name: str, every: float = 0.1) -> Replay:
             replay.faults += [Fault(FaultKind.RESUME, node, EPOCH + row["t"]) for node in silent]
         elif row["what"] == "restart":
             replay.faults.append(Fault(FaultKind.RESTART, row["node"], EPOCH + row["t"]))
+    return silent
+
+
+def _add_writes(replay: Replay, puts: list[tuple[float, Any]], end: float) -> None:
+    """Add a write every 50 ms, with the response that ``puts`` gives for its time."""
+    for (at, put), (until, _) in pairwise([*puts, (end, None)]):
+        served = isinstance(put, list) and put[0] == 200
+        # The recording says when an answer changed: the first write is the one that came at that moment.
+        for n in range(int((until - at) / 0.05) + 1):
+            moment = EPOCH + at + n * 0.05
+            if moment < EPOCH + until:
+                replay.starts.append(moment - 0.004)
+                if served:
+                    replay.acks.append((moment, moment - 0.004))
+
+
+def timeline(name: str, every: float = 0.1) -> Replay:
+    """A recorded timeline (tests/data): polls as often as asked for, writes every 50 ms where they were served."""
+    rows = json.loads((DATA / f"{name}.json").read_text())
+    replay = Replay()
+    end = max(row["t"] for row in rows) + 6.0
+    silent = _add_faults(replay, rows)
     for node in NODES:
-        changes: list[tuple[float, Any]] = []
-        for row in rows:
-            if row["what"] == "ready" and row["node"] == node:
-                if row["answer"] == "ReadTimeout":
-                    changes.append((silent.get(node, row["t"]), None))
-                elif isinstance(row["answer"], str):
-                    changes.append((row["t"], row["answer"]))
-                else:
-                    status, _, cluster = row["answer"]
-                    changes.append((row["t"], (status, cluster["role"], cluster["leader"], cluster["term"])))
+        changes = _status_changes(rows, node, silent)
         start = min(at for at, _ in changes)
         replay.polls += steps(node, changes, start, end, every)
         puts = [(row["t"], row["answer"]) for row in rows if row["what"] == "put" and row["node"] == node]
         puts += [(at, "signal") for what, at in silent.items() if what == node]
         puts.sort(key=lambda put: put[0])
-        for (at, put), (until, _) in pairwise([*puts, (end, None)]):
-            served = isinstance(put, list) and put[0] == 200
-            # The recording says when an answer changed: the first write is the one that came at that moment.
-            for n in range(int((until - at) / 0.05) + 1):
-                moment = EPOCH + at + n * 0.05
-                if moment < EPOCH + until:
-                    replay.starts.append(moment - 0.004)
-                    if served:
-                        replay.acks.append((moment, moment - 0.004))
+        _add_writes(replay, puts, end)
     return replay
 
 

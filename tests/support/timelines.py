@@ -100,6 +100,23 @@ def node_url(name: str) -> str:
     return NODES[int(name[-1]) - 1]
 
 
+def _with_resumed_leader(polls: list[Poll], trial: dict[str, Any], resumed_at: float, every_s: float) -> list[Poll]:
+    old = node_url(trial["old_leader"])
+    # The resumed node's answers, with their recorded times of asking; the survivors go on as they were.
+    resumed = []
+    for said in trial["resumed_ready"]:
+        sent, came = resumed_at + said["asked_at"], resumed_at + said["t"]
+        kind, ready = PollKind.ANSWER, said["status"] == 200
+        leader = said["leader"].rstrip("/") if said["leader"] else None
+        resumed.append(Poll(old, sent, came, kind, ready=ready, role=said["role"], leader=leader, term=said["term"]))
+    last = {poll.node: poll for poll in polls if poll.node != old}
+    steady = [_shifted(poll, resumed_at - poll.sent + step * every_s) for poll in last.values() for step in range(20)]
+    final = [_shifted(resumed[-1], resumed_at + 0.2 - resumed[-1].sent + step * every_s) for step in range(20)]
+    ended = [poll for poll in polls if poll.sent < resumed_at and poll.answered <= resumed[0].answered]
+    kept = [poll for poll in ended if poll.node != old or poll.answered <= resumed[0].sent]
+    return sorted(kept + resumed + steady + final, key=lambda poll: poll.answered)
+
+
 def trial_polls(trial: dict[str, Any], every_s: float) -> list[Poll]:
     """A detailed trial as polls: 2 s of agreement, the signal at time 0, and what the nodes then said."""
     old = node_url(trial["old_leader"])
@@ -122,19 +139,7 @@ def trial_polls(trial: dict[str, Any], every_s: float) -> list[Poll]:
     polls = [_shifted(poll, -2.0) for poll in polls]
     if trial["kind"] != "pause":
         return polls
-    # The resumed node's answers, with their recorded times of asking; the survivors go on as they were.
-    resumed = []
-    for said in trial["resumed_ready"]:
-        sent, came = resumed_at + said["asked_at"], resumed_at + said["t"]
-        kind, ready = PollKind.ANSWER, said["status"] == 200
-        leader = said["leader"].rstrip("/") if said["leader"] else None
-        resumed.append(Poll(old, sent, came, kind, ready=ready, role=said["role"], leader=leader, term=said["term"]))
-    last = {poll.node: poll for poll in polls if poll.node != old}
-    steady = [_shifted(poll, resumed_at - poll.sent + step * every_s) for poll in last.values() for step in range(20)]
-    final = [_shifted(resumed[-1], resumed_at + 0.2 - resumed[-1].sent + step * every_s) for step in range(20)]
-    ended = [poll for poll in polls if poll.sent < resumed_at and poll.answered <= resumed[0].answered]
-    kept = [poll for poll in ended if poll.node != old or poll.answered <= resumed[0].sent]
-    return sorted(kept + resumed + steady + final, key=lambda poll: poll.answered)
+    return _with_resumed_leader(polls, trial, resumed_at, every_s)
 
 
 def _shifted(poll: Poll, by_s: float) -> Poll:

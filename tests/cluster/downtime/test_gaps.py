@@ -134,6 +134,14 @@ class Outage:
     """From the last acknowledgement of a client that writes every 10 ms at each node to its next one."""
 
 
+def longest_gap_of_steady_writer(chance, served, seconds, wait):
+    """The gap that a writer sees who tries both leaders every 10 ms."""
+    grid = chance.uniform(0, 0.01)
+    tries = [(EPOCH + 8 + grid + turn * 0.01, node) for turn in range(int((5 + seconds) * 100)) for node in "ab"]
+    acks = sorted(at + wait for at, node in tries if served(at, node))
+    return max(later - earlier for earlier, later in pairwise(acks))
+
+
 def an_outage(chance):
     """``a`` leads until 10 s, ``b`` some time later; the users go on trying ``a`` until they know of ``b``."""
     lost, seconds = EPOCH + 10.0, chance.uniform(0.5, 4.0)
@@ -163,10 +171,7 @@ def an_outage(chance):
     ]
     nudge = next(at for at, node, leads in polls if node == "b" and leads) + 0.002
     writes.append((nudge, nudge + wait, "b"))
-    grid = chance.uniform(0, 0.01)
-    tries = [(EPOCH + 8 + grid + turn * 0.01, node) for turn in range(int((5 + seconds) * 100)) for node in "ab"]
-    acks = sorted(at + wait for at, node in tries if served(at, node))
-    gap = max(later - earlier for earlier, later in pairwise(acks))
+    gap = longest_gap_of_steady_writer(chance, served, seconds, wait)
     return Outage(seconds, wait, writes, polls, gap)
 
 

@@ -175,6 +175,13 @@ BAD: dict[str, Bad] = {
 """By what it is."""
 
 
+def assert_each_is_reported_once(fakes, troubles):
+    for fake, name in zip(fakes, [*BAD, "a flood"], strict=True):
+        (said,) = [text for text in troubles if f"{fake.name} " in text or f"{fake.name}: " in text]
+        assert (f"{fake.name}: " if name == "a defect" else "was dropped") in said, name
+        assert "the run continues with" in said, name
+
+
 @pytest.mark.heavy
 def test_a_worker_that_sends_invalid_messages_is_dropped_alone(port, server, monkeypatch):
     # neither being late nor flooding may depend on how fast this machine is
@@ -208,10 +215,7 @@ def test_a_worker_that_sends_invalid_messages_is_dropped_alone(port, server, mon
         assert outcome.failures == 0
         assert outcome.per_node == {server.url: outcome.requests}
         assert all(sample.worker_cpu.keys() <= {"worker-1", "worker-2"} for sample in samples)
-        for fake, name in zip(fakes, [*BAD, "a flood"], strict=True):
-            (said,) = [one for one in port.troubles if f"{fake.name} " in one or f"{fake.name}: " in one]
-            assert (f"{fake.name}: " if name == "a defect" else "was dropped") in said, name
-            assert "the run continues with" in said, name
+        assert_each_is_reported_once(fakes, port.troubles)
         assert shown_plainly([*port.troubles, outcome.invalid])
         assert len(port.troubles) == len(fakes)
 

@@ -227,16 +227,39 @@ reports = st.lists(
 )
 
 
-@given(reports)
-def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
-    reported,
-):
-    """Workers report their seconds on time, late or not at all until the end: the totals are those of all values."""
-    merger, totals = SecondsMerger(100.0), RunTotals(100.0)
+def assert_node_has_its_reports(held, mine):
+    assert held.reads_ok == sum(len(reads) for _n, reads, *_rest in mine)
+    assert held.writes_ok == sum(len(values) for _n, _reads, values, *_rest in mine)
+    assert held.failed == sum(failed for *_rest, failed, _delay in mine)
+    pooled = Counter(value for _n, reads, values, *_rest in mine for value in reads + values)
+    for percent, figure in ((50, held.p50_us), (99, held.p99_us)):
+        if not pooled:
+            assert figure is None
+            continue
+        assert figure is not None
+        assert (
+            histogram_percentiles(pooled, [percent])[0] <= figure <= histogram_percentiles(pooled, [percent])[0] * 1.001
+        )
+
+
+def assert_totals_are_those_of_all_reports(outcome, samples, reported):
+    everything = sorted(value for _n, reads, values, _f, _d in reported for value in reads + values)
+    assert outcome.requests == sum(sample.ok + sample.failures for sample in samples)
+    assert outcome.reads_ok + outcome.writes_ok == len(everything)
+    assert outcome.failures == sum(failed for *_rest, failed, _delay in reported)
+    if everything:
+        exact = histogram_percentiles(Counter(everything), [50])[0]
+        assert outcome.p50_us is not None
+        assert exact <= outcome.p50_us <= exact * 1.001
+        assert outcome.max_us == everything[-1]
+
+
+def merged_seconds(reported):
+    merger = SecondsMerger(100.0)
     for name in "abc":
         merger.join(name)
     number = dict.fromkeys("abc", 0)
-    samples, whole = [], []
+    whole = []
     at = 100.0
     for name, reads, values, failed, delay in reported:
         number[name] += 1
@@ -251,6 +274,17 @@ def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
         merger.leave(name)
     whole += [*merger.pop_complete(at), *merger.pop_remaining()]
     assert merger.pop_remaining() == []
+    return whole
+
+
+@given(reports)
+def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
+    reported,
+):
+    """Workers report their seconds on time, late or not at all until the end: the totals are those of all values."""
+    totals = RunTotals(100.0)
+    whole = merged_seconds(reported)
+    samples = []
     for second in whole:
         pooled = sum((Counter(part.latencies) for part in second.by_operation().values()), Counter())
         sample = totals.add(second)
@@ -261,31 +295,10 @@ def test_nothing_is_dropped_and_percentiles_are_those_of_the_pooled_values(
     assert [second.start for second in whole] == ends[:-1]
     assert ends == sorted(set(ends))
     outcome = totals.outcome(ends[-1] + 0.1, stopped_early=False)
-    everything = sorted(value for _n, reads, values, _f, _d in reported for value in reads + values)
-    assert outcome.requests == sum(sample.ok + sample.failures for sample in samples)
-    assert outcome.reads_ok + outcome.writes_ok == len(everything)
-    assert outcome.failures == sum(failed for *_rest, failed, _delay in reported)
-    if everything:
-        exact = histogram_percentiles(Counter(everything), [50])[0]
-        assert outcome.p50_us is not None
-        assert exact <= outcome.p50_us <= exact * 1.001
-        assert outcome.max_us == everything[-1]
+    assert_totals_are_those_of_all_reports(outcome, samples, reported)
     for held in outcome.by_node:
         mine = [each for each in reported if f"http://{each[0]}:1" == held.node]
-        assert held.reads_ok == sum(len(reads) for _n, reads, *_rest in mine)
-        assert held.writes_ok == sum(len(values) for _n, _reads, values, *_rest in mine)
-        assert held.failed == sum(failed for *_rest, failed, _delay in mine)
-        pooled = Counter(value for _n, reads, values, *_rest in mine for value in reads + values)
-        for percent, figure in ((50, held.p50_us), (99, held.p99_us)):
-            if not pooled:
-                assert figure is None
-                continue
-            assert figure is not None
-            assert (
-                histogram_percentiles(pooled, [percent])[0]
-                <= figure
-                <= histogram_percentiles(pooled, [percent])[0] * 1.001
-            )
+        assert_node_has_its_reports(held, mine)
     assert sum(held.requests for held in outcome.by_node) == outcome.requests
 
 

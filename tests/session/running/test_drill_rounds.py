@@ -33,6 +33,21 @@ async def warmed(host):
     return host
 
 
+def assert_shows_one_second_of_downtime(round_, kind):
+    assert round_.judged, round_.reason
+    assert round_.fault is not None
+    assert round_.fault.kind is kind
+    assert round_.election is not None
+    assert round_.election.fault == round_.fault
+    assert round_.election.without_writes_s == pytest.approx(1.02, abs=0.03)
+    assert round_.election.recover90_s == pytest.approx(1.0, abs=0.15)
+    assert round_.ok_per_tenth[0][0] == pytest.approx(-2.0, abs=0.11)
+    quiet = [count for at, count in round_.ok_per_tenth if 0.1 <= at <= 0.8]
+    busy = [count for at, count in round_.ok_per_tenth if at < -0.15 or at > 1.2]
+    assert set(quiet) == {0}
+    assert min(busy) >= 4
+
+
 @pytest.mark.parametrize("kind", [FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE, FaultKind.MUTE])
 async def test_rounds_are_measured_and_checked(kind):
     host = await warmed(SimulatedHost(outage_s=1.0))
@@ -44,18 +59,7 @@ async def test_rounds_are_measured_and_checked(kind):
     leaders = [round_.fault.node for round_ in ended.rounds if round_.fault is not None]
     assert len(set(leaders)) >= 2
     for round_ in ended.rounds:
-        assert round_.judged, round_.reason
-        assert round_.fault is not None
-        assert round_.fault.kind is kind
-        assert round_.election is not None
-        assert round_.election.fault == round_.fault
-        assert round_.election.without_writes_s == pytest.approx(1.02, abs=0.03)
-        assert round_.election.recover90_s == pytest.approx(1.0, abs=0.15)
-        assert round_.ok_per_tenth[0][0] == pytest.approx(-2.0, abs=0.11)
-        quiet = [count for at, count in round_.ok_per_tenth if 0.1 <= at <= 0.8]
-        busy = [count for at, count in round_.ok_per_tenth if at < -0.15 or at > 1.2]
-        assert set(quiet) == {0}
-        assert min(busy) >= 4
+        assert_shows_one_second_of_downtime(round_, kind)
     assert "3 of 3 rounds checked" in drill_sentence(ended)
     assert "no acknowledged write lost" in drill_sentence(ended)
     assert host.down == {}

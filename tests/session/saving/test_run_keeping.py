@@ -67,6 +67,25 @@ def test_a_runs_payload_is_what_it_writes_or_else_what_it_reads(write_share, siz
     assert manifest_fields_of_plan(run, 20)["payload_bytes"] == size
 
 
+def assert_repeat_is_whole(store, manifest):
+    assert (manifest.kind, manifest.complete, manifest.users, manifest.tier) == ("scenario", True, 10, "small")
+    assert (manifest.payload_bytes, manifest.reads, manifest.parent) == (1024, "all", "")
+    assert manifest.entries_before is not None
+    assert manifest.entries_before >= 100
+    assert manifest.metrics.verdict == "ok"
+    assert manifest.watch is not None
+    assert manifest.watch.polls is not None
+    run = store.find(manifest.id)
+    for kind in FILES:
+        assert run.path(kind).stat().st_size > 0, kind
+    own = run.result()
+    assert own is not None
+    assert (own.repeats, own.run_id) == ((), manifest.id)
+    assert own.outcome.requests == manifest.metrics.requests
+    assert logged(run, "read.hlog") == own.outcome.reads_ok > 0
+    assert logged(run, "write.hlog") == own.outcome.writes_ok > 0
+
+
 @pytest.mark.heavy
 async def test_each_repeat_is_saved_and_the_latest_is_published(tmp_path):
     flags = (SHORT, ("repeat", "2"), ("label", f"with {ADMIN}"))
@@ -78,27 +97,12 @@ async def test_each_repeat_is_saved_and_the_latest_is_published(tmp_path):
     assert (newest.group, newest.repeat, newest.repeats) == (first.id, 2, 2)
     assert first.id.endswith("-mixed-10u-small")
     assert result.run_id == newest.id
-    for one in (first, newest):
-        assert (one.kind, one.complete, one.users, one.tier) == ("scenario", True, 10, "small")
-        assert (one.payload_bytes, one.reads, one.parent) == (1024, "all", "")
-        assert one.entries_before is not None
-        assert one.entries_before >= 100
-        assert one.metrics.verdict == "ok"
-        assert one.watch is not None
-        assert one.watch.polls is not None
-        run = store.find(one.id)
-        for kind in FILES:
-            assert run.path(kind).stat().st_size > 0, kind
-        own = run.result()
-        assert own is not None
-        assert (own.repeats, own.run_id) == ((), one.id)
-        assert own.outcome.requests == one.metrics.requests
-        assert logged(run, "read.hlog") == own.outcome.reads_ok > 0
-        assert logged(run, "write.hlog") == own.outcome.writes_ok > 0
+    for manifest in (first, newest):
+        assert_repeat_is_whole(store, manifest)
     starts = [n for n, event in enumerate(recorded.events) if isinstance(event, ScenarioStarted)]
     ends = [n for n, event in enumerate(recorded.events) if isinstance(event, ScenarioEnded)]
-    for one, start, end in zip((first, newest), starts, ends, strict=True):
-        assert_every_event(store.find(one.id), recorded.events[start : end + 1])
+    for manifest, start, end in zip((first, newest), starts, ends, strict=True):
+        assert_every_event(store.find(manifest.id), recorded.events[start : end + 1])
     top = tmp_path / "results"
     for kind in FILES:
         assert (top / f"small-mixed-10u_{kind}").is_file()
@@ -130,6 +134,16 @@ def assert_every_event(run, shown):
     assert reader.started <= kept[0][0]
 
 
+def assert_sweep_is_saved(store):
+    (sweep,) = [run for run in store.runs() if run.kind == "sweep"]
+    assert sweep.id.endswith("-sweep-small")
+    assert sweep.complete
+    sizes = store.steps(store.find(sweep.id))
+    assert [step.manifest.scenario for step in sizes] == ["read-1u", "write-1u"]
+    # a write of the probe that was counted may be gone since
+    assert all((step.manifest.entries_before or 0) > 100 for step in sizes)
+
+
 @pytest.mark.heavy
 async def test_series_sweeps_and_their_steps_are_saved(tmp_path):
     async with opened(tmp_path, ("users", "1,2"), ("step", "300ms"), ("warmup", "0")) as (session, _):
@@ -139,13 +153,7 @@ async def test_series_sweeps_and_their_steps_are_saved(tmp_path):
         session.settings = replace(session.settings, entries=(110,))
         await run_sweep(session)
     store = store_in(tmp_path)
-    (sweep,) = [one for one in store.runs() if one.kind == "sweep"]
-    assert sweep.id.endswith("-sweep-small")
-    assert sweep.complete
-    sizes = store.steps(store.find(sweep.id))
-    assert [one.manifest.scenario for one in sizes] == ["read-1u", "write-1u"]
-    # a write of the probe that was counted may be gone since
-    assert all((one.manifest.entries_before or 0) > 100 for one in sizes)
+    assert_sweep_is_saved(store)
     whole = store.find(series.run_id)
     assert (whole.manifest.kind, whole.manifest.complete) == ("series", True)
     assert whole.id.endswith("-write-1u-users-small")
@@ -153,15 +161,15 @@ async def test_series_sweeps_and_their_steps_are_saved(tmp_path):
     assert kept_series is not None
     assert [point.value for point in kept_series.points] == [1, 2]
     steps = store.steps(whole)
-    assert [(one.manifest.kind, one.manifest.users) for one in steps] == [("step", 1), ("step", 2)]
-    assert [one.manifest.scenario for one in steps] == ["write-1u", "write-2u"]
+    assert [(step.manifest.kind, step.manifest.users) for step in steps] == [("step", 1), ("step", 2)]
+    assert [step.manifest.scenario for step in steps] == ["write-1u", "write-2u"]
     assert len(store.runs()) == 6
-    for one, point in zip(steps, series.points, strict=True):
-        own = one.result()
+    for step, point in zip(steps, series.points, strict=True):
+        own = step.result()
         assert own is not None
         assert own.outcome.requests == point.results[0].outcome.requests
-        assert logged(one, "write.hlog") == own.outcome.writes_ok
-        assert not list(one.folder.glob("read.hlog"))
+        assert logged(step, "write.hlog") == own.outcome.writes_ok
+        assert not list(step.folder.glob("read.hlog"))
     names = {path.name for path in (tmp_path / "results").iterdir()}
     assert {"small-write-1u_users.csv", "small-write-1u_users.json", "small-write-1u-users-2_timeline.csv"} <= names
     assert "small-write-1u_summary.json" not in names, "an ordinary run's"

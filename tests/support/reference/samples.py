@@ -86,6 +86,10 @@ def full(kind: Any, /, **changes: Any) -> Any:
         return {key: full(args[1]) for key in keys}
     if issubclass(kind, Enum):
         return next(iter(kind))
+    return _full_instance(kind, changes)
+
+
+def _full_instance(kind: Any, changes: dict[str, Any]) -> Any:
     if kind is GeneratorUse:
         changes = {"gauges": dict.fromkeys(GAUGES, full(MeanAndMax))}
     if kind is Finding:
@@ -94,7 +98,7 @@ def full(kind: Any, /, **changes: Any) -> Any:
         changes = {"parts": (), **changes}
     hints = typing.get_type_hints(kind)
     is_struct = issubclass(kind, msgspec.Struct)
-    names = kind.__struct_fields__ if is_struct else [one.name for one in dataclasses.fields(kind) if one.init]
+    names = kind.__struct_fields__ if is_struct else [field.name for field in dataclasses.fields(kind) if field.init]
     return kind(**{name: changes[name] if name in changes else full(hints[name]) for name in names})
 
 
