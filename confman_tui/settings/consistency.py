@@ -6,7 +6,7 @@ import secrets
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import scenarios, values
-from confman_tui.settings.faults.flag_checks import check_fault_flags
+from confman_tui.settings.fault_flags import check_fault_flags
 from confman_tui.settings.faults.injection import (
     FaultInjectionMethods,
     can_relay,
