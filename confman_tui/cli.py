@@ -122,7 +122,9 @@ def make_demo(settings: Settings) -> DemoCluster | LaunchedCluster:
 def _new_local_cluster(settings: Settings) -> DemoCluster | LaunchedCluster:
     ports: Sequence[int] | Literal["auto"] | None = "auto" if settings.demo_ports == () else settings.demo_ports
     common = (settings.demo_nodes, ports, settings.demo_election_timeout_ms, settings.demo_data)
-    heartbeat_ms, rtt_ms, spec = settings.demo_heartbeat_ms, settings.demo_rtt_ms, settings.launch_spec
+    heartbeat_ms = settings.demo_heartbeat_ms
+    rtt_ms = settings.demo_rtt_ms
+    spec = settings.launch_spec
     relay = settings.demo_relay
     cluster: LaunchedCluster | None = None
     if settings.system == "etcd" if spec is None else spec.kind is LaunchKind.ETCD:
@@ -246,7 +248,8 @@ def _plan_experiment_of_form(dashboard_flags: Flags, texts: Mapping[str, str]) -
 
 
 def _run_experiment(resolved: ResolvedSettings, flags: Flags) -> int:
-    plan, settings = checked_experiment_plan(resolved, flags, os.environ), resolved.settings
+    plan = checked_experiment_plan(resolved, flags, os.environ)
+    settings = resolved.settings
     if _shows_live_view(settings):
         from confman_tui.tui.experiment.app import run_live_experiment
 

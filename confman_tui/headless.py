@@ -267,7 +267,8 @@ def run_drill(
 
 def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer | None = None) -> int:
     """Run ``confman-tui ab``, with a line for each sample. Raises UsageError or ClusterError if none can be taken."""
-    output, printed_samples = printer or Printer(sys.stderr), 0
+    output = printer or Printer(sys.stderr)
+    printed_samples = 0
 
     def print_progress(progress: ExperimentProgress) -> None:
         nonlocal printed_samples
@@ -287,7 +288,8 @@ def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer |
 
 def run_hunt(plan: HuntPlan, make_demo: MakeDemo, printer: Printer | None = None) -> int:
     """Run ``confman-tui hunt``, with a line for each trial. Raises UsageError or ClusterError if none can be run."""
-    output, printed_trials = printer or Printer(sys.stderr), 0
+    output = printer or Printer(sys.stderr)
+    printed_trials = 0
 
     def print_progress(progress: HuntProgress) -> None:
         nonlocal printed_trials

@@ -608,7 +608,8 @@ session.saving.amending > session.saving.late_writes
 session.saving.late_writes: LEAVING_S>READ_TIMEOUT_ON_QUIT_S LateCheck>LateWriteCheck
 session.saving.run_keeping > session.saving.run_saver: Keeps>SavingSession RunKeeping>RunSaver
 session.saving.run_manifest > session.saving.run_saver: planned>manifest_fields_of_plan
-session.saving.run_recorder: STOPS_WITHIN_S>MAX_STOP_DELAY_S
+session.saving.run_recorder: STOPS_WITHIN_S>session.saving.quota_guard.MAX_STOP_DELAY_S
+  MAX_STOP_DELAY_S>session.saving.quota_guard.MAX_STOP_DELAY_S
 session.session: IN_FLIGHT_S>STOP_ON_QUIT_WITHIN_S PROBE_ENDS_S>PROBE_STOP_TIMEOUT_ON_QUIT_S
   CLEAN_WITHIN_S>CLEANUP_TIMEOUT_S
 session.target > session.cluster_access
@@ -683,7 +684,8 @@ settings.values.typed > settings.values.input_text: plain>replace_lookalikes sho
   tidy>normalise_input THIN_BLANKS>THIN_SPACES
 settings.values.words > settings.values.strings: label>parse_label verify>parse_verify Verify>VerifyMode
 settings.volume: largest>peak_volume MOST_BYTES>MAX_UNCONFIRMED_BYTES Volume>SeedVolume
-settings.worker_token: of_this_program>generate_token LEAST_BYTES>MIN_BYTES VARIABLE>TOKEN_VARIABLE
+settings.worker_token: of_this_program>default_token generate_token>default_token LEAST_BYTES>MIN_BYTES
+  VARIABLE>TOKEN_VARIABLE
 settings.workload: MAX_LISTED_VALUE>MAX_LISTED_VALUE_BYTES MIN_UNIQUE_VALUE>MIN_UNIQUE_VALUE_BYTES
 settings.workload_file: FIELDS>PARSER_BY_FIELD
 systems.confman > systems.builtin.confman

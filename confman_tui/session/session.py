@@ -412,7 +412,8 @@ class Session:
                         0.0,
                     )
                 self.what_stays_text = self.connection.dataset.permanent_space.what_stays_text
-                deadline, keep = self._shutdown_deadline, self.settings.no_cleanup
+                deadline = self._shutdown_deadline
+                keep = self.settings.no_cleanup
                 left_behind = await clean_up(
                     self.connection, self.emit, self.clock, deadline, within_s, keep=keep, interrupted=interrupted
                 )
@@ -431,7 +432,8 @@ class Session:
             await self.late_check.check_at_shutdown(self.settings.late_s)
 
     async def _close_connection(self) -> None:
-        connection, self.connection = self.connection, None
+        connection = self.connection
+        self.connection = None
         if connection is not None:
             self._last_cluster_summary = connection.summary()
             for finding in connection.incidents.fault_tracker.cut_short_findings():

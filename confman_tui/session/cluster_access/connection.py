@@ -111,7 +111,8 @@ class ClusterConnection(MonitoredCluster):
         return self._settings.demo_fsync if is_demo and self.system is CONFMAN else None
 
     def make_cpu_meter(self) -> CpuMeter:
-        demo, engine = self.demo, self._engine
+        demo = self.demo
+        engine = self._engine
         return CpuMeter(
             self.nodes,
             demo_pids=(lambda: demo.pids) if demo is not None else None,
@@ -127,7 +128,9 @@ class ClusterConnection(MonitoredCluster):
         return (*serving[first:], *serving[:first])
 
     def _fault_injector(self) -> FaultInjector:
-        monitor, clock, demo = self.monitor, self._clock, self.demo
+        monitor = self.monitor
+        clock = self._clock
+        demo = self.demo
         means = FaultInjectionMethods.from_settings(vars(self._settings), demo=demo is not None)
         limits = FaultTimeLimits(
             self._settings.wait_s,
@@ -153,7 +156,8 @@ class ClusterConnection(MonitoredCluster):
     def on_view(self, view: ClusterView) -> None:
         """React to a new view of the cluster: redirect the load, and check the quota."""
         self._pause_probe_while_full()
-        nodes, aliases = self._nodes_in_assignment_order, self.monitor.view_machine.names.aliases
+        nodes = self._nodes_in_assignment_order
+        aliases = self.monitor.view_machine.names.aliases
         balancers = self.monitor.health.tracker.balancers(view.membership)
         if balancers and not isinstance(self.system, NamesResponder):
             balancers = ()  # no request could be attributed to a member
@@ -199,8 +203,11 @@ class ClusterConnection(MonitoredCluster):
     async def wait_for_leader(self, phase: Phase = Phase.WAITING) -> str | None:
         """Return the write endpoint, waiting up to ``--wait`` with progress in ``phase``; None after a stop. Raises
         ClusterError on timeout, and in `Phase.FINDING` for a wrong system or certificate."""
-        monitor, wait_s, stop = self.monitor, self._settings.wait_s, self._stop
-        began, announced = self._clock(), phase is not Phase.WAITING
+        monitor = self.monitor
+        wait_s = self._settings.wait_s
+        stop = self._stop
+        began = self._clock()
+        announced = phase is not Phase.WAITING
         while monitor.view.write_endpoint is None and not stop.is_set():
             if phase is Phase.FINDING:
                 # a node whose first response was late or missing may turn out to be another system
@@ -261,14 +268,16 @@ class ClusterConnection(MonitoredCluster):
         return {**summary, "insecure": True} if self.insecure else summary
 
     def _possible_faults(self) -> tuple[FaultKind, ...]:
-        means, near = self.incidents.injector.fault_methods, all(map(is_loopback, self.nodes))
+        means = self.incidents.injector.fault_methods
+        near = all(map(is_loopback, self.nodes))
         return tuple(
             kind for kind in ALL_FAULTS if not means.why_unsupported(kind) and (near or kind in means.commands)
         )
 
     def configuration_event(self, settings: Settings) -> ConfigurationChanged:
         """Build the event that tells the TUI or headless output about this cluster and the next runs' settings."""
-        tier, ours = self.dataset.tier, self.demo is not None
+        tier = self.dataset.tier
+        ours = self.demo is not None
         return ConfigurationChanged(
             **settings.next_runs(),
             tier=tier.name,

@@ -103,7 +103,8 @@ class Monitor:
         system = SYSTEMS[options.access.system]
         self.facts = system.facts
         """The fixed properties of the system under test, such as its title and election timeout."""
-        self._emit, self._on_view = emit, on_view
+        self._emit = emit
+        self._on_view = on_view
         self._clock = clock
         self.view_machine = ViewMachine(options.membership or options.nodes)
         """The state machine that derives the view of the cluster from the polls."""
@@ -303,7 +304,8 @@ class Monitor:
 
     def _on_membership_read(self, read: MembersRead) -> None:
         assert read.membership is not None
-        before, self.view_machine.membership = self.membership, read.membership
+        before = self.membership
+        self.view_machine.membership = read.membership
         self.short_node_names.update(short_names(self.nodes))
         for fact in membership_changes(before, self.membership, read.at, read.uncertainty_s):
             self._emit(FactObserved(fact))
@@ -341,7 +343,8 @@ class Monitor:
         if self.view_machine.changed or view.at - self._view_emitted_at >= UNCHANGED_VIEW_EMIT_INTERVAL_S:
             self._view_emitted_at = view.at
             self._emit(ClusterChanged(view, self.loop_lag_s, news=self.view_machine.changed))
-        changed, under_load = self.view_machine.changed, self._is_undisturbed_run()
+        changed = self.view_machine.changed
+        under_load = self._is_undisturbed_run()
         self.health.on_poll(poll, view, view_changed=changed, under_load=under_load, in_doubt=in_doubt)
         self._poll_processed.set()
 
@@ -399,5 +402,6 @@ class Monitor:
                 self.downtime.record_freeze(self._clock() - self.loop_lag_s, self._clock())
 
     def pop_max_loop_lag_s(self) -> float:
-        worst, self._max_loop_lag_s = self._max_loop_lag_s, 0.0
+        worst = self._max_loop_lag_s
+        self._max_loop_lag_s = 0.0
         return worst

@@ -56,7 +56,9 @@ RECOVERY_IMPACT_WAIT_S = 10.0
 """The minimum time to wait, after a node has recovered, for the measurement of the effect on clients."""
 ROLLING_RESTART_DOWN_S = 2.0
 """How long a rolling restart leaves a member down, to see that the others accept writes without it."""
-_GRAPH_BEFORE_FAULT_S, _GRAPH_AFTER_RECOVERY_S, _MAX_GRAPH_S = 2.0, 2.0, 30.0
+_GRAPH_BEFORE_FAULT_S = 2.0
+_GRAPH_AFTER_RECOVERY_S = 2.0
+_MAX_GRAPH_S = 30.0
 """The time range of a round's throughput graph."""
 
 
@@ -146,13 +148,13 @@ class _RoundRunner:
             else:
                 resumed = cycle.effect_at is not None and await self._wait_for_writes_to_resume(cycle)
         finally:
-            for one in cycles:
-                if not self._plan.power_cut or one.undo is None:
-                    await self._undo(one)
+            for injected in cycles:
+                if not self._plan.power_cut or injected.undo is None:
+                    await self._undo(injected)
         back = await self._wait_for_recovery(cycle)
-        await self._wait_for(lambda: not any(one.recovering for one in others), 2 * cycle.limits.recovery_s)
+        await self._wait_for(lambda: not any(other.recovering for other in others), 2 * cycle.limits.recovery_s)
         harmful = cycle.leaderless_s is not None or (bool(self._plan.members) and not resumed)
-        self.halted = harmful or any(one.recovered_at is None for one in cycles)
+        self.halted = harmful or any(injected.recovered_at is None for injected in cycles)
         still_down = await self._why_writes_are_down_again() if resumed else ""
         stall = await self._host.stall_since(cycle.fault.at, wait=not self.halted)
         await self._wait_for(lambda: not self._host.writes.has_undecided_gap(cycle.fault.at), _HANGING_WRITES_WAIT_S)
@@ -164,7 +166,8 @@ class _RoundRunner:
     async def _inject_when_steady(self) -> list[FaultCycle]:
         """Request the round's faults as soon as the cluster is steady; the leader's is first. Raises
         FaultRefusedError."""
-        host, plan = self._host, self._plan
+        host = self._host
+        plan = self._plan
         began = host.now()
         while not host.stopping:
             if not self._why_not_ready_to_inject():
@@ -173,7 +176,7 @@ class _RoundRunner:
             if not (why := self._why_not_ready_to_inject()) and not host.stopping:
                 self.halted = True  # if it is refused in a steady state, it always will be
                 if plan.power_cut:
-                    return sorted(host.tracker.cut_power(plan.kind, DRILL_NAME), key=lambda one: not one.was_leader)
+                    return sorted(host.tracker.cut_power(plan.kind, DRILL_NAME), key=lambda cycle: not cycle.was_leader)
                 time_limit = FaultDuration(MAX_HOLD_UP_S, is_renewed=True)
                 host.tracker.inject(plan.kind, self._next_target_node(), DRILL_NAME, time_limit=time_limit)
                 return self._log.cycles[-1:]
@@ -225,7 +228,8 @@ class _RoundRunner:
     async def _wait_for_writes_to_resume(self, cycle: FaultCycle) -> bool:
         """Wait until the cluster accepts writes without the faulted node. Returns False if it does not, or if a leader
         with impaired links stays the leader."""
-        host, plan = self._host, self._plan
+        host = self._host
+        plan = self._plan
 
         def election_has(step: str) -> bool:
             return getattr(host.election_of(cycle.fault), step, None) is not None
@@ -259,7 +263,9 @@ class _RoundRunner:
     async def _why_writes_are_down_again(self) -> str:
         """Wait for one more acknowledged write, so that an outage that has begun again ends within the round. Return
         an empty text if there is none or it ends."""
-        host, limit_s, since = self._host, self._plan.recovery_limit_s, self._host.now()
+        host = self._host
+        limit_s = self._plan.recovery_limit_s
+        since = self._host.now()
         if await self._wait_for(lambda: (host.writes.last_processed_ack or 0.0) > since, limit_s):
             return ""
         if host.stopping:
@@ -282,7 +288,8 @@ class _RoundRunner:
 
     async def _wait_for_recovery(self, cycle: FaultCycle) -> NodeRecovery | None:
         """Wait until the node has caught up and votes (or is overdue), then until the client impact is measured."""
-        host, limit_s = self._host, cycle.limits.recovery_s
+        host = self._host
+        limit_s = cycle.limits.recovery_s
         if (
             not await self._wait_for(lambda: not cycle.open or cycle.ended_at is not None, limit_s)
             and not host.stopping
@@ -307,40 +314,42 @@ class _RoundRunner:
     def _round_result(
         self, number: int, cycle: FaultCycle, writes_resumed: bool, recovery: NodeRecovery | None
     ) -> DrillRound:
-        host, fault = self._host, cycle.observed_fault
-        election = host.election_of(cycle.fault) or host.current_election()
+        fault = cycle.observed_fault
+        election = self._host.election_of(cycle.fault) or self._host.current_election()
         if election is not None and election.fault != cycle.fault:
             election = None
         reason = self._why_inconclusive(cycle, election, writes_resumed)
-        origin, until = fault.at, ROLLING_RESTART_DOWN_S
-        if election is not None:
-            origin, until = election.origin, max(election.first_write_s or 0.0, election.recover90_s or 0.0)
-        end = min(origin + min(until + _GRAPH_AFTER_RECOVERY_S, _MAX_GRAPH_S), host.now() - WRITES_LAG_S)
-        graph = tuple(
-            (round(at - origin, 3), n)
-            for at, n in host.writes.history.counts_per_bin(origin - _GRAPH_BEFORE_FAULT_S, end)
-        )
+        graph = self._writes_around(fault, election)
         result = DrillRound(number, self._plan.rounds, fault, not reason, reason, election, graph, back=recovery)
-        result = replace(result, began=cycle.fault.at, ended=host.now(), was_leader=cycle.was_leader)
-        if failed_to_recover(cycle):
-            result = replace(result, no_return=f"did not come back: {why_not_recovered(cycle)}")
-        elif cycle.recovered_at is not None and cycle.caught_up_at is not None and cycle.ended_at is not None:
-            return_s = (recovery.total_s if recovery else None) or cycle.caught_up_at - cycle.ended_at
-            votes_s = max(return_s, cycle.recovered_at - cycle.ended_at) if cycle.was_voter else None
-            result = replace(result, return_s=return_s, votes_s=votes_s)
-        if self._plan.members and writes_resumed:
-            result = replace(result, downtime=self._downtime_since_last_round(cycle))
-        elif writes_resumed:
-            # Writes may stop again after the election, for example when the node returns.
-            longest = self._longest_outage_since(cycle.fault.at)
-            if longest[0] > ((election and election.without_writes_s) or 0.0):
-                result = replace(result, downtime=longest)
+        result = replace(result, began=cycle.fault.at, ended=self._host.now(), was_leader=cycle.was_leader)
+        result = _with_recovery_times(result, cycle, recovery)
+        if not writes_resumed:
+            return result
+        if self._plan.members:
+            return replace(result, downtime=self._downtime_since_last_round(cycle))
+        # Writes may stop again after the election, for example when the node returns.
+        longest_s, uncertainty_s = self._longest_outage_since(cycle.fault.at)
+        election_downtime_s = None if election is None else election.without_writes_s
+        if longest_s > (election_downtime_s or 0.0):
+            return replace(result, downtime=(longest_s, uncertainty_s))
         return result
+
+    def _writes_around(self, fault: Fault, election: Election | None) -> tuple[tuple[float, int], ...]:
+        """Return the round's graph: (seconds after the fault or the election's origin, acknowledged writes) per bin."""
+        if election is None:
+            origin = fault.at
+            recovered_s = ROLLING_RESTART_DOWN_S
+        else:
+            origin = election.origin
+            recovered_s = max(election.first_write_s or 0.0, election.recover90_s or 0.0)
+        end = min(origin + min(recovered_s + _GRAPH_AFTER_RECOVERY_S, _MAX_GRAPH_S), self._host.now() - WRITES_LAG_S)
+        bins = self._host.writes.history.counts_per_bin(origin - _GRAPH_BEFORE_FAULT_S, end)
+        return tuple((round(at - origin, 3), writes) for at, writes in bins)
 
     def _longest_outage_since(self, since: float) -> tuple[float, float]:
         """Return its length and uncertainty in seconds, or zeros. Only outages that have ended are known."""
-        windows = [one for one in self._host.writes.windows if (one.end or 0.0) > since]
-        return max(((one.seconds or 0.0, one.uncertainty_s) for one in windows), default=(0.0, 0.0))
+        windows = [window for window in self._host.writes.windows if (window.end or 0.0) > since]
+        return max(((window.seconds or 0.0, window.uncertainty_s) for window in windows), default=(0.0, 0.0))
 
     def _downtime_since_last_round(self, cycle: FaultCycle) -> tuple[float, float]:
         """Return a rolling restart's new write downtime and its uncertainty, in seconds. An outage between two rounds
@@ -349,7 +358,7 @@ class _RoundRunner:
         windows = [window for window in self._host.writes.windows if (window.end or 0.0) > since]
         self._downtime_counted_until = max([since, *(window.end or 0.0 for window in windows)])
         downtime_s = sum((window.seconds or 0.0 for window in windows), 0.0)
-        return downtime_s, sum((one.uncertainty_s for one in windows), 0.0)
+        return downtime_s, sum((window.uncertainty_s for window in windows), 0.0)
 
     def _why_inconclusive(self, cycle: FaultCycle, election: Election | None, writes_resumed: bool) -> str:
         plan = self._plan
@@ -387,3 +396,14 @@ class _RoundRunner:
             await self._host.sleep(_CHECK_EVERY_S)
             self._host.tracker.keep_deadlines()
         return True
+
+
+def _with_recovery_times(result: DrillRound, cycle: FaultCycle, recovery: NodeRecovery | None) -> DrillRound:
+    """Add how long the node took to catch up and to vote again, or why it did not come back."""
+    if failed_to_recover(cycle):
+        return replace(result, no_return=f"did not come back: {why_not_recovered(cycle)}")
+    if cycle.recovered_at is None or cycle.caught_up_at is None or cycle.ended_at is None:
+        return result
+    return_s = (recovery.total_s if recovery else None) or cycle.caught_up_at - cycle.ended_at
+    votes_s = max(return_s, cycle.recovered_at - cycle.ended_at) if cycle.was_voter else None
+    return replace(result, return_s=return_s, votes_s=votes_s)

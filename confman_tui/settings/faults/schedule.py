@@ -32,8 +32,12 @@ from confman_tui.settings.faults.waits import (
 )
 from confman_tui.settings.values import parse_file_path, quote_input, seconds
 
-REVIVE, END = "revive", "end"
-LEADER, FOLLOWER, MAJORITY, ALL = "leader", "follower", "majority", "all"
+REVIVE = "revive"
+END = "end"
+LEADER = "leader"
+FOLLOWER = "follower"
+MAJORITY = "majority"
+ALL = "all"
 NODE_TARGET_PREFIX = "node:"
 EXAMPLE_SCHEDULE = "kill leader @10s for 8s"
 MAX_STEPS = 1000
@@ -144,7 +148,12 @@ class RandomFaults:
     power_cut: bool = False
 
     def __str__(self) -> str:
-        return f"random:{self.count}" + f"+{_LINKS}" * self.links + f"+{POWER_CUT}" * self.power_cut
+        text = f"random:{self.count}"
+        if self.links:
+            text += f"+{_LINKS}"
+        if self.power_cut:
+            text += f"+{POWER_CUT}"
+        return text
 
 
 Schedule = tuple[FaultStep, ...]
