@@ -30,10 +30,11 @@ class Tier:
         return self.namespaces * self.keys_per_namespace
 
 
+DEFAULT_TIER = "small"
 TIERS: Final[Mapping[str, Tier]] = {
     tier.name: tier
     for tier in (
-        Tier("small", 5, 20),
+        Tier(DEFAULT_TIER, 5, 20),
         Tier("large", 20, 50),
         Tier("xlarge", 20, 500),
         # called "large" in the original suite's newer version

@@ -7,7 +7,7 @@ from functools import partial
 
 from confman_tui.settings import values
 from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_SWEEP, CAPACITY, CLEAN, LOAD_COMMANDS, setting
-from confman_tui.settings.tiers import TIERS
+from confman_tui.settings.tiers import DEFAULT_TIER, TIERS
 
 _option = partial(setting, "data")
 
@@ -19,7 +19,7 @@ class DataOptions:
         LOAD_COMMANDS | {CLEAN},
         "data to seed: small has 100 keys, large 1,000, xlarge 10,000, and large-1mb 500 of 1 MB",
         values.choice(tuple(TIERS)),
-        "small",
+        DEFAULT_TIER,
     )
     entries: tuple[int, ...] = _option(
         "--entries N,N…",
