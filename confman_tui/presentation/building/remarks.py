@@ -8,8 +8,6 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from confman_tui.checks.client_stall import CHECK as STALL
-from confman_tui.checks.downtime import CHECK as DOWNTIME
-from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, FAILURES_OF_NODES, Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import StatementKind
@@ -25,7 +23,6 @@ from confman_tui.results.tree import AnyResult
 from confman_tui.results.verdict import VerdictReason, label_of
 
 _BRIEF_EVIDENCE_LINES, _BRIEF_TRACEBACK_LINES = 2, 33
-_TILE_CHECKS = (DURABILITY, DOWNTIME, STALL)
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,7 +111,6 @@ def _finding_remark(finding: Finding, status: Status) -> Remark:
         finding.check,
         evidence=finding.evidence,
         brief_evidence_lines=lines if finding.status is FindingStatus.FAILED else 0,
-        has_tile=finding.check in _TILE_CHECKS,
     )
 
 
