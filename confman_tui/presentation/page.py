@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
@@ -17,6 +16,7 @@ from confman_tui.results.formatting import one_line as one_line
 from confman_tui.results.headline_metric import HeadlineMetric
 from confman_tui.results.headline_metric import HeadlineTopic as HeadlineTopic
 from confman_tui.results.number import Number, format_number
+from confman_tui.settings.setting import CAPACITY, PROGRAM
 
 Status = Literal["failed", "inconclusive", "warning", "note", "passed"]
 STATUS_MARKS: dict[Status, tuple[str, Tone]] = {
@@ -60,6 +60,8 @@ class Tile:
     """At most two lines of a few characters, with what the number counts."""
     phrase: HeadlineMetric | None = None
     """None if the result has nothing that the tile could measure, such as downtime without writes."""
+    pace: str = ""
+    """Says what set a throughput that is not the cluster's limit, such as think time; else empty."""
 
     @property
     def value(self) -> str:
@@ -76,15 +78,26 @@ class Headline:
 
     badge: Badge
     subject: str = ""
-    """What ran, such as ``write-10u, 1 election``."""
+    """What follows the verdict in the first line: what ran, and the answer, such as ``write-10u: 108.0 req/s``."""
     tiles: tuple[Tile, ...] = ()
     phrases: tuple[HeadlineMetric, ...] = ()
     """The subject and the tiles, for a single line."""
+    limit_finder: str = f"`{PROGRAM} {CAPACITY}`"
+    """The command, or in the TUI the key, that starts a capacity search."""
+
+    def hint_of(self, tile: Tile) -> str:
+        """Return the sentence that belongs to a tile, but is too long for its details; empty for most tiles."""
+        return f"{tile.pace}; {self.limit_finder} finds the limit" if tile.pace else ""
+
+    @property
+    def hints(self) -> tuple[str, ...]:
+        return tuple(filter(None, map(self.hint_of, self.tiles)))
 
     @property
     def sentence(self) -> str:
         """A line such as ``passed: 116.6 req/s, p99 3.4 ms``."""
-        return ": ".join(filter(None, (self.badge.text, ", ".join(phrase.text for phrase in self.phrases))))
+        separator = "; " if ":" in self.badge.state else ": "
+        return separator.join(filter(None, (self.badge.text, ", ".join(phrase.text for phrase in self.phrases))))
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,8 +117,6 @@ class Remark:
     evidence: Evidence = field(default_factory=Evidence)
     brief_evidence_lines: int = 0
     """How many of the evidence's notes a brief page keeps."""
-    has_tile: bool = False
-    """Whether a tile shows that the check passed."""
     consequences: tuple[str, ...] = ()
     """The short forms of the verdict's reasons that follow from this one."""
 
@@ -148,11 +159,18 @@ class Section:
     graphs: tuple[Graph, ...] = ()
     may_be_cut: bool = False
     """Whether its last rows give way, after the events, if a brief page is too long."""
+    below_tiles: Table | None = None
+    """Replaces ``brief`` where tiles are shown, because it would repeat their numbers; None if it would not."""
+    without_diagnostics: Table | None = None
+    """Replaces ``table`` without ``--verbose``; None if that has no diagnostics of this program."""
 
     @classmethod
     def main(cls, table: Table, brief: Table | None = None, *, may_be_cut: bool = False) -> Section:
         """Return a wide section that a brief page has too."""
         return cls(table, table if brief is None else brief, "wide", may_be_cut=may_be_cut)
+
+    def brief_table(self, *, with_tiles: bool) -> Table:
+        return self.below_tiles if with_tiles and self.below_tiles is not None else self.brief
 
 
 @dataclass(frozen=True, slots=True)
@@ -212,20 +230,29 @@ class ResultPage:
     def remarks(self) -> tuple[Remark, ...]:
         return (*self.warnings, *self.notes, *self.passed_checks)
 
-    def brief(self, details_in: str) -> ResultPage:
-        """Return the page without its details. ``details_in`` says where they are, such as ``--verbose``."""
-        names = ", ".join(dict.fromkeys(one.check for one in self.passed_checks if not one.has_tile))
+    def without_diagnostics(self) -> ResultPage:
+        """Return the page as it is shown without ``--verbose``: with all details of the result, but without those that
+        only tell how this program itself fared. Warnings and their evidence stay."""
+        sections = (
+            section if section.without_diagnostics is None else replace(section, table=section.without_diagnostics)
+            for section in self.sections
+        )
+        return replace(self, sections=tuple(section for section in sections if section.table or section.lead))
+
+    def brief(self, details_in: str, *, with_tiles: bool = False) -> ResultPage:
+        """Return the page without its details and passed checks. ``details_in`` says where they are, such as
+        ``--verbose``. ``with_tiles``: the tiles will be shown, so no table needs to have their numbers."""
         footer = (*self.footer, *self.brief_caveats)
         return replace(
             self,
-            warnings=tuple(_with_brief_evidence(one, details_in) for one in self.warnings),
-            notes=tuple(_with_brief_evidence(one, details_in) for one in self.notes),
-            passed_checks=(Remark("passed", "passed", f"checks passed: {names}"),) if names else (),
+            warnings=tuple(_with_brief_evidence(warning, details_in) for warning in self.warnings),
+            notes=tuple(_with_brief_evidence(note, details_in) for note in self.notes),
+            passed_checks=(),
             events=Section(replace(self.events.brief, rest_in=details_in)),
             sections=tuple(
-                replace(one, table=replace(one.brief, rest_in=details_in))
-                for one in self.sections
-                if one.brief or one.lead
+                replace(section, table=replace(table, rest_in=details_in))
+                for section in self.sections
+                if (table := section.brief_table(with_tiles=with_tiles)) or section.lead
             ),
             caveats=(),
             footer=(*footer, f"details: {details_in}") if footer and details_in else footer,
@@ -245,6 +272,8 @@ class ResultPage:
 
 
 def _with_brief_evidence(remark: Remark, details_in: str) -> Remark:
-    notes, limit = remark.evidence.notes, remark.brief_evidence_lines
-    more: Sequence[str] = (f"{counted(len(notes) - limit, 'more line')}: {details_in}",) * (0 < limit < len(notes))
-    return replace(remark, evidence=Evidence((*notes[:limit], *more)))
+    limit = remark.brief_evidence_lines
+    notes = remark.evidence.notes[:limit]
+    if notes and (left_out := len(remark.evidence.notes) - limit) > 0:
+        notes = (*notes, f"{counted(left_out, 'more line')}: {details_in}")
+    return replace(remark, evidence=Evidence(notes))

@@ -41,9 +41,11 @@ class CommandOutput(NamedTuple):
 def brief_text(pages: Sequence[ResultPage], details_in: str, terminal: Terminal | None) -> str:
     """Render the pages without details, which are in ``details_in``, and with fewer rows where that makes one fit."""
     texts = []
-    for page in (one.brief(details_in) for one in pages):
+    for whole in pages:
+        page = whole.brief(details_in, with_tiles=terminal is not None)
         text = render_text([page], terminal)
         while len(text.splitlines()) > MAX_LINES and not page.warnings and (shorter := page.shortened(details_in)):
-            page, text = shorter, render_text([shorter], terminal)
+            page = shorter
+            text = render_text([page], terminal)
         texts.append(text)
     return "\n\n".join(texts)

@@ -5,12 +5,12 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 from datetime import datetime
-from textwrap import wrap
 from typing import Any
 
 import msgspec
 
 from confman_tui.clients.node_names import full_name
+from confman_tui.core.text.cell_width import wrapped
 
 UNKNOWN_TEXT = "-"
 
@@ -90,7 +90,7 @@ def one_line(text: str, max_chars: int = 200) -> str:
 
 def wrap_for_terminal(text: str, width: int = 100) -> str:
     """Make untrusted text safe, cut it to 2,000 characters, and wrap it with a hanging indent."""
-    return "\n".join(wrap(one_line(text, 2000), width, subsequent_indent="    ")) if text.strip() else ""
+    return "\n".join(wrapped(one_line(text, 2000), width, hang="    "))
 
 
 def count(number: int | None) -> str:

@@ -55,18 +55,20 @@ def drill(*checked, **changes):
 
 def test_a_result_starts_with_the_verdict_then_tiles_then_warnings_then_tables():
     hit = outcome(client_stall_s=1.7, stalled_users=10)
-    assert shown(result(outcome=hit, thresholds=(SLOW,))).splitlines()[:11] == [
-        "✗ failed (threshold failed) · write-10u, 1 election (killed by the drill)",
+    assert shown(result(outcome=hit, thresholds=(SLOW,))).splitlines()[:13] == [
+        "✗ failed (threshold failed) · write-10u: 1.62 s write downtime, 0 lost,",
+        "  1 election (killed by the drill)",
         "",
         "┃ throughput    ┃ p99         ┃ write downtime ┃ client stall   ┃ failed      ┃ lost",
         "┃ 88.0 req/s    ┃ 110 ms      ┃ 1.62 ± 0.02 s  ┃ 1.70 s         ┃ 12          ┃ 0",
         "┃ 10 users      ┃ p50 34.1    ┃                ┃ 10 users       ┃ of 1,332    ┃ of 1,320",
+        "┃ think time caps this throughput; `confman-tui capacity` finds the limit",
         "",
         "✗ threshold p99<50ms failed: 110 ms",
         "  → look at the graphs of the run's report (confman-tui docs threshold failed)",
         "· latency max 1,630 ms; 12 more failed",
         "",
-        "scenario     requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
+        "Failures by cause",
     ]
 
 
@@ -135,7 +137,7 @@ def test_a_drill_has_the_same_layout():
     lines = on_terminal(drill(True, True, False, reasons=(reason,)), load=result()).splitlines()
     assert lines[0] == "▲ passed with warnings (rounds not checked) · 2 of 3 rounds checked"
     assert lines[2].replace("┃", "").split()[:6] == ["write", "downtime", "client", "stall", "failed", "lost"]
-    assert lines[6] == "▲ 1 of 3 rounds could not be checked"
+    assert lines[7] == "▲ 1 of 3 rounds could not be checked"
     assert re.split(r"  +", lines[lines.index("Rounds, in seconds") + 1]) == [
         "round",
         "node",
@@ -303,8 +305,9 @@ def test_a_healthy_run_has_verdict_table_checks_and_files():
         "passed: 5 scenarios, max 88.0 req/s, max p99 110 ms, no write downtime, client stall 0.05 s, 0",
         "    failures in 6,600 requests, 0 of 6,600 acknowledged writes lost",
     ]
-    assert [line.split()[0] for line in lines[3:9]] == ["scenario", *GROUPS["all"]]
-    assert lines[9:] == ["", "files in results/ · tier small · demo cluster without fsync · details: --verbose"]
+    assert lines[3].startswith("· think time caps ")
+    assert [line.split()[0] for line in lines[5:11]] == ["scenario", *GROUPS["all"]]
+    assert lines[11:] == ["", "files in results/ · demo cluster without fsync · details: --verbose"]
 
 
 def test_it_stays_within_16_lines_if_the_generator_limits_every_scenario():

@@ -1,6 +1,7 @@
 """Results and settings that released versions wrote, opened on copies."""
 
 import json
+import re
 import shutil
 from pathlib import Path
 
@@ -94,7 +95,7 @@ def test_an_experiment_and_a_run_with_node_logs_of_0_5_0(tmp_path, said):
     listed = json.loads(said("runs", "--json", *where))
     assert "problems" not in listed
     (experiment,) = [run["id"] for run in listed["runs"] if run["kind"] == "experiment"]
-    assert "too few pairs to say, after 3 pairs" in said("runs", "show", experiment, *where)
+    assert re.match(r"too few pairs to say: .*after 3 pairs\n", said("runs", "show", experiment, *where))
     assert [run["figures"]["verdict"] for run in listed["runs"] if run["id"] == experiment] == ["too few pairs to say"]
     assert "demo-fsync=yes" in said("report", experiment, "--format", "markdown", *where)
     assert "0.32" in said("report", "mixed-10u", "--format", "markdown", *where)

@@ -115,7 +115,7 @@ def opening_verdicts(reports):
     junit = ElementTree.fromstring(reports[JUNIT])
     openings = {
         "html": re.search(r'class="verdict \w+">. ([^<]*)<', reports[HTML])[1],
-        "markdown": re.search(r"(?m)^\*\*\S+ (.*?)\*\*", reports[MARKDOWN])[1],
+        "markdown": re.search(r"^## \*\*\S+ (.*?)\*\*", reports[MARKDOWN])[1],
     }
     return openings, any(case.tag in ("failure", "error") for case in junit.iter())
 
@@ -153,9 +153,9 @@ async def run_and_compare_views(parent):
     if document["reasons"]:
         assert f"{label_of(document['state'])}: " in " ".join(runs_output("list").split())
         in_one_run = opening.partition(" in 1 of 2")[0]
-        assert f"\n\n{in_one_run}" in runs_output("show", command.id_to_show), "the ID that we advise shows it"
+        assert runs_output("show", command.id_to_show).startswith(in_one_run), "the ID that we advise shows it"
     if len(saved) == 1:
-        assert f"\n\n{opening}" in runs_output("show", "latest")
+        assert runs_output("show", "latest").startswith(opening)
     return ended.exit_code, document
 
 

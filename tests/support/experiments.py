@@ -29,6 +29,7 @@ def experiment_of(pairs, *, reasons=None, **changes):
             started=START + 20 * number,
             measurements=tuple(Measurement(load, f"{load}-{side}{number}", values) for load, values in loads.items()),
             reasons=(reasons or {}).get(f"{side}{number}", ()),
+            reproduce=("confman-tui", "--label", f"{side}{number}") if f"{side}{number}" in (reasons or {}) else (),
         )
         for number, pair in enumerate(pairs, 1)
         for side, loads in zip("AB", pair, strict=True)

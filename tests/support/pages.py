@@ -90,9 +90,9 @@ def _from_html(text):
 
 
 def _from_markdown(text):
-    verdict = re.search(r"(?m)^\*\*(?:[✅❌⚠]️? )?(.*?)\*\*", text)[1]
+    verdict = re.search(r"(?m)^## \*\*(?:[✅❌⚠]️? )?(.*?)\*\*", text)[1]
     tiles = re.findall(
-        r"(?m)^\| [\w ]+ \| (?:[✅❌⚠]️? )?\*\*(.*?)\*\* \| .*\|$", text.partition("\n###")[0].partition("| scenario")[0]
+        r"(?m)^\| [\w ]+ \| (?:[✅❌⚠]️? )?\*\*(.*?)\*\* \| .*\|$", re.split(r"\n###|\| scenario|<details>", text)[0]
     )
     warnings = re.findall(r"(?m)^- [❌⚠]️? (.*)", text)
     return ReadBack(html.unescape(verdict), [*map(html.unescape, tiles)], [*map(html.unescape, warnings)])
@@ -107,7 +107,7 @@ def _from_junit(text):
 def read_back(page, look: ThemeStyles):
     """Return, by renderer, what its output says. The verdict of the text renderers is followed by the rest of its
     line, and their warnings by any evidence."""
-    brief = page.brief("--verbose")
+    brief = page.brief("--verbose", with_tiles=True)
     dialog = "\n".join(line.plain for line in head_block(page)(110, look))
     texts = {
         "terminal": render_text([brief], Terminal(80)),

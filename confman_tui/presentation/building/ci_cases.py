@@ -96,12 +96,15 @@ def series_cases(series: RunSeries) -> list[TestCase]:
 
 
 def watch_cases(verdict: Verdict, health: HealthRecord, summary: str) -> list[TestCase]:
-    case, alarms = TestCase("watch", "elections within their thresholds"), [one.text for one in blocking_alarms(health)]
+    case = TestCase("watch", "elections within their thresholds")
+    alarms = [alarm.text for alarm in blocking_alarms(health)]
     reasons = {reason.word for reason in verdict.reasons}
     only_alarms = alarms and verdict.exit_code == EXIT_UNHEALTHY and Reason.THRESHOLD_FAILED not in reasons
     if verdict.exit_code != EXIT_OK and not only_alarms:
         case = TestCase("watch", case.name, "failure", f"{verdict}: {summary}", verdict.main_reason)
-    return [case, *[TestCase("watch", "no alarm blocked writes", "failure", "; ".join(alarms), "alarm")] * bool(alarms)]
+    if not alarms:
+        return [case]
+    return [case, TestCase("watch", "no alarm blocked writes", "failure", "; ".join(alarms), "alarm")]
 
 
 def _correctness_cases(group: str, result: ScenarioResult | DrillEnded, verdict: Verdict) -> Iterator[TestCase]:

@@ -13,6 +13,7 @@ from confman_tui.presentation.building.run_pages import drill_page, names_of, sc
 from confman_tui.presentation.page import Badge, Headline, Remark, ResultPage
 from confman_tui.results.command import CommandResult, Part
 from confman_tui.results.formatting import counted
+from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.verdict import VerdictReason, reasons_of
@@ -80,9 +81,12 @@ def _with_own_findings(
     verdict = command.verdict
     of_parts = replace(command, own_findings=()).verdict
     if (verdict.state, verdict.main_reason) != (of_parts.state, of_parts.main_reason):
-        head = replace(page.head, badge=badge_of(verdict, page.head.tiles))
-        # an experiment's badge was its answer
-        page = replace(page, head=head if head.phrases else replace(head, subject=head.subject or page.head.badge.text))
+        head = page.head
+        if head.badge.state != badge_of(of_parts).state:  # the badge of an experiment or a hunt is its answer
+            answer = HeadlineMetric(HeadlineTopic.OTHER, head.badge.text)
+            subject = ": ".join(filter(None, (answer.text, head.subject)))
+            head = replace(head, subject=subject, phrases=(answer, *head.phrases))
+        page = replace(page, head=replace(head, badge=badge_of(verdict, head.tiles)))
     return replace(
         page,
         **remark_fields([*remarks, *page.remarks]),

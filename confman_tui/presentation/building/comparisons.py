@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import compress
 
-from confman_tui.core.errors import EXIT_REGRESSION
+from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_REGRESSION
+from confman_tui.core.text.shell_line import shell_line
 from confman_tui.presentation.building.advice import advice_on
 from confman_tui.presentation.building.ci_cases import cases_of_failures
 from confman_tui.presentation.building.headline import TONE_BY_STATE
@@ -16,10 +18,12 @@ from confman_tui.presentation.page import NO_TABLE, Badge, Headline, Remark, Res
 from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.comparability import DifferenceKind, differing_properties
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.comparison.experiment_answer import UNDECIDED
-from confman_tui.results.comparison.experiment_text import LEGEND
+from confman_tui.results.comparison.experiment_answer import UNDECIDED, is_in_answer
+from confman_tui.results.comparison.experiment_model import Experiment
+from confman_tui.results.comparison.experiment_text import LEGEND, doubt_text, pairs_text, verdict_text
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
 from confman_tui.results.formatting import one_line
+from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.verdict import State, label_of, verdict_from_reasons
 
 _DIFFERENCE_KIND_LABELS = {
@@ -39,32 +43,51 @@ _GLYPHS: dict[Tone, str] = {"good": "✓", "bad": "✗", "warn": "▲", "plain":
 
 def comparison_page(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ResultPage:
     """Build the page of the comparisons; ``problems`` say which runs were left out."""
-    doubts = [("failed", one.name, text) for one in comparisons for text in one.failures]
-    doubts += [
-        ("not comparable", one.name, f"{words.NOT_COMPARABLE_WARNING}: {'; '.join(one.not_comparable)}")
-        for one in comparisons
-        if one.not_comparable
-    ]
-    doubts += [("not comparable", "", text) for text in problems]
-    warnings = [
-        Remark(kind, "warning", text, _advice(kind, comparisons), where=where * (len(comparisons) > 1))
-        for kind, where, text in doubts
-    ]
+    warnings = _comparison_warnings(comparisons, problems)
     tone = _TONES.get(words.overall_verdict(comparisons), "warn")
-    tone = "warn" if warnings and tone != "bad" else tone
-    sections, differed = [], NO_TABLE
-    for one in comparisons:
-        if (table := _differing_settings_table(one)) != differed:
-            sections.append(Section(differed := table, place="wide"))
-        sections.append(_metrics_section(one, (words.summary_line(one), *words.side_lines(one))))
+    if warnings and tone != "bad":
+        tone = "warn"
+    badge = Badge(_GLYPHS[tone], words.overall_answer(comparisons, problems), tone)
+    sections = []
+    differed = NO_TABLE
+    for comparison in comparisons:
+        if (table := _differing_settings_table(comparison)) != differed:
+            differed = table
+            sections.append(Section(table, place="wide"))
+        sections.append(_metrics_section(comparison, words.side_lines(comparison)))
     legend = Table("", (), (), words.legend_lines(comparisons))
-    titles = {f"{one.old.label} → {one.new.label}" if one.old.label and one.new.label else "" for one in comparisons}
     return ResultPage(
-        one_line(titles.pop() if len(titles) == 1 else "", 200) or "Compared",
-        Headline(Badge(_GLYPHS[tone], words.overall_answer(comparisons, problems), tone)),
+        _comparison_title(comparisons),
+        _headline(badge, words.main_change_texts(comparisons)),
         **remark_fields(warnings),
         sections=(*sections, Section(_runs_table(comparisons), place="wide"), Section.main(legend)),
     )
+
+
+def _headline(badge: Badge, clauses: Sequence[str]) -> Headline:
+    phrases = tuple(HeadlineMetric(HeadlineTopic.OTHER, clause) for clause in clauses)
+    return Headline(badge, ", ".join(clauses), phrases=phrases)
+
+
+def _comparison_title(comparisons: Sequence[RunComparison]) -> str:
+    labels = {(comparison.old.label, comparison.new.label) for comparison in comparisons}
+    if len(labels) == 1 and all(pair := labels.pop()):
+        return one_line(" → ".join(pair), 200)
+    return "Compared"
+
+
+def _comparison_warnings(comparisons: Sequence[RunComparison], problems: Sequence[str]) -> list[Remark]:
+    doubts = [("failed", comparison.name, text) for comparison in comparisons for text in comparison.failures]
+    doubts += [
+        ("not comparable", comparison.name, f"{words.NOT_COMPARABLE_WARNING}: {'; '.join(comparison.not_comparable)}")
+        for comparison in comparisons
+        if comparison.not_comparable
+    ]
+    doubts += [("not comparable", "", text) for text in problems]
+    return [
+        Remark(kind, "warning", text, _advice(kind, comparisons), where=where if len(comparisons) > 1 else "")
+        for kind, where, text in doubts
+    ]
 
 
 def _advice(kind: str, comparisons: Sequence[RunComparison]) -> str:
@@ -73,7 +96,7 @@ def _advice(kind: str, comparisons: Sequence[RunComparison]) -> str:
     return f"`confman-tui runs show {failed}` says why" if kind == "failed" and failed else advice_on(kind)
 
 
-def _metrics_section(comparison: RunComparison, lead: tuple[str, ...], *, with_graphs: bool = True) -> Section:
+def _metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, with_graphs: bool = True) -> Section:
     """Tabulate each metric's change, without the columns that would say nothing in any row."""
     omitted = set() if comparison.is_tested else {"95 % interval"}
     omitted |= {"verdict"} if words.is_undecided(comparison) else set()
@@ -81,15 +104,16 @@ def _metrics_section(comparison: RunComparison, lead: tuple[str, ...], *, with_g
     shown = [title not in omitted for title in titles]
     rows = [
         (
-            words.metric_title(one.metric),
-            *(words.format_value(value, one.metric.unit) for value in (one.old, one.new)),
-            *(words.change_text(one), words.interval_text(one), str(one.verdict)),
+            words.metric_title(row.metric),
+            *(words.format_value(value, row.metric.unit) for value in (row.old, row.new)),
+            *(words.change_text(row), words.interval_text(row), str(row.verdict)),
         )
-        for one in comparison.metrics
+        for row in comparison.metrics
     ]
     heading, *cells = (tuple(compress(row, shown)) for row in (titles, *rows))
-    tones = [_TONES.get(one.verdict, "plain") for one in comparison.metrics]
+    tones = [_TONES.get(row.verdict, "plain") for row in comparison.metrics]
     table = Table(comparison.name, heading, cells, comparison.notes, 1, tones, ("95 % interval", *titles[1:3]))
+    lead = (words.summary_line(comparison, with_changes=False), *about)
     return Section(table, table, "wide", lead, tuple(comparison_graphs(comparison)) if with_graphs else ())
 
 
@@ -98,7 +122,8 @@ def _differing_settings_table(comparison: RunComparison) -> Table:
     rows = [(name, old, new, _DIFFERENCE_KIND_LABELS[role]) for role, name, old, new in found]
     tones: list[Tone] = ["warn" if role is DifferenceKind.LOAD else "plain" for role, *_ in found]
     notes = [] if rows else ["Nothing that the runs record: settings, machine, known versions and commit are the same."]
-    return Table("What differed", ("", "old", "new", "kind") if rows else (), rows, notes, 4, tones)
+    heading = ("", "old", "new", "kind") if rows else ()
+    return Table("What differed", heading, rows, notes, 4, tones, ("kind",), long_columns=("new", "old"))
 
 
 def _runs_table(comparisons: Sequence[RunComparison]) -> Table:
@@ -107,29 +132,27 @@ def _runs_table(comparisons: Sequence[RunComparison]) -> Table:
     rows = [(id, word, label_of(one.state), ", ".join(map(label_of, one.reasons))) for id, (word, one) in runs.items()]
     by_state = {state.value: tone for state, tone in TONE_BY_STATE.items() if tone != "good"}
     tones = [by_state.get(one.state, "plain") for _, one in runs.values()]
-    return Table("Runs", ("run", "side", "verdict", "cause"), rows, (), 4, tones)
+    return Table(
+        "Runs", ("run", "side", "verdict", "cause"), rows, (), 4, tones, ("side",), long_columns=("cause", "verdict")
+    )
 
 
 def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunComparison] = ()) -> ResultPage:
     """Build an experiment's page. It has latency graphs if its comparisons are given ``with_histograms``."""
-    experiment, decision = result.experiment, result.decision
+    experiment = result.experiment
     reasons = verdict_from_reasons((*experiment.troubles, *result.sample_reasons)).reasons
     remarks = remarks_of(reasons, (), RemarkContext())
-    tone: Tone = "good" if decision.better else "plain"
-    if decision.worse or any(reason.code for reason in result.sample_reasons):
-        tone = "bad"
-    elif remarks or result.verdict.exit_code or decision.kind in UNDECIDED:
-        tone = "warn"
-    sections = [
-        _metrics_section(one, (words.summary_line(one),), with_graphs=bool(with_histograms))
-        for one in with_histograms or result.comparisons
-    ]
-    legend = Table("", (), (), [LEGEND] * any(one.is_tested for one in result.comparisons))
+    comparisons = with_histograms or result.comparisons
+    sections = [_metrics_section(comparison, with_graphs=bool(with_histograms)) for comparison in comparisons]
+    is_tested = any(comparison.is_tested for comparison in comparisons)
+    legend = Table("", (), (), [LEGEND] if is_tested else [])
     return ResultPage(
         one_line(f"Experiment: {', '.join(load.name for load in experiment.loads)}", 200),
-        Headline(Badge(_GLYPHS[tone], result.answer, tone)),
+        _experiment_headline(result, has_warnings=bool(remarks)),
         intro=tuple(filter(None, (result.sensitivity, result.beside, *result.identity_lines()))),
         **remark_fields([*remarks, *(Remark("experiment", "note", text) for text in result.notes())]),
+        repeat_commands=_sample_commands(experiment),
+        repeat_title="To repeat a sample that failed",
         sections=(*sections, Section(_samples_table(result), place="wide"), Section.main(legend)),
         id=one_line(experiment.run_id, 120),
         test_cases=_experiment_cases(result),
@@ -137,14 +160,38 @@ def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunCompa
     )
 
 
+def _experiment_headline(result: ExperimentResult, *, has_warnings: bool) -> Headline:
+    decision = result.decision
+    tone: Tone = "good" if decision.better else "plain"
+    if decision.worse or any(reason.code for reason in result.sample_reasons):
+        tone = "bad"
+    elif has_warnings or result.verdict.exit_code or decision.kind in UNDECIDED:
+        tone = "warn"
+    badge = Badge(_GLYPHS[tone], verdict_text(decision), tone, doubt_text(decision, result.verdict))
+    changes = words.main_change_texts(result.comparisons, partial(is_in_answer, result.experiment))
+    # a side that failed has no speed worth comparing
+    return _headline(badge, [*(() if decision.failure else changes), pairs_text(result.experiment)])
+
+
+def _sample_commands(experiment: Experiment) -> tuple[str, ...]:
+    """Return the command of each side's first sample that failed."""
+    commands: dict[str, str] = {}
+    for sample in experiment.samples:
+        if sample.reproduce and any(reason.code not in (EXIT_OK, EXIT_INTERRUPTED) for reason in sample.reasons):
+            commands.setdefault(sample.side, shell_line(sample.reproduce))
+    return tuple(dict.fromkeys(commands.values()))
+
+
 def _samples_table(result: ExperimentResult) -> Table:
-    rows, tones = [], list[Tone]()
+    rows = []
+    tones: list[Tone] = []
     for sample in result.experiment.samples:
         verdict = verdict_from_reasons(sample.reasons)
-        runs = " ".join(one.run_id for one in sample.measurements)
+        runs = " ".join(measurement.run_id for measurement in sample.measurements)
         rows.append((str(sample.pair), sample.side, runs, str(verdict) if sample.finished else "not finished"))
         tones.append("bad" if verdict.exit_code else "warn" if verdict.reasons or not sample.finished else "plain")
-    return Table("Samples, in the order in which they ran", ("pair", "side", "run", "verdict"), rows, (), 4, tones)
+    title = "Samples, in the order in which they ran"
+    return Table(title, ("pair", "side", "run", "verdict"), rows, (), 4, tones, ("run",), long_columns=("verdict",))
 
 
 def _experiment_cases(result: ExperimentResult) -> tuple[TestCase, ...]:

@@ -63,6 +63,7 @@ def _settings_table(data: RunData) -> Table:
         "Settings",
         ("system", cluster.get("system")),
         ("nodes", ", ".join(_name_and_address(node, names) for node in node_urls(data))),
+        ("tier", data.result and data.result.tier),
         ("launched from", settings.get("launch")),
         ("variables", isinstance(variables := settings.get("launch_env"), list) and " ".join(map(str, variables))),
         ("cluster ID", cluster.get("cluster_id")),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from confman_tui.checks.counters import CHECK as COUNTERS
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
@@ -15,7 +15,7 @@ from confman_tui.presentation.building.tiles import capacity_tile, drill_tiles, 
 from confman_tui.presentation.page import Badge, Headline, Tile, Tone
 from confman_tui.results.command import CommandResult
 from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
-from confman_tui.results.formatting import counted
+from confman_tui.results.formatting import counted, name_list
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
@@ -60,28 +60,61 @@ def scenarios_headline(
     results: Sequence[ScenarioResult], outside: Sequence[Finding] = (), labels: Sequence[str] = ()
 ) -> Headline:
     """Summarize one scenario or several. ``outside`` are findings that none has; ``labels`` replace the names."""
-    labels, several = labels or [one.name for one in results], len(results) > 1
+    labels = labels or [result.name for result in results]
+    several = len(results) > 1
     verdict = CommandResult(tuple(results), tuple(outside)).verdict if several or outside else verdict_of(results[0])
-    blamed = (
-        label for label, one in zip(labels, results, strict=True) if verdict_of(one).main_reason == verdict.main_reason
+    speed = speed_tiles(results, labels)
+    impact = impact_tiles(results)
+    what = _count_text(results) if several else labels[0]
+    circumstances = [*_repeat_phrases(results), *_election_phrases(results)]
+    measured = [Phrase(Topic.OTHER, what), *_phrases_of(speed)]
+    if not several:
+        measured = [*_phrases_of(speed), *_operation_counts(results[0])]
+    answer = [*_answer_texts(speed, impact), *_texts_of(circumstances)]
+    return Headline(
+        badge_of(verdict, impact, _blamed_text(verdict, results, labels) if several else ""),
+        subject_of(verdict, ": ".join(filter(None, (what, ", ".join(answer))))),
+        (*speed, *impact),
+        (*measured, *circumstances, *_phrases_of(impact), *_failed_checks(verdict, results)),
     )
-    elections = [election for result in results for election in result.elections if not election.stalled]
-    runs = max(len(result.repeats) for result in results)
-    what = counted(len(results), "run" if len({one.name for one in results}) < len(results) else "scenario")
-    medians = [f"medians of {runs} runs"] * (runs > 1)
-    subject = [what if several else labels[0], *medians, *(one.text for one in _election_phrases(elections))]
-    speed, impact = speed_tiles(results, labels), impact_tiles(results)
-    phrases = [
-        *[Phrase(Topic.OTHER, what)] * several,
-        *_phrases_of(speed),
-        *(() if several else _operation_counts(results[0])),
-        *(Phrase(Topic.OTHER, text) for text in medians),
-        *_election_phrases(elections),
-        *_phrases_of(impact),
-        *_failed_checks(verdict, results),
-    ]
-    badge = badge_of(verdict, impact, ", ".join(blamed) if several and verdict.exit_code else "")
-    return Headline(badge, ", ".join(subject), (*speed, *impact), tuple(phrases))
+
+
+def subject_of(verdict: Verdict, answer: str) -> str:
+    """Return the answer, after the failures that are neither the badge's reason nor follow from another."""
+    words = dict.fromkeys(reason.word for reason in verdict.failures if reason.cause is None)
+    others = [label_of(word) for word in words if word != verdict.main_reason]
+    return "; ".join(filter(None, (f"also {name_list(others)}" if others else "", answer)))
+
+
+def _count_text(results: Sequence[ScenarioResult]) -> str:
+    has_namesakes = len({result.name for result in results}) < len(results)
+    return counted(len(results), "run" if has_namesakes else "scenario")
+
+
+def _blamed_text(verdict: Verdict, results: Sequence[ScenarioResult], labels: Sequence[str]) -> str:
+    """Name the results that have the main reason of a verdict that did not pass."""
+    if not verdict.exit_code:
+        return ""
+    pairs = zip(labels, results, strict=True)
+    return ", ".join(label for label, result in pairs if verdict_of(result).main_reason == verdict.main_reason)
+
+
+def _repeat_phrases(results: Sequence[ScenarioResult]) -> Iterator[Phrase]:
+    if (runs := max(len(result.repeats) for result in results)) > 1:
+        yield Phrase(Topic.OTHER, f"medians of {runs} runs")
+
+
+def _answer_texts(speed: Sequence[Tile], impact: Sequence[Tile]) -> list[str]:
+    """Return what a run is about: how clients were affected and whether writes were lost, or else its speed."""
+    if not _affected_clients(impact):
+        return _texts_of(_phrases_of(speed))
+    downtime, stall, _, lost = impact
+    worst = downtime if downtime.phrase and downtime.tone != "good" else stall
+    return [tile.phrase.short or tile.phrase.text for tile in (worst, lost) if tile.phrase]
+
+
+def _texts_of(phrases: Iterable[Phrase]) -> list[str]:
+    return [phrase.text for phrase in phrases]
 
 
 def _drill_headline(drill: DrillEnded) -> Headline:
@@ -90,26 +123,30 @@ def _drill_headline(drill: DrillEnded) -> Headline:
     tiles = drill_tiles(drill)
     # a drill is about its faults, so a narrow line drops its speed first
     phrases = [
-        one._replace(topic=Topic.OTHER) if one.topic in (Topic.THROUGHPUT, Topic.P99) else one
-        for one in _phrases_of(tiles)
+        phrase._replace(topic=Topic.OTHER) if phrase.topic in (Topic.THROUGHPUT, Topic.P99) else phrase
+        for phrase in _phrases_of(tiles)
     ]
-    return Headline(
-        badge_of(verdict, tiles), progress.text, tuple(tiles), (progress, *phrases, *_failed_checks(verdict, [drill]))
-    )
+    failed_checks = _failed_checks(verdict, [drill])
+    subject = subject_of(verdict, progress.text)
+    return Headline(badge_of(verdict, tiles), subject, tuple(tiles), (progress, *phrases, *failed_checks))
 
 
 def series_headline(series: RunSeries) -> Headline:
     verdict = verdict_of(series)
     results = series.results
+    failed_checks = _failed_checks(verdict, [series])
     if (capacity := series.capacity) is None:
-        shape, tiles = series_headline_metrics(series), impact_tiles(results) if results else []
-        subject = "; ".join(phrase.text for phrase in shape)
+        shape = series_headline_metrics(series)
+        tiles = impact_tiles(results) if results else []
+        answer = "; ".join(_texts_of(shape))
     else:
-        shape, subject = [], f"{series.title}, {counted(len(capacity.trials), 'trial')}"
-        tiles = [capacity_tile(capacity), lost_tile(merge_verifications(one.verification for one in results), results)]
-    return Headline(
-        badge_of(verdict), subject, tuple(tiles), (*shape, *_phrases_of(tiles), *_failed_checks(verdict, [series]))
-    )
+        shape = []
+        verification = merge_verifications(result.verification for result in results)
+        tiles = [capacity_tile(capacity), lost_tile(verification, results)]
+        found = f"sustains {tiles[0].value}" if capacity.rps is not None else "no rate was sustained"
+        answer = f"{found}; {series.title}, {counted(len(capacity.trials), 'trial')}"
+    subject = subject_of(verdict, answer)
+    return Headline(badge_of(verdict), subject, tuple(tiles), (*shape, *_phrases_of(tiles), *failed_checks))
 
 
 def _phrases_of(tiles: Sequence[Tile]) -> list[Phrase]:
@@ -128,10 +165,12 @@ def _operation_counts(result: ScenarioResult) -> Iterator[Phrase]:
         labels = _COUNT_LABELS_BY_CHECK.get(finding.check, {})
         counts = ((finding.metrics.get(name), label) for name, label in labels.items())
         if parts := [f"{count:,} {label}" for count, label in counts if isinstance(count, int)]:
-            yield Phrase(Topic.THROUGHPUT, ", ".join(parts) + " in one run" * (len(result.repeats) > 1), parts[0])
+            scope = " in one run" if len(result.repeats) > 1 else ""
+            yield Phrase(Topic.THROUGHPUT, ", ".join(parts) + scope, parts[0])
 
 
-def _election_phrases(elections: Sequence[Election]) -> Iterator[Phrase]:
+def _election_phrases(results: Sequence[ScenarioResult]) -> Iterator[Phrase]:
+    elections = [election for result in results for election in result.elections if not election.stalled]
     if counts := Counter(map(_election_cause_text, elections)):
         causes = ", ".join((f"{count} " if len(counts) > 1 else "") + cause for cause, count in counts.items())
         yield Phrase.with_detail(Topic.ELECTIONS, counted(len(elections), "election"), f" ({causes})")

@@ -89,9 +89,8 @@ def trials_table(result: HuntResult, *, latest_first: bool = False) -> Table:
         "bad" if trial.violations else "warn" if trial.why_not_counted else "plain" for trial in trials
     ]
     notes = [f"{trial.number}: {trial.why_not_counted}" for trial in trials if trial.why_not_counted]
-    return Table(
-        "Trials", ("trial", "outcome", "run", "writes", "time"), rows, notes, 3, tones, ("run", "writes", "time")
-    )
+    heading = ("trial", "outcome", "run", "writes", "time")
+    return Table("Trials", heading, rows, notes, 3, tones, ("run", "writes", "time"), long_columns=("outcome",))
 
 
 def _test_cases(result: HuntResult) -> tuple[TestCase, ...]:

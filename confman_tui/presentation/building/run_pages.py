@@ -18,7 +18,7 @@ from confman_tui.presentation.graphs.of_series import series_graphs
 from confman_tui.presentation.page import Remark, ResultPage, Section, Table
 from confman_tui.presentation.tables import drill_table, result_notes, run_tables
 from confman_tui.presentation.tables.election_text import elections_table
-from confman_tui.presentation.tables.results_table import measurement_notes, scenarios_table
+from confman_tui.presentation.tables.results_table import breakdown_table, measurement_notes, scenarios_table
 from confman_tui.presentation.tables.series_table import metrics_by_step_table
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import one_line
@@ -29,6 +29,7 @@ from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.timeline.run_timeline import Incident, IncidentKind, incidents_of
 from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import reasons_of_part, verdict_of
+from confman_tui.settings.tiers import DEFAULT_TIER
 
 _BRIEF_EVENTS, _BRIEF_THRESHOLDS = 8, 4
 _KEY_INCIDENTS = (IncidentKind.FAULT, IncidentKind.ELECTION, IncidentKind.OUTAGE, IncidentKind.VIOLATION)
@@ -50,19 +51,16 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
         own = _scenario_remarks(result, names, several=several)
         remarks += of_run(label, own) if several else own
     remarks += _passed_checks(results, names) if several else []
-    events = [
-        (f"{f'{label}, ' * several}{incident.at - _first_start(result):.2f} s", incident)
-        for label, result in zip(labels, results, strict=True)
-        for incident in _incidents_with_violations(result, names)
-    ]
-    thresholds = [(label * several, one) for label, run in zip(labels, results, strict=True) for one in run.thresholds]
+    events: list[tuple[str, Incident]] = []
+    thresholds: list[tuple[str, ThresholdOutcome]] = []
+    for label, result in zip(labels, results, strict=True):
+        prefix = f"{label}, " if several else ""
+        for incident in _incidents_with_violations(result, names):
+            events.append((f"{prefix}{incident.at - _first_start(result):.2f} s", incident))
+        thresholds += [(label if several else "", threshold) for threshold in result.thresholds]
     sections = [
-        Section.main(
-            scenarios_table(results, labels),
-            scenarios_table(results, labels, with_legend=False),
-            may_be_cut=not several,
-        ),
-        *(Section.main(run_tables.repeat_statistics_table(result)) for result in results),
+        _scenarios_section(results, labels),
+        *map(_spread_section, results),
         _thresholds_section(thresholds),
         *(() if several else _run_sections(results[0], names)),
     ]
@@ -74,6 +72,19 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
         events=events_section(events, names),
         graphs=() if several else latency_graphs(results[0].outcome),
     )
+
+
+def _scenarios_section(results: Sequence[ScenarioResult], labels: Sequence[str]) -> Section:
+    section = Section.main(scenarios_table(results, labels), scenarios_table(results, labels, with_legend=False))
+    if len(results) > 1:
+        return section
+    return replace(section, may_be_cut=True, below_tiles=breakdown_table(results[0], labels[0]))
+
+
+def _spread_section(result: ScenarioResult) -> Section:
+    table = run_tables.repeat_statistics_table(result)
+    without_mad = table.without_column("mad")
+    return replace(Section.main(table, without_mad), without_diagnostics=without_mad)
 
 
 def drill_page(drill: DrillEnded) -> ResultPage:
@@ -210,15 +221,17 @@ def _shared_fields(
 ) -> dict[str, Any]:
     """Return the fields that every page on these runs has."""
     folders = [Path(file).parent for run in runs for file in run.files]
-    files = [f"files in {one_line(str(min(folders, key=lambda one: len(one.parts))), 400)}/"] if folders else []
+    files = [f"files in {one_line(str(min(folders, key=lambda path: len(path.parts))), 400)}/"] if folders else []
+    tiers = dict.fromkeys(run.tier for run in runs)
+    unusual_tiers = [] if tiers.keys() == {DEFAULT_TIER} else [f"tier {one_line(tier, 20)}" for tier in tiers]
     protocols = result_notes.etcd_protocol_notes(runs)
     return {
         **remark_fields([*remarks, *(Remark("caveat", "note", text) for text in result_notes.system_remarks(runs))]),
         "sections": tuple(section for section in sections if section.table),
-        "elections": tuple(one for run in runs for one in run.elections),
+        "elections": tuple(election for run in runs for election in run.elections),
         "caveats": (*caveats, *protocols, *result_notes.fsync_notes(runs)),
         "brief_caveats": (*protocols, *result_notes.fsync_notes(runs, short=True)),
-        "footer": (*files, *dict.fromkeys(f"tier {one_line(run.tier, 20)}" for run in runs)),
+        "footer": (*files, *unusual_tiers),
     }
 
 
@@ -257,6 +270,8 @@ def _run_sections(result: ScenarioResult, names: NodeNames) -> list[Section]:
         run_tables.node_requests_table(result, names),
         run_tables.member_requests_table(result),
         run_tables.node_times_table(result, names),
-        run_tables.resource_usage_table(result.generator, names),
     )
-    return [Section(elections_table(result.elections, names), place="wide"), *map(Section, columns)]
+    usage = Section(run_tables.resource_usage_table(result.generator, names))
+    if result.generator_bound is None:  # otherwise the generator's numbers are the evidence of a warning
+        usage = replace(usage, without_diagnostics=run_tables.node_cpu_table(result.generator, names))
+    return [Section(elections_table(result.elections, names), place="wide"), *map(Section, columns), usage]

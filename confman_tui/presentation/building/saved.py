@@ -37,6 +37,7 @@ from confman_tui.results.timeline.run_timeline import (
     membership_incidents,
 )
 from confman_tui.results.verdict import Verdict
+from confman_tui.settings.tiers import DEFAULT_TIER
 from confman_tui.storage.runs.run_data import RunData
 
 
@@ -48,7 +49,8 @@ def watch_page(watched: WatchSummary, verdict: Verdict, now: float) -> ResultPag
     remarks = remarks_of(verdict.reasons, (), RemarkContext(names))
     if why := watched.last_spurious_evidence:
         remarks.append(Remark("election", "note", f"at the last spurious election, {names.resolve(why)}"))
-    head = Headline(badge_of(verdict), seen, (), (HeadlineMetric(HeadlineTopic.ELECTIONS, seen),) * bool(seen))
+    phrases = (HeadlineMetric(HeadlineTopic.ELECTIONS, seen),) if seen else ()
+    head = Headline(badge_of(verdict), seen, (), phrases)
     return ResultPage("watch", head, **remark_fields(remarks), sections=_health_sections(watched))
 
 
@@ -61,7 +63,8 @@ def command_of(runs: Sequence[RunData]) -> CommandResult:
 
 
 def saved_page(data: RunData) -> ResultPage:
-    result, events = data.result, data.run_timeline
+    result = data.result
+    events = data.run_timeline
     outages = result.outages if result is not None else _recorded_outages(data)
     incidents = incidents_of(result, NodeNames(result.node_names)) if result else _recorded_incidents(data, outages)
     charts = time_chart_data(data.timeline, events, outages, incidents)
@@ -69,34 +72,44 @@ def saved_page(data: RunData) -> ResultPage:
     sections = [*page.sections, *(() if data.kind == "watch" else _health_sections(events.watched))]
     if data.final_result is None:
         origin = charts.origin if charts is not None else data.started or 0.0
-        happened = events_section([(f"{one.at - origin:.2f} s", one) for one in incidents], events.node_names)
+        timed = [(f"{incident.at - origin:.2f} s", incident) for incident in incidents]
+        happened = events_section(timed, events.node_names)
         page = replace(page, elections=tuple(events.elections), events=happened)
         sections.insert(0, Section(elections_table(events.elections, events.node_names), place="wide"))
     names = names_of(data.series.results if data.series is not None else filter(None, [result]))
-    started = result.outcome.started if result is not None else data.started
-    about = (
-        "" if started is None else clock_time(started, "%Y-%m-%d %H:%M"),
-        cluster_text(data),
-        f"tier {one_line(result.tier, 20)}" if result is not None else "",
-    )
-    problems = [*data.problems, *["The run was cut off: these are the results saved until then."] * (not data.complete)]
-    if data.timeline.skipped:
-        problems.append(f"{data.timeline.skipped:,} seconds of the timeline can't be read and are left out.")
+    sections += [Section(table, place="setup") for table in setup_tables(data)]
     return replace(
         page,
-        sections=tuple(
-            one for one in (*sections, *(Section(one, place="setup") for one in setup_tables(data))) if one.table
-        ),
+        sections=tuple(section for section in sections if section.table),
         caveats=(*caveats_of(data), *page.caveats),
         id=one_line(data.id, 120),
         label=one_line(data.label, 120),
-        about=tuple(filter(None, about)),
-        file_problems=tuple(problems),
+        about=_about(data),
+        file_problems=_file_problems(data),
         time_graphs=time_charts(charts) if charts is not None else None,
         election_steps=election_waterfall(page.elections, names if names.by_url else events.node_names),
         test_cases=tuple(cases),
         properties=_properties(data),
     )
+
+
+def _about(data: RunData) -> tuple[str, ...]:
+    result = data.result
+    started = result.outcome.started if result is not None else data.started
+    about = [] if started is None else [clock_time(started, "%Y-%m-%d %H:%M")]
+    about.append(cluster_text(data))
+    if result is not None and result.tier != DEFAULT_TIER:
+        about.append(f"tier {one_line(result.tier, 20)}")
+    return tuple(about)
+
+
+def _file_problems(data: RunData) -> tuple[str, ...]:
+    problems = list(data.problems)
+    if not data.complete:
+        problems.append("The run was cut off: these are the results saved until then.")
+    if data.timeline.skipped:
+        problems.append(f"{data.timeline.skipped:,} seconds of the timeline can't be read and are left out.")
+    return tuple(problems)
 
 
 def _page_and_test_cases(data: RunData) -> tuple[ResultPage, list[TestCase]]:

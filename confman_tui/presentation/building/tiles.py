@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from statistics import median
+from typing import NamedTuple
 
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.cluster.elections import DowntimeKind
 from confman_tui.history.finding import FindingStatus
 from confman_tui.history.write_verdict import Verification
+from confman_tui.presentation.building.pacing import pace_text
 from confman_tui.presentation.page import Tile, Tone
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.disruptions import Outage, downtime_events
@@ -18,7 +20,7 @@ from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import counted, milliseconds
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
-from confman_tui.results.model import DrillEnded, ScenarioResult
+from confman_tui.results.model import DrillEnded, DrillRound, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED, Certainty, Number, duration, format_number
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of
@@ -27,6 +29,7 @@ from confman_tui.results.tree import runs_in
 
 def speed_tiles(results: Sequence[ScenarioResult], labels: Sequence[str] = ()) -> list[Tile]:
     """Return throughput and p99; of several runs, the highest of each, with that run's label."""
+    labels = labels or [result.name for result in results]
     tiles = []
     for metric, tile_of in (("rps", _throughput_tile), ("p99_us", _latency_tile)):
         values = [median_of(result, metric) or 0.0 for result in results]
@@ -36,7 +39,8 @@ def speed_tiles(results: Sequence[ScenarioResult], labels: Sequence[str] = ()) -
             phrase = Phrase(Topic.OTHER, f"max {tile.phrase.text}")
             tile = replace(tile, details=("max, in", labels[highest]), phrase=phrase)
         tiles.append(tile)
-    return tiles
+    throughput, latency = tiles
+    return [replace(throughput, pace=pace_text(results, labels)), latency]
 
 
 def _throughput_tile(result: ScenarioResult) -> Tile:
@@ -45,7 +49,7 @@ def _throughput_tile(result: ScenarioResult) -> Tile:
     if not any(run.requests for run in repetitions_of(result)):
         return Tile("Requests", "throughput", NOT_MEASURED, details=("no requests",))
     number = Number(median_of(result, "rps") or 0.0, "req/s")
-    details = (counted(result.users, "user") if result.users else "", "median" * (len(result.repeats) > 1))
+    details = (counted(result.users, "user") if result.users else "", "median" if len(result.repeats) > 1 else "")
     phrase = Phrase(Topic.THROUGHPUT, format_number(number))
     return Tile(
         title.capitalize() or "Requests", "throughput", number, "plain" if number.value else "bad", details, phrase
@@ -129,25 +133,46 @@ def _sent_writes(results: Sequence[ScenarioResult]) -> bool:
 
 def _drill_downtime_tile(drill: DrillEnded, outages: Sequence[Outage]) -> Tile:
     """Return the downtime of the checked rounds, unless the load met a longer outage outside them."""
-    checked = [round_metrics(one) for one in drill.rounds if one.judged]
-    gaps = [(one["without_writes_s"] or 0.0, one["uncertainty_s"] or 0.0) for one in checked]
+    gaps = [_gap_of(round_) for round_ in drill.rounds if round_.judged]
     failed = any(finding.check == DOWNTIME and finding.status is FindingStatus.FAILED for finding in findings_of(drill))
     tone: Tone = "bad" if failed else "warn"
-    seconds, margin = (
-        map(sum, zip(*gaps, strict=True)) if gaps and drill.is_rolling_restart else max(gaps, default=(0, 0))
-    )
-    if any(one.seconds - one.uncertainty_s > seconds + margin for one in outages):
+    shown = _total_of(gaps) if drill.is_rolling_restart else max(gaps, default=_Gap(0.0, 0.0))
+    if any(outage.seconds - outage.uncertainty_s > shown.seconds + shown.margin for outage in outages):
         return replace(_outages_tile(outages), tone=tone)
-    if not seconds:
-        proven = gaps and len(gaps) == len(drill.rounds) and not (failed or any(one.lasting for one in outages))
-        return _downtime_tile(duration(0.0), "good") if proven else _downtime_tile(NOT_MEASURED, tone)
-    number = duration(seconds, margin, unfinished=any(one.lasting for one in outages))
+    unfinished = any(outage.lasting for outage in outages)
+    if shown.seconds:
+        return _rounds_tile(drill, gaps, duration(shown.seconds, shown.margin, unfinished=unfinished), tone)
+    if failed or unfinished or not 0 < len(gaps) == len(drill.rounds):
+        return _downtime_tile(NOT_MEASURED, tone)
+    return _downtime_tile(duration(0.0), "good")
+
+
+class _Gap(NamedTuple):
+    """Write downtime and its uncertainty, in seconds."""
+
+    seconds: float
+    margin: float
+
+
+def _gap_of(round_: DrillRound) -> _Gap:
+    metrics = round_metrics(round_)
+    return _Gap(metrics["without_writes_s"] or 0.0, metrics["uncertainty_s"] or 0.0)
+
+
+def _total_of(gaps: Sequence[_Gap]) -> _Gap:
+    return _Gap(sum(gap.seconds for gap in gaps), sum(gap.margin for gap in gaps))
+
+
+def _rounds_tile(drill: DrillEnded, gaps: Sequence[_Gap], number: Number, tone: Tone) -> Tile:
     if drill.is_rolling_restart:
-        detail, words = "in total", "total write downtime"
+        detail = "in total"
+        words = "total write downtime"
+    elif len(gaps) > 1:
+        detail = f"max of {len(gaps):,}"
+        words = f"write downtime median {format_number(duration(median(gap.seconds for gap in gaps)))}, max"
     else:
-        middle = format_number(duration(median(gap for gap, _ in gaps)))
-        detail, words = (f"max of {len(gaps):,}", f"write downtime median {middle}, max")
-        detail, words = (detail, words) if len(gaps) > 1 else ("1 round", "write downtime")
+        detail = "1 round"
+        words = "write downtime"
     texts = (f"{words} {format_number(number, with_margin=with_margin)}" for with_margin in (True, False))
     return _downtime_tile(number, tone, detail, Phrase(Topic.DOWNTIME, *texts))
 
@@ -155,12 +180,13 @@ def _drill_downtime_tile(drill: DrillEnded, outages: Sequence[Outage]) -> Tile:
 def _stall_tile(stall: ClientStall | None, outages: Sequence[Outage]) -> Tile:
     if stall is None:
         return Tile("Client stall", "client stall", NOT_MEASURED)
-    number = duration(stall.seconds, unfinished=stall.users > 0 and any(one.lasting for one in outages))
+    number = duration(stall.seconds, unfinished=stall.users > 0 and any(outage.lasting for outage in outages))
+    text = f"client stall {format_number(number)}"
+    if not stall.users:
+        return Tile("Client stall", "client stall", number, "good", (), Phrase(Topic.CLIENT_STALL, text, text))
     users = counted(stall.users, "user")
-    phrase = Phrase.with_detail(
-        Topic.CLIENT_STALL, f"client stall {format_number(number)}", f" ({users})" * bool(stall.users)
-    )
-    return Tile("Client stall", "client stall", number, "warn" if stall.users else "good", (users,), phrase)
+    phrase = Phrase.with_detail(Topic.CLIENT_STALL, text, f" ({users})")
+    return Tile("Client stall", "client stall", number, "warn", (users,), phrase)
 
 
 def _failed_tile(failures: int, requests: int) -> Tile:

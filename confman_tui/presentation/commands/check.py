@@ -20,12 +20,14 @@ from confman_tui.history.finding import Finding
 from confman_tui.history.jepsen import MAX_LINE_BYTES, MalformedHistoryError, ParsedHistory, jepsen_lines
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import READ_BACK, Kind, Operation
+from confman_tui.presentation.building.headline import badge_of, subject_of
 from confman_tui.presentation.building.remarks import finding_remarks
-from confman_tui.presentation.renderers.plain_text import remark_lines
-from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, StyledLine
-from confman_tui.results.formatting import one_line
+from confman_tui.presentation.page import Headline
+from confman_tui.presentation.renderers.plain_text import head_lines, remark_lines
+from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, terminal_of
+from confman_tui.results.formatting import counted, one_line
 from confman_tui.results.related_runs import PARENT_KINDS
-from confman_tui.results.verdict import reasons_of, verdict_of_reasons
+from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.settings import Settings
 from confman_tui.storage.files.formats import to_json
 from confman_tui.storage.files.history_file import read_history
@@ -52,10 +54,18 @@ def run_check(settings: Settings) -> tuple[str, int]:
         ]
         document = {"version": __version__, "state": verdict.state, "exit_code": verdict.exit_code, "findings": rows}
         return json.dumps(document, indent=2), verdict.exit_code
-    lines: list[StyledLine] = []
+    return _check_text(checked, verdict), verdict.exit_code
+
+
+def _check_text(checked: dict[str, list[Finding]], verdict: Verdict) -> str:
+    """Return the verdict with the number of checks, and then the findings of each run or file."""
+    terminal = terminal_of(sys.stdout) or PLAIN
+    width = min(terminal.width, MAX_TABLE_WIDTH)
+    checks = counted(sum(map(len, checked.values())), "check")
+    lines = [*head_lines(Headline(badge_of(verdict), subject_of(verdict, checks)), width), []]
     for name, findings in checked.items():
-        lines += [[(one_line(name, 300), "plain")], *remark_lines(finding_remarks(findings), MAX_TABLE_WIDTH)]
-    return PLAIN.render(lines), verdict.exit_code
+        lines += [[(one_line(name, 300), "plain")], *remark_lines(finding_remarks(findings), width)]
+    return terminal.render(lines)
 
 
 def _check_run_or_file(argument: str, store: RunStore) -> dict[str, list[Finding]]:

@@ -55,7 +55,8 @@ def run_compare(settings: Settings) -> tuple[str, int]:
     elif settings.markdown:
         text = render_markdown([comparison_page(comparisons, problems)]).rstrip()
     else:
-        text = render_text([comparison_page(comparisons, problems).brief("")], terminal_of(sys.stdout))
+        page = comparison_page(comparisons, problems)
+        text = render_text([page if settings.verbose else page.brief("")], terminal_of(sys.stdout))
     reasons = [ExitReason(EXIT_USAGE, problem) for problem in problems]
     if settings.fail_on == "worse":
         reasons += regression_reasons(comparisons)

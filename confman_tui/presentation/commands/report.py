@@ -45,7 +45,7 @@ def run_report(settings: Settings) -> tuple[str, int]:
         text = render_comparison(comparisons, [*problems, *map(str, store.problems)], format)
     else:
         runs = tuple({run.folder.resolve(): run for run in map(store.find, settings.words)}.values())
-        text = report_text(store, runs, format, anyway=settings.anyway)
+        text = report_text(store, runs, format, anyway=settings.anyway, verbose=settings.verbose)
     lines = [text.rstrip("\n")]
     if settings.output != STDOUT_PATH and (settings.output is not None or format == HTML):
         lines = [f"report: {save_report_text(text, store, runs, format, settings.output)}"]

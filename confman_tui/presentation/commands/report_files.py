@@ -37,13 +37,15 @@ FILE_NAMES = {HTML: "report.html", MARKDOWN: "report.md", JUNIT: "report.xml"}
 STEP_SUMMARY_VARIABLE = "GITHUB_STEP_SUMMARY"
 
 
-def report_text(store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False) -> str:
+def report_text(
+    store: RunStore, runs: Sequence[StoredRun], format: str, *, anyway: bool = False, verbose: bool = False
+) -> str:
     """Render a report on the runs, with a comparison if there are several. ``anyway`` allows comparing runs whose
-    settings differ. Raises ResultsError if a compared run is unreadable."""
+    settings differ; ``verbose`` adds the diagnostics. Raises ResultsError if a compared run is unreadable."""
     command, pages = _command_and_pages(store, runs)
     if len(runs) > 1 and format != JUNIT:
         pages = [*filter(None, [comparison_of(store, runs, anyway=anyway)]), *pages]
-    return render_pages(led_by_verdict(command, pages), format)
+    return render_pages(led_by_verdict(command, pages), format, verbose=verbose)
 
 
 def _command_and_pages(store: RunStore, runs: Sequence[StoredRun]) -> tuple[CommandResult, list[ResultPage]]:
@@ -62,7 +64,9 @@ def page_of_run(store: RunStore, run: StoredRun) -> ResultPage:
     return saved_page(load_with_earlier_repeats(run))
 
 
-def render_pages(pages: Sequence[ResultPage], format: str) -> str:
+def render_pages(pages: Sequence[ResultPage], format: str, *, verbose: bool = False) -> str:
+    if not verbose:
+        pages = [page.without_diagnostics() for page in pages]
     # imported here, so that only a report of that format waits for its library
     if format == JUNIT:
         from confman_tui.presentation.renderers.junit import render_junit
@@ -120,22 +124,25 @@ def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = 
     by_label = len({run.manifest.label for run in runs}) > 1
     sides: dict[str, list[StoredRun]] = {}
     for run in runs:
-        sides.setdefault(run.manifest.label * by_label or run.manifest.group or run.id, []).append(run)
+        label = run.manifest.label if by_label else ""
+        sides.setdefault(label or run.manifest.group or run.id, []).append(run)
     (name, first), *others = sides.items()
-    comparisons, problems = [], []
+    comparisons = []
+    problems = []
     for other_name, other in others:
         try:
             compared, left_out = compare_all(store, first, other, anyway=anyway)
         except UsageError as error:
-            compared, left_out = [], [f"{name} and {other_name} are not compared: {error}"]
+            problems.append(f"{name} and {other_name} are not compared: {error}")
+            continue
         comparisons += compared
         problems += left_out
     return comparison_page(comparisons, problems) if others else None
 
 
-def write_report(store: RunStore, runs: Sequence[StoredRun], format: str) -> Path:
+def write_report(store: RunStore, runs: Sequence[StoredRun], format: str, *, verbose: bool = False) -> Path:
     """Write a report to the run's folder or, for several runs, to the output folder. Raises ResultsError."""
-    return save_report_text(report_text(store, runs, format), store, runs, format, None)
+    return save_report_text(report_text(store, runs, format, verbose=verbose), store, runs, format, None)
 
 
 def save_report_text(text: str, store: RunStore, runs: Sequence[StoredRun], format: str, path: Path | None) -> Path:
@@ -166,12 +173,18 @@ def append_github_summary(text: str, environ: Mapping[str, str]) -> Path | None:
 
 
 def write_command_reports(
-    output_dir: Path, formats: Sequence[str], began: float, environ: Mapping[str, str], command: CommandResult
+    output_dir: Path,
+    formats: Sequence[str],
+    began: float,
+    environ: Mapping[str, str],
+    command: CommandResult,
+    *,
+    verbose: bool = False,
 ) -> tuple[CommandResult, list[str]]:
     """Write the reports of a command that began at this epoch time: one per run for each of ``formats``, or one of all
     runs where that is a file's name. Return the command, with a finding for each report that could not be written, and
     status lines."""
-    reports = _CommandReports(RunStore(output_dir), formats, began, command)
+    reports = _CommandReports(RunStore(output_dir), formats, began, command, verbose=verbose)
     reports.write_all()
     if reports.command is not command:  # the other reports must not pass
         reports.write_all()
@@ -189,12 +202,15 @@ def write_command_reports(
 
 
 class _CommandReports:
-    def __init__(self, store: RunStore, formats: Sequence[str], began: float, command: CommandResult) -> None:
+    def __init__(
+        self, store: RunStore, formats: Sequence[str], began: float, command: CommandResult, *, verbose: bool
+    ) -> None:
         self.command = command
         self.written: list[Path] = []
         self.job_summaries: list[str] = []
         """The Markdown texts for GitHub's job summary."""
         self._store = store
+        self._verbose = verbose
         self._formats = dict.fromkeys(formats)
         self._runs: list[StoredRun] = []
         with contextlib.suppress(ResultsError):  # without an output folder, the command has failed already
@@ -219,7 +235,8 @@ class _CommandReports:
         shown_ids = {run.id for run in runs}
         absent = [part for part in command.parts if saved_id_of_part(part) not in shown_ids]
         try:
-            text = render_pages(led_by_verdict(command, _command_and_pages(self._store, runs)[1], absent), format)
+            pages = led_by_verdict(command, _command_and_pages(self._store, runs)[1], absent)
+            text = render_pages(pages, format, verbose=self._verbose)
             self.written.append(save_report_text(text, self._store, runs, format, path))
         except ConfmanTuiError as error:
             self.command = command.with_finding(unsaved_file_finding(str(error)))

@@ -91,7 +91,7 @@ def _sort_key(result: ScenarioResult) -> tuple[int, str, int, str]:
     )
 
 
-def results_only(directory: Path, *, as_json: bool = False) -> str:
+def results_only(directory: Path, *, as_json: bool = False, verbose: bool = False) -> str:
     """Return the folder's results as a table or JSON. Raises ResultsError if no result can be read."""
     loaded = load(directory)
     if not (loaded.results or loaded.series):
@@ -101,12 +101,13 @@ def results_only(directory: Path, *, as_json: bool = False) -> str:
             f"--output-dir: {directory} holds no results; a run with --headless or in the dashboard creates some"
         )
     if as_json:
-        tiers = {result.tier for result in loaded.results} | {one.tier for one in loaded.series}
+        tiers = {result.tier for result in loaded.results} | {series.tier for series in loaded.series}
         tier = tiers.pop() if len(tiers) == 1 else None
-        series = [series_document(one) for one in loaded.series]
-        document = json_document(loaded.cluster, tier, loaded.results, loaded.problems, series)
+        documents = list(map(series_document, loaded.series))
+        document = json_document(loaded.cluster, tier, loaded.results, loaded.problems, documents)
         return json.dumps(document, indent=2)
     command = CommandResult((*loaded.results, *loaded.series))
     pages = [scenarios_page(list(group)) for _, group in groupby(loaded.results, key=lambda result: result.tier)]
-    text = render_text(led_by_verdict(command, [*pages, *map(series_page, loaded.series)]), terminal_of(sys.stdout))
+    pages = led_by_verdict(command, [*pages, *map(series_page, loaded.series)])
+    text = render_text(pages if verbose else [page.without_diagnostics() for page in pages], terminal_of(sys.stdout))
     return "\n".join([text, *(one_line(problem, 300) for problem in loaded.problems)])

@@ -16,9 +16,10 @@ from confman_tui.presentation.building.headline import TONE_BY_STATE
 from confman_tui.presentation.building.hunt_page import hunt_page
 from confman_tui.presentation.building.saved import command_of, saved_page
 from confman_tui.presentation.commands.run_table import RunCells, run_table_lines
-from confman_tui.presentation.renderers.plain_text import render_text
+from confman_tui.presentation.page import ResultPage, Section
+from confman_tui.presentation.renderers.plain_text import render_text, section_lines
 from confman_tui.presentation.tables.table import Table
-from confman_tui.presentation.tables.terminal import terminal_of
+from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, terminal_of
 from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds
@@ -81,8 +82,10 @@ def _run_list_lines(runs: Sequence[Manifest]) -> list[str]:
         for run in runs
         if run.id not in hidden
     ]
-    hint = [f"`{PROGRAM} runs show ID` lists the steps or trials of a row"] * bool(folded)
-    return [*run_table_lines("run", rows), *hint]
+    lines = run_table_lines("run", rows)
+    if folded:
+        lines.append(f"`{PROGRAM} runs show ID` lists the steps or trials of a row")
+    return lines
 
 
 def steps_list_text(series: Manifest, steps: Sequence[Manifest]) -> str:
@@ -95,9 +98,9 @@ def _origin_cells(run: Manifest) -> dict[str, str]:
     cluster = run.cluster
     is_demo = cluster.demo and not cluster.launch
     return {
-        "label": one_line(run.label, 20),
-        "system": one_line(f"demo {cluster.system}" if is_demo else cluster.system, 20),
-        "cluster": "" if is_demo else one_line(cluster.name, 40),
+        "label": run.label,
+        "system": f"demo {cluster.system}" if is_demo else cluster.system,
+        "cluster": "" if is_demo else cluster.name,
     }
 
 
@@ -118,9 +121,17 @@ def _row_of(run: Manifest, texts: dict[str, str], steps: str = "") -> RunCells:
         unremarkable=frozenset(
             title for title, (field, _) in METRIC_COLUMNS.items() if not getattr(run.metrics, field)
         ),
-        verdict=one_line(run_state_text(run), 60) + (f" ({steps})" if steps else ""),
+        verdict=run_state_text(run) + (f" ({steps})" if steps else ""),
         tone=_TONES.get(run.listed_metrics.state, "plain") if run.complete else "warn",
+        short_verdict=_short_state_text(run),
     )
+
+
+def _short_state_text(run: Manifest) -> str:
+    state = run.listed_metrics.state
+    if not (run.complete and state) or (run.kind in (EXPERIMENT, HUNT) and state == State.PASSED):
+        return run_state_text(run)
+    return "warnings" if state == State.PASSED_WITH_WARNINGS else label_of(state)
 
 
 def run_state_text(run: Manifest) -> str:
@@ -134,18 +145,30 @@ def run_state_text(run: Manifest) -> str:
     return "in progress" if is_in_progress(run) else "aborted"
 
 
-def run_details_text(run: StoredRun) -> str:
-    if (experiment := open_run(run).experiment if run.manifest.kind == EXPERIMENT else None) is not None:
+def run_details_text(run: StoredRun, *, verbose: bool = False) -> str:
+    """Return the run's result, and below it how it was made. ``verbose`` adds the diagnostics."""
+    terminal = terminal_of(sys.stdout)
+    page = _page_of(run, verbose=verbose)
+    if not verbose:
+        page = page.without_diagnostics()
+    screen = terminal or PLAIN
+    origin = section_lines(Section(run_details_table(run)), min(screen.width, MAX_TABLE_WIDTH))
+    return f"{render_text([replace(page, footer=())], terminal)}\n\n{screen.render(origin)}"
+
+
+def _page_of(run: StoredRun, *, verbose: bool) -> ResultPage:
+    if run.manifest.kind == EXPERIMENT and (experiment := open_run(run).experiment) is not None:
         result = ExperimentResult(experiment)
-        (page,) = led_by_verdict(CommandResult((result,), run.command_findings), [experiment_page(result).brief("")])
-    elif (hunt := open_run(run).hunt if run.manifest.kind == HUNT else None) is not None:
-        (page,) = led_by_verdict(
-            CommandResult((HuntResult(hunt),), run.command_findings), [hunt_page(HuntResult(hunt))]
-        )
+        command = CommandResult((result,), run.command_findings)
+        page = experiment_page(result) if verbose else experiment_page(result).brief("")
+    elif run.manifest.kind == HUNT and (hunt := open_run(run).hunt) is not None:
+        command = CommandResult((HuntResult(hunt),), run.command_findings)
+        page = hunt_page(HuntResult(hunt))
     else:
         data = load_with_earlier_repeats(run)
-        (page,) = led_by_verdict(command_of([data]), [saved_page(data)])
-    return f"{run_details_table(run).text()}\n\n{render_text([replace(page, footer=())], terminal_of(sys.stdout))}"
+        command = command_of([data])
+        page = saved_page(data)
+    return led_by_verdict(command, [page])[0]
 
 
 def run_details_json(run: StoredRun) -> str:
@@ -163,45 +186,73 @@ def run_details_json(run: StoredRun) -> str:
 
 
 def run_details_table(run: StoredRun) -> Table:
-    one = run.manifest
-    load = f"{one.rate:g} requests/s" if one.rate is not None else f"{one.users} users" if one.users else ""
-    machine, cluster = one.machine, one.cluster
-    memory = f"{machine.memory_bytes / 1024**3:.1f} GB" if machine.memory_bytes else ""
-    made_on = [f"{machine.cores} cores" if machine.cores else "", machine.model, memory, machine.kernel]
-    fsync = {None: "", True: "with fsync", False: "without fsync"}[cluster.fsync]
-    what = [
-        f"launched from {cluster.launch}" if cluster.launch else "demo cluster" if cluster.demo else cluster.context,
+    manifest = run.manifest
+    watch = manifest.watch
+    has_ended = manifest.duration_s is not None and manifest.ended is not None
+    notes = []
+    if manifest.has_newer_schema:
+        notes.append("a newer version of confman-tui made this run: there may be more than is shown here")
+    return Table.of_pairs(
+        "Saved run",
+        ("run", manifest.id),
+        ("label", manifest.label),
+        ("what", _load_text(manifest)),
+        ("state", run_state_text(manifest)),
+        ("command", "; ".join(map(finding_text, run.command_findings))),
+        ("began", iso(manifest.started, "seconds")),
+        ("lasted", has_ended and f"{manifest.duration_s:.1f} s"),
+        ("repeat", manifest.repeats > 1 and f"{manifest.repeat} of {manifest.repeats}"),
+        ("part of", manifest.parent),
+        ("sample", manifest.sample),
+        ("keys", manifest.entries_before is not None and f"{manifest.entries_before:,} at start"),
+        ("payload", manifest.payload_bytes and f"{manifest.payload_bytes:,} bytes {manifest.payload_kind or ''}"),
+        ("workers", manifest.workers),
+        ("watch", watch and polling_text(watch.poll_s, watch.alert_s, watch.probe_s)),
+        ("reads to", manifest.reads),
+        ("writes to", manifest.writes),
+        ("cluster", _cluster_text(manifest)),
+        ("machine", _machine_text(manifest)),
+        ("versions", ", ".join(f"{name} {version}" for name, version in manifest.versions.items())),
+        ("git", _commit_text(manifest)),
+        ("files", str(run.folder)),
+        notes=notes,
+    )
+
+
+def _load_text(run: Manifest) -> str:
+    parts = [f"{run.kind}: {run.scenario}"]
+    if run.tier:
+        parts.append(f"tier {run.tier}")
+    if run.rate is not None:
+        parts.append(f"{run.rate:g} requests/s")
+    elif run.users:
+        parts.append(f"{run.users} users")
+    return ", ".join(parts)
+
+
+def _cluster_text(run: Manifest) -> str:
+    cluster = run.cluster
+    origin = "demo cluster" if cluster.demo else cluster.context
+    parts = (
+        f"launched from {cluster.launch}" if cluster.launch else origin,
         *cluster.launch_env,
-        fsync,
+        {None: "", True: "with fsync", False: "without fsync"}[cluster.fsync],
         "kills lose unsynced data" if cluster.lose_unsynced else "",
         timing_text(cluster.election_timeout_ms, cluster.heartbeat_ms, cluster.rtt_ms),
         f"{cluster.system} {cluster.server_version}".strip(),
         *cluster.nodes,
-    ]
-    commit = one.git_commit[:12] + (f" on {one.git_branch}" if one.git_branch else "") if one.git_commit else ""
-    return Table.of_pairs(
-        "Saved run",
-        ("run", one.id),
-        ("label", one.label),
-        ("what", ", ".join(filter(None, (f"{one.kind}: {one.scenario}", one.tier and f"tier {one.tier}", load)))),
-        ("state", run_state_text(one)),
-        ("command", "; ".join(map(finding_text, run.command_findings))),
-        ("began", iso(one.started, "seconds")),
-        ("lasted", f"{one.duration_s:.1f} s" if one.duration_s is not None and one.ended is not None else ""),
-        ("repeat", f"{one.repeat} of {one.repeats}" if one.repeats > 1 else ""),
-        ("part of", one.parent),
-        ("sample", one.sample),
-        ("keys", f"{one.entries_before:,} at start" if one.entries_before is not None else ""),
-        ("payload", one.payload_bytes and f"{one.payload_bytes:,} bytes {one.payload_kind or ''}"),
-        ("workers", one.workers),
-        ("watch", one.watch and polling_text(one.watch.poll_s, one.watch.alert_s, one.watch.probe_s)),
-        ("reads to", one.reads or ""),
-        ("writes to", one.writes or ""),
-        ("cluster", ", ".join(filter(None, what))),
-        ("machine", ", ".join(filter(None, made_on))),
-        ("versions", ", ".join(f"{name} {version}" for name, version in one.versions.items())),
-        ("git", commit),
-        ("files", str(run.folder)),
-        notes=["a newer version of confman-tui made this run: there may be more than is shown here"]
-        * one.has_newer_schema,
     )
+    return ", ".join(filter(None, parts))
+
+
+def _machine_text(run: Manifest) -> str:
+    machine = run.machine
+    cores = f"{machine.cores} cores" if machine.cores else ""
+    memory = f"{machine.memory_bytes / 1024**3:.1f} GB" if machine.memory_bytes else ""
+    return ", ".join(filter(None, (cores, machine.model, memory, machine.kernel)))
+
+
+def _commit_text(run: Manifest) -> str:
+    if not run.git_commit:
+        return ""
+    return " on ".join(filter(None, (run.git_commit[:12], run.git_branch)))

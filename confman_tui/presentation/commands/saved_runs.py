@@ -60,7 +60,7 @@ def _show(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str
     if settings.json:
         return run_details_json(run), EXIT_OK
     steps = [step.manifest for step in store.steps(run)]
-    blocks = [run_details_text(run)]
+    blocks = [run_details_text(run, verbose=settings.verbose)]
     return "\n\n".join([*blocks, steps_list_text(run.manifest, steps)] if steps else blocks), EXIT_OK
 
 

@@ -3,6 +3,7 @@ Policy with hashes of the inline style and script allows nothing else to run or 
 
 from __future__ import annotations
 
+import re
 import time
 from base64 import b64encode
 from collections.abc import Sequence
@@ -19,6 +20,7 @@ from confman_tui import __version__
 from confman_tui.presentation.html.drawing import LEFT, WIDTH, SvgChart, draw_graph, draw_swimlanes
 from confman_tui.presentation.html.evidence import evidence_chart
 from confman_tui.presentation.page import ResultPage
+from confman_tui.presentation.tables.terminal import COMMAND
 
 _ASSET_FOLDER = "page"
 
@@ -74,13 +76,22 @@ def _csp_hash(text: str) -> str:
 
 @cache
 def _jinja_environment() -> jinja2.Environment:
-    return jinja2.Environment(
+    environment = jinja2.Environment(
         loader=jinja2.FunctionLoader(_read_asset),
         autoescape=True,
         undefined=jinja2.StrictUndefined,
         trim_blocks=True,
         lstrip_blocks=True,
     )
+    environment.filters["commands"] = _with_unbroken_commands
+    return environment
+
+
+def _with_unbroken_commands(text: str) -> Markup:
+    """Escape a sentence, and put each command in it into an element that is not wrapped."""
+    parts = re.split(f"({COMMAND})", text)
+    parts[1::2] = [Markup('<code class="command">{}</code>').format(command.strip("`")) for command in parts[1::2]]
+    return Markup().join(parts)
 
 
 def _read_asset(name: str) -> str:

@@ -1,8 +1,9 @@
-"""Lays pages out as short, escaped Markdown without charts, for a CI job summary such as GitHub's."""
+"""Lays pages out as escaped Markdown without charts, for a CI job summary such as GitHub's. Details are folded."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import re
+from collections.abc import Iterable, Sequence
 
 from confman_tui import __version__
 from confman_tui.presentation.page import Remark, ResultPage, Section, Table, Tile, Tone
@@ -14,49 +15,61 @@ _MAX_TABLE_ROWS_TO_TRY = (60, 20, 8, 3)
 _EMOJI: dict[Tone, str] = {"good": "✅ ", "bad": "❌ ", "warn": "⚠️ ", "plain": ""}
 _SAFE_CHARACTERS = frozenset(" ,.;:/%()=+'\"?±≥µ·→–…✓✔✖◀-")
 """Characters besides letters and digits that need no escaping. ``://`` is escaped to prevent links."""
+_PLAIN_COMMAND = re.compile(r"(`[\w ,.:/='-]+`)")
 _REST_IN = "--format html"
 
 
 def render_markdown(pages: Sequence[ResultPage]) -> str:
     """Render the pages within `MAX_BYTES`, cutting long tables and lists."""
-    text = ""
     for rows in _MAX_TABLE_ROWS_TO_TRY:
-        blocks = [block for page in pages for block in _page_blocks(page, rows)]
-        text = "\n\n".join(filter(None, (*blocks, f"<sub>confman-tui {escape_markdown(__version__)}</sub>"))) + "\n"
+        blocks = [block for page in pages for block in (*_summary_blocks(page, rows), _folded_details(page, rows))]
+        text = _joined([*blocks, f"<sub>confman-tui {escape_markdown(__version__)}</sub>"]) + "\n"
         if len(text.encode()) <= MAX_BYTES:
             return text
+    # the details of one run must not displace the warnings of another
+    text = _joined(block for page in pages for block in _summary_blocks(page, _MAX_TABLE_ROWS_TO_TRY[-1])) + "\n"
     cut = text.encode()[:MAX_BYTES].decode(errors="ignore").rpartition("\n")[0]
     return f"{cut}\n\nThe rest does not fit: `{_REST_IN}` has it.\n"
 
 
-def _page_blocks(page: ResultPage, max_rows: int) -> list[str]:
-    head, label = page.head, f" ({page.label})" if page.label else ""
-    tiles = [_tile_row(tile) for tile in head.tiles]
-    sections = {
-        is_setup: [
-            _section(one, max_rows) for one in (*page.sections, page.events) if (one.place == "setup") == is_setup
-        ]
-        for is_setup in (False, True)
-    }
-    setup = "\n\n".join(sections[True])
+def _joined(blocks: Iterable[str]) -> str:
+    return "\n\n".join(filter(None, blocks))
+
+
+def _is_in_summary(section: Section) -> bool:
+    """Return whether the whole section is unfolded. Of one that repeats the tiles, only the rest is."""
+    return bool(section.brief or section.lead) and section.below_tiles is None
+
+
+def _summary_blocks(page: ResultPage, max_rows: int) -> list[str]:
+    """Return what is not folded: the verdict, the tiles, all warnings and notes, and the tables of a brief page."""
+    head = page.head
+    verdict = f"**{_EMOJI[head.badge.tone]}{escape_markdown(head.badge.text)}**"
+    title = f"{page.title} ({page.label})" if page.label else page.title
+    tiles = [_tile_row(tile, head.hint_of(tile)) for tile in head.tiles]
     return [
-        f"## {escape_markdown(page.title + label)}",
+        "## " + " · ".join(filter(None, (verdict, escape_markdown(head.subject)))),
         *(f"> ⚠️ {escape_markdown(text)}" for text in page.file_problems),
-        " · ".join(
-            filter(
-                None,
-                (f"**{_EMOJI[head.badge.tone]}{escape_markdown(head.badge.text)}**", escape_markdown(head.subject)),
-            )
-        ),
-        " · ".join(escape_markdown(words) for words in (*page.about, page.id) if words),
+        " · ".join(escape_markdown(words) for words in (title, *page.about, page.id) if words),
         *map(escape_markdown, page.intro),
         "\n".join(["| | | |", "|---|--:|---|", *tiles]) if tiles else "",
-        "\n".join(_remark(one, max_rows) for one in page.remarks),
+        "\n".join(_remark(remark, max_rows) for remark in (*page.warnings, *page.notes)),
         _repeat_block(page.repeat_title, page.repeat_commands),
-        *sections[False],
-        "\n".join(["### Caveats\n", *_items(page.caveats, max_rows)]) if page.caveats else "",
-        setup and f"<details><summary>How it was measured</summary>\n\n{setup}\n\n</details>",
+        *(_section(Section(section.below_tiles), max_rows) for section in page.sections if section.below_tiles),
+        *(_section(section, max_rows) for section in page.sections if _is_in_summary(section)),
     ]
+
+
+def _folded_details(page: ResultPage, max_rows: int) -> str:
+    sections = [page.events, *(section for section in page.sections if not _is_in_summary(section))]
+    details = _joined(
+        [
+            "\n".join(_remark(check, max_rows) for check in page.passed_checks),
+            *(_section(section, max_rows) for section in sections),
+            "\n".join(["### Caveats\n", *_items(page.caveats, max_rows)]) if page.caveats else "",
+        ]
+    )
+    return details and f"<details><summary>Details</summary>\n\n{details}\n\n</details>"
 
 
 def _repeat_block(title: str, commands: Sequence[str]) -> str:
@@ -65,14 +78,15 @@ def _repeat_block(title: str, commands: Sequence[str]) -> str:
     return f"### {title}\n\n{lines}" if commands else ""
 
 
-def _tile_row(tile: Tile) -> str:
-    value, details = escape_markdown(tile.value), escape_markdown(" ".join(tile.detail_lines))
+def _tile_row(tile: Tile, hint: str) -> str:
+    value = escape_markdown(tile.value)
+    details = _escape_sentence("; ".join(filter(None, (" ".join(tile.detail_lines), hint))))
     return f"| {tile.title} | {_EMOJI[tile.tone]}**{value}** | {details} |"
 
 
 def _items(texts: Sequence[str], limit: int, indent: str = "") -> list[str]:
     table = Table("", (), (), texts).first(limit, _REST_IN)
-    return [f"{indent}- {escape_markdown(text)}" for text in table.shown_notes]
+    return [f"{indent}- {_escape_sentence(text)}" for text in table.shown_notes]
 
 
 def _remark(remark: Remark, max_rows: int) -> str:
@@ -94,8 +108,15 @@ def _section(section: Section, max_rows: int) -> str:
         *(f"| {' | '.join(row)} |" for row in rows),
     ]
     title = f"### {escape_markdown(table.title)}" if table.title and (table or section.lead) else ""
-    blocks = [title, *map(escape_markdown, section.lead), "\n".join(lines) * bool(rows)]
-    return "\n\n".join(filter(None, (*blocks, *map(escape_markdown, table.shown_notes))))
+    grid = "\n".join(lines) if rows else ""
+    return _joined([title, *map(escape_markdown, section.lead), grid, *map(escape_markdown, table.shown_notes)])
+
+
+def _escape_sentence(text: str) -> str:
+    """Escape a text, except for its plain commands in backticks, which become code."""
+    parts = _PLAIN_COMMAND.split(text)
+    parts[::2] = map(escape_markdown, parts[::2])
+    return "".join(parts)
 
 
 def escape_markdown(text: str) -> str:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain, repeat, zip_longest
 from math import ceil
-from textwrap import wrap
 
 from confman_tui.presentation.page import (
     Evidence,
@@ -17,63 +17,98 @@ from confman_tui.presentation.page import (
     Tile,
     one_line,
 )
-from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, Style, StyledLine, Terminal
+from confman_tui.presentation.tables.terminal import (
+    MAX_TABLE_WIDTH,
+    PLAIN,
+    Style,
+    StyledLine,
+    Terminal,
+    cell_width,
+    packed,
+    padded,
+    wrapped,
+)
 
 _EDGE = "┃ "
 _TILE_WIDTH = 17
 """The width of a tile, with its edge and the gap after it, if there is room."""
-_MAX_TILE_TEXT = 36
-_MIN_AXIS_WIDTH = 12
+_CLAUSE_END = re.compile(r"(?<=[,;]) ")
+_MIN_AXIS_WIDTH = 20
 
 
 def render_text(pages: Iterable[ResultPage], terminal: Terminal | None = None) -> str:
     """Render the pages for a terminal or, with None, for a pipe."""
     width = min((terminal or PLAIN).width, MAX_TABLE_WIDTH)
-    blocks: list[list[StyledLine]] = []
-    for page in pages:
-        problems = [line for text in page.file_problems for line in paragraph(text, width, "warn", "▲ ")]
-        head = head_lines(page.head, width) if terminal else paragraph(page.head.sentence, width, hang="    ")
-        head += [line for text in page.intro for line in paragraph(text, width, hang="    ")]
-        blocks += [problems, head, remark_lines(page.remarks, width), repeat_lines(page, width)]
-        blocks += [section_lines(one, width) for one in (*page.sections, page.events) if one.place != "setup"]
-        # the footer is never wrapped, so that its path can be copied
-        footer: list[StyledLine] = [[(" · ".join(page.footer), "dim")]] if page.footer else []
-        blocks.append([*(line for text in page.caveats for line in paragraph(text, width, "dim", hang="  ")), *footer])
+    blocks = [block for page in pages for block in _page_blocks(page, width, with_tiles=terminal is not None)]
     return "\n\n".join((terminal or PLAIN).render(block) for block in blocks if block)
+
+
+def _page_blocks(page: ResultPage, width: int, *, with_tiles: bool) -> Iterator[list[StyledLine]]:
+    yield _paragraphs(page.file_problems, width, "warn", "▲ ")
+    head = head_lines(page.head, width) if with_tiles else paragraph(page.head.sentence, width, hang="    ")
+    yield [*head, *_paragraphs(page.intro, width, hang="    ")]
+    hints = () if with_tiles else page.head.hints
+    yield [*remark_lines(page.remarks, width), *_paragraphs(hints, width, first="· ")]
+    yield repeat_lines(page, width)
+    for section in (*page.sections, page.events):
+        if section.place != "setup":
+            yield section_lines(section, width)
+    # a phrase of the footer is never wrapped, so that its path or command can be copied
+    footer: list[StyledLine] = [[(line, "dim")] for line in packed(page.footer, width, " · ")]
+    yield [*_paragraphs(page.caveats, width, "dim", hang="  "), *footer]
 
 
 def paragraph(text: str, width: int, style: Style = "plain", first: str = "", hang: str = "") -> list[StyledLine]:
     """Wrap untrusted text. It starts with ``first``, and further lines with as many spaces, or with ``hang``."""
-    indents = {"initial_indent": first, "subsequent_indent": hang or " " * len(first)}
-    return [[(part, style)] for part in wrap(one_line(text, 2000), width, break_on_hyphens=False, **indents)]  # type: ignore[arg-type]
+    return [[(line, style)] for line in wrapped(one_line(text, 2000), width, first, hang or " " * len(first))]
+
+
+def _paragraphs(
+    texts: Iterable[str], width: int, style: Style = "plain", first: str = "", hang: str = ""
+) -> list[StyledLine]:
+    return [line for text in texts for line in paragraph(text, width, style, first, hang)]
 
 
 def head_lines(head: Headline, width: int) -> list[StyledLine]:
-    """Return the verdict with what ran, and the tiles below it."""
+    """Return the verdict with the answer, and the tiles below it."""
+    lines = _verdict_lines(head, width)
+    for tiles, widths in _tile_rows(head.tiles, width):
+        lines += [[], *_tile_row(tiles, widths)]
+        lines += _paragraphs(map(head.hint_of, tiles), width, "dim", _EDGE, _EDGE)
+    return lines
+
+
+def _verdict_lines(head: Headline, width: int) -> list[StyledLine]:
+    """Return the verdict, followed by as many clauses of the subject as fit in its line, and below it by the rest."""
     badge = head.badge
-    verdict, style = f"{badge.glyph} {badge.text}".strip(), "strong" if badge.tone == "plain" else badge.tone
-    lines = paragraph(verdict, width, style, hang="  ")
-    if head.subject and len(f"{verdict} · {head.subject}") <= width:
-        lines[-1].append((f" · {one_line(head.subject, width)}", "strong"))
-    else:
-        lines += paragraph(head.subject, width, "strong", "  ")
-    return [*lines, *(line for row in _tile_rows(head.tiles, width) for line in ([], *row))]
+    style: Style = "strong" if badge.tone == "plain" else badge.tone
+    lines = paragraph(f"{badge.glyph} {badge.text}".strip(), width, style, hang="  ")
+    room = width - cell_width(lines[-1][0][0] + " · ")
+    subject = one_line(head.subject, 2000)
+    beside, *below = packed(_CLAUSE_END.split(subject), room)
+    if subject and cell_width(beside) > room:
+        beside, *below = packed(subject.split(" "), room)
+    if cell_width(beside) > room:
+        return [*lines, *paragraph(subject, width, "strong", "  ")]
+    if beside:
+        lines[-1].append((f" · {beside}", "strong"))
+    return [*lines, *paragraph(" ".join(below), width, "strong", "  ")]
 
 
 def _tile_texts(tile: Tile) -> list[str]:
-    return [one_line(text, _MAX_TILE_TEXT) for text in (tile.name, tile.value, *tile.detail_lines)]
+    return [one_line(text) for text in (tile.name, tile.value, *tile.detail_lines)]
 
 
-def _tile_rows(tiles: Sequence[Tile], width: int) -> list[list[StyledLine]]:
-    """Put the tiles in one row if they fit, or else in as few rows with aligned columns as possible."""
-    needed = [len(_EDGE) + max(map(len, _tile_texts(tile))) + 1 for tile in tiles]
+def _tile_rows(tiles: Sequence[Tile], width: int) -> list[tuple[Sequence[Tile], list[int]]]:
+    """Return the tiles of each row, with the columns' widths: one row if they fit, or else as few as possible."""
+    needed = [len(_EDGE) + max(map(cell_width, _tile_texts(tile))) + 1 for tile in tiles]
     for rows in range(1, len(tiles) + 1):
         across = ceil(len(tiles) / rows)
         widths = [max(needed[column::across]) for column in range(across)]
         if sum(widths) - 1 <= width or across == 1:
             spare = max(0, width - sum(widths)) // across
-            widths = [max(one, min(one + spare, _TILE_WIDTH)) for one in widths]
-            return [list(_tile_row(tiles[first : first + across], widths)) for first in range(0, len(tiles), across)]
+            widths = [max(size, min(size + spare, _TILE_WIDTH)) for size in widths]
+            return [(tiles[first : first + across], widths) for first in range(0, len(tiles), across)]
     return []
 
 
@@ -85,7 +120,7 @@ def _tile_row(tiles: Sequence[Tile], widths: Sequence[int]) -> Iterator[StyledLi
             styles: tuple[Style, ...] = ("plain", "strong" if tile.tone == "plain" else tile.tone, "dim")
             line += [
                 (_EDGE, edge),
-                (text if tile is tiles[-1] else text.ljust(width - len(_EDGE)), styles[min(number, 2)]),
+                (text if tile is tiles[-1] else padded(text, width - len(_EDGE)), styles[min(number, 2)]),
             ]
         yield line
 
@@ -114,18 +149,23 @@ def evidence_chart_lines(evidence: Evidence, width: int) -> list[tuple[str, bool
     bars = evidence.bars
     if not bars:
         return []
-    lane = max(len(one_line(bar.lane, 24)) for bar in bars)
+    lane = max(cell_width(one_line(bar.lane)) for bar in bars)
     heads = [
-        f"{'✗' if bar.violation else ' '} {one_line(bar.lane, 24):<{lane}}  {one_line(bar.label, 40)}" for bar in bars
+        f"{'✗' if bar.violation else ' '} {padded(one_line(bar.lane), lane)}  {one_line(bar.label)}" for bar in bars
     ]
-    left = min(max(map(len, heads)), width * 3 // 5)
-    cells, (first, last) = max(_MIN_AXIS_WIDTH, width - left - 2), evidence.time_range
+    left = min(max(map(cell_width, heads)), width - _MIN_AXIS_WIDTH - 2)
+    cells = width - left - 2
+    first, last = evidence.time_range
     lines = []
     for head, bar in zip(heads, bars, strict=True):
         start, end = (round((at - first) / ((last - first) or 1) * (cells - 1)) for at in (bar.start, bar.end))
         drawn = "·" * start + "━" * max(1, end - start + 1)
-        lines.append((f"{head[:left]:<{left}}  {drawn:·<{cells}}", bar.violation))
-    low, high = evidence.time_text(first), evidence.time_text(last)
+        is_too_long = cell_width(head) > left
+        if is_too_long:
+            lines += [(line, bar.violation) for line in wrapped(head, width, hang="    ")]
+        lines.append((f"{padded('' if is_too_long else head, left)}  {drawn:·<{cells}}", bar.violation))
+    low = evidence.time_text(first)
+    high = evidence.time_text(last)
     return [*lines, (f"{'':<{left}}  {low} {high.rjust(cells - len(low) - 1)}", False)]
 
 
@@ -150,13 +190,13 @@ def section_lines(section: Section, width: int) -> list[StyledLine]:
 
 def _pair_lines(table: Table, width: int) -> list[StyledLine]:
     """Return rows of a name and a value. The values are aligned and wrapped; a long name gets a line of its own."""
-    longest = max(width * 3 // 5, width - 1 - max((len(row[1]) for row in table.rows), default=0))
-    left = max((len(row[0]) + 2 for row in table.rows if 0 < len(row[0]) < longest), default=0)
+    longest = max(width * 3 // 5, width - 1 - max((cell_width(row[1]) for row in table.rows), default=0))
+    left = max((cell_width(name) + 2 for name, _ in table.rows if 0 < cell_width(name) < longest), default=0)
     lines: list[StyledLine] = []
     for (name, value), tone in zip(table.rows, chain(table.tones, repeat("plain")), strict=False):
-        if len(name) >= longest:
+        if cell_width(name) >= longest:
             lines += paragraph(name, width, "dim")
             name = ""
         for number, part in enumerate(paragraph(value, width - left, tone)):  # type: ignore[arg-type]
-            lines.append([(("" if number else name).ljust(left), "dim"), *part])
+            lines.append([(padded("" if number else name, left), "dim"), *part])
     return lines

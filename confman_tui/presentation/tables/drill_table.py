@@ -11,7 +11,6 @@ from confman_tui.presentation.tables.table import Table, Tone
 from confman_tui.results.formatting import (
     UNKNOWN_TEXT,
     count,
-    one_line,
     rounded,
     two_decimals,
 )
@@ -67,10 +66,16 @@ def brief_rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Tabl
     kept = [*whole.rows[: min(len(rounds), _BRIEF_ROUNDS)], *(row for row in whole.rows if row[0] in _BRIEF_TOTALS)]
     heading, *rows = ([row[place] for place in places] for row in (whole.heading, *kept))
     heading = [_TILE_NAMES.get(title, title) for title in heading]
-    notes = [note for one in rounds for note in _round_problems(one, name_of)]
-    texts, left_out = sum(place < whole.texts for place in places), max(0, len(rounds) - _BRIEF_ROUNDS)
-    return Table(
-        "Rounds, in seconds", heading, rows, notes, texts, whole.tones[: len(rounds) - left_out], left_out=left_out
+    left_out = max(0, len(rounds) - _BRIEF_ROUNDS)
+    return replace(
+        whole,
+        title="Rounds, in seconds",
+        heading=heading,
+        rows=rows,
+        notes=[note for round_ in rounds for note in _round_problems(round_, name_of)],
+        texts=sum(place < whole.texts for place in places),
+        tones=whole.tones[: len(rounds) - left_out],
+        left_out=left_out,
     )
 
 
@@ -78,23 +83,22 @@ def _election_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
     measures = (*TIMES_SINCE_FAULT, *_CLIENT_IMPACT_COLUMNS.values())
     rows = [
         (
-            _round_label(one),
-            one.fault.name if one.fault else UNKNOWN_TEXT,
-            _faulted_node_name(one, name_of),
-            *_metric_cells(one, measures),
-            _term_change(one),
+            _round_label(round_),
+            round_.fault.name if round_.fault else UNKNOWN_TEXT,
+            _faulted_node_name(round_, name_of),
+            *_metric_cells(round_, measures),
+            _term_change(round_),
         )
-        for one in rounds
+        for round_ in rounds
     ]
     if (checked := len(downtimes(rounds))) > 1:
         spread = distributions(rounds)
         for key in statistic_names_to_show(checked):
             rows.append((key, "", "", *(two_decimals(spread[measure][key]) for measure in measures), ""))
     heading = ("round", "fault", "node", *_ELECTION_PHASE_TITLES, *_CLIENT_IMPACT_COLUMNS, "term")
-    spare = ("agreed", "term", "detected", "90 % rate", "write ok", "fault")
-    return Table(
-        "Rounds", heading, rows, [_PHASE_NOTE] * any(one.election for one in rounds), 3, optional_columns=spare
-    )
+    spare = ("agreed", "term", "detected", "90 % rate", "write ok", "fault", "elected")
+    notes = [_PHASE_NOTE] if any(round_.election for round_ in rounds) else []
+    return Table("Rounds", heading, rows, notes, 3, optional_columns=spare, long_columns=("node",))
 
 
 def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
@@ -127,7 +131,8 @@ def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> 
         rows,
         [note],
         4,
-        optional_columns=("role",),
+        optional_columns=("role", "rejoined", "leader change"),
+        long_columns=("member",),
     )
 
 
@@ -138,7 +143,7 @@ def _round_label(round_: DrillRound) -> str:
 def _faulted_node_name(round_: DrillRound, name_of: NodeNames, *, recovering: bool = False) -> str:
     if round_.fault and round_.fault.power_cut and not recovering:
         return "all"
-    return one_line(name_of(round_.fault.node), 21) if round_.fault else UNKNOWN_TEXT
+    return name_of(round_.fault.node) if round_.fault else UNKNOWN_TEXT
 
 
 def _metric_cells(round_: DrillRound, fields: Iterable[str]) -> list[str]:
@@ -200,5 +205,6 @@ def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES, 
             )
     heading = ("round", "recovery of", "responded", "followed", "caught up", "dip", "failed")
     notes = _RECOVERY_NOTES if rows and not only_notable else ()
-    table = Table("Recovery", heading, rows, notes, 2, optional_columns=("responded", "failed", "followed"))
+    optional = ("responded", "followed", "dip")
+    table = Table("Recovery", heading, rows, notes, 2, optional_columns=optional, long_columns=("recovery of",))
     return table.first(2) if only_notable else table

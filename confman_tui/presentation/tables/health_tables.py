@@ -42,7 +42,8 @@ _UNKNOWN_SIGNALS = {
 }
 
 
-def health_headline(health: ClusterHealth) -> str:
+def health_headline(health: ClusterHealth, *, with_cause: bool = False) -> str:
+    """Return the state and the voters that are up; ``with_cause``, also what makes the cluster degraded."""
     if health.state is Health.UNAVAILABLE:
         return f"{health.state}: {health.findings[0].text}"
     works = [member.works for member in health.members if member.voter]
@@ -53,7 +54,20 @@ def health_headline(health: ClusterHealth) -> str:
     elif health.size_unknown or (health.size_assumed and len(works) < 3):
         voters = f"{works.count(True)} up, cluster size unknown"
     unknown = f", {works.count(None)} not observed" if None in works else ""
-    return f"{health_word(health)}: {voters}{unknown}, {failure_tolerance_text(health)}"
+    cause = f" ({_degradation_text(health)})" if with_cause and health.state is Health.DEGRADED else ""
+    return f"{health_word(health)}{cause}: {voters}{unknown}, {failure_tolerance_text(health)}"
+
+
+def _degradation_text(health: ClusterHealth) -> str:
+    """Return a text such as ``member down: n2, n3``."""
+    subjects_by_kind: dict[str, list[str]] = {}
+    for finding in health.findings:
+        if finding.severity is Severity.DEGRADED:
+            subjects_by_kind.setdefault(finding.kind.replace("_", " "), []).append(finding.subject)
+    return "; ".join(
+        ": ".join(filter(None, (kind, ", ".join(filter(None, subjects)))))
+        for kind, subjects in subjects_by_kind.items()
+    )
 
 
 def health_word(health: ClusterHealth) -> str:
@@ -117,7 +131,7 @@ def members_table(health: ClusterHealth, title: str = "") -> Table:
         [[cell or UNKNOWN_TEXT for cell in row] for row in zip(*shown.values(), strict=True)],
         texts=len(shown.keys() & _NON_NUMERIC_COLUMNS.keys()),
         tones=[_member_row_tone(member, health) for member in health.members],
-        optional_columns=("version", "endpoint", "latency", "term", "fsync p99"),
+        optional_columns=("version", "endpoint", "latency", "term", "fsync p99", "lag", "db size / quota"),
     )
 
 
@@ -158,4 +172,6 @@ def findings_history_table(record: HealthRecord) -> Table:
         notes=[f"{one.text}: {one.advice}" for one in lasting],
         texts=4,
         tones=[SEVERITY_TONES[one.finding.severity] for one in seen],
+        optional_columns=("times", "first seen", "total duration"),
+        long_columns=("finding",),
     )

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from confman_tui.core.text.plural import plural_s
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.presentation.tables import result_notes as notes
-from confman_tui.presentation.tables.run_tables import operations_table
+from confman_tui.presentation.tables.run_tables import failures_table, operations_table
 from confman_tui.presentation.tables.table import Table
 from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, three_digits
 from confman_tui.results.metrics import further_metric_texts
@@ -17,6 +18,7 @@ from confman_tui.results.timeline.run_timeline import NodeNamer
 from confman_tui.settings.scenarios import builtin_names, by_name
 
 _COLUMN_TITLES = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "keys")
+_OPTIONAL_COLUMNS = ("keys", "p95 ms", "max ms", "requests", "p50 ms")
 _COLUMN_LEGEND = "req/s and latency: successful requests only; keys: in the cluster when the scenario started"
 _OPEN_LOOP_LEGEND = "at a fixed rate, latency counts from the scheduled time; uncorrected: from the time of sending"
 _REPEATS_LEGEND = "req/s and latency: medians of the runs; requests, failed: their sum; indented rows: the last run"
@@ -26,21 +28,35 @@ def scenarios_table(results: Sequence[ScenarioResult], labels: Sequence[str], *,
     """Tabulate each scenario, with the medians of a repeated one, and below it its operations and causes of failure."""
     rows = [
         row
-        for label, one in zip(labels, results, strict=True)
-        for row in (_scenario_row(one, label), *_breakdown_rows(one))
+        for label, result in zip(labels, results, strict=True)
+        for row in (_scenario_row(result, label), *_breakdown_rows(result))
     ]
-    legends = [_REPEATS_LEGEND] * any(len(result.repeats) > 1 for result in results)
-    legends += [_OPEN_LOOP_LEGEND] * any(result.outcome.uncorrected is not None for result in results)
-    legends += [_COLUMN_LEGEND, *dict.fromkeys(result.workload for result in results)] if with_legend else []
-    return Table("", _COLUMN_TITLES, rows, legends)
+    legends = []
+    if any(len(result.repeats) > 1 for result in results):
+        legends.append(_REPEATS_LEGEND)
+    if any(result.outcome.uncorrected is not None for result in results):
+        legends.append(_OPEN_LOOP_LEGEND)
+    if with_legend:
+        legends += [_COLUMN_LEGEND, *dict.fromkeys(result.workload for result in results)]
+    return Table("", _COLUMN_TITLES, rows, legends, optional_columns=_OPTIONAL_COLUMNS)
+
+
+def breakdown_table(result: ScenarioResult, label: str) -> Table:
+    """Tabulate what the tiles of a single scenario leave out: its operations, or only the causes of its failures."""
+    outcome = result.outcome
+    has_failed_repeats = len(result.repeats) > 1 and any(run.failures for run in result.repeats)
+    if operations_table(result) or outcome.uncorrected is not None or has_failed_repeats:
+        return scenarios_table([result], [label], with_legend=False)
+    return replace(failures_table(outcome.failures_by_cause, outcome, outcome.requests), notes=(), tones=(), left_out=0)
 
 
 def _scenario_row(result: ScenarioResult, label: str) -> tuple[str, ...]:
     runs = repetitions_of(result)
     # summed, because a median would hide the failures of a single run
-    requests, failures = sum(run.requests for run in runs), sum(run.failures for run in runs)
+    requests = sum(run.requests for run in runs)
+    failures = sum(run.failures for run in runs)
     return (
-        one_line(label, 40),
+        label,
         f"{requests:,}",
         _failure_count_text(failures, requests),
         rate(median_of(result, "rps")),
@@ -56,7 +72,7 @@ def _breakdown_rows(result: ScenarioResult) -> list[tuple[str, ...]]:
         latencies = (actual.p50_us, actual.p95_us, actual.p99_us, actual.max_us)
         rows.append(("  uncorrected", "", "", "", *(milliseconds(us) for us in latencies), ""))
     for met, count in failure_rows(outcome.failures_by_cause, outcome):
-        rows.append((f"  {one_line(met, 40)}", "", _failure_count_text(count, outcome.requests), *[""] * 6))
+        rows.append((f"  {met}", "", _failure_count_text(count, outcome.requests), *[""] * 6))
     return rows
 
 

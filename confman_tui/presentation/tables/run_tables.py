@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 
 from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles
-from confman_tui.history.write_verdict import Verification
+from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.load.metrics.failure_rows import HasErrorTexts, failure_rows
 from confman_tui.load.metrics.generator_use import GeneratorUse
 from confman_tui.load.run_model import Cause, NodeOutcome, RunOutcome, SecondSample
@@ -172,9 +173,8 @@ def failures_table(cause_counts: Mapping[Cause, int], errors: HasErrorTexts, tot
     by_frequency = sorted(errors.error_texts.items(), key=lambda item: -item[1])
     notes = [f"{many:,} × {text}" for text, many in by_frequency if text not in found]
     heading = ("cause", "requests", "of all")
-    return Table("Failures by cause", heading, rows, notes, tones=["bad"] * len(rows)).first(
-        _MAX_TABLE_NOTES, "the run's _summary.json"
-    )
+    table = Table("Failures by cause", heading, rows, notes, tones=["bad"] * len(rows), optional_columns=("of all",))
+    return table.first(_MAX_TABLE_NOTES, "the run's _summary.json")
 
 
 def node_requests_table(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> Table:
@@ -183,18 +183,21 @@ def node_requests_table(result: ScenarioResult, name_of: NodeNamer = node_displa
     if not outcome.by_node:
         return requests_per_node_table(outcome.per_node, name_of)
     notes = [
-        f"{name_of(one.node)} {label}"
-        for one in result.availability
-        if (label := read_outage_text(one, load_reads=outcome.reads_ok > 0))
+        f"{name_of(served.node)} {label}"
+        for served in result.availability
+        if (label := read_outage_text(served, load_reads=outcome.reads_ok > 0))
     ]
-    notes += ["A request that was redirected counts for the node that it was sent to first."] * bool(outcome.redirected)
-    return _request_metrics_table("node", [(name_of(one.node), one) for one in outcome.by_node], outcome, notes)
+    if outcome.redirected:
+        notes.append("A request that was redirected counts for the node that it was sent to first.")
+    return _request_metrics_table("node", [(name_of(node.node), node) for node in outcome.by_node], outcome, notes)
 
 
 def member_requests_table(result: ScenarioResult) -> Table:
     """Tabulate the requests to load balancers by the member that responded; empty without a load balancer."""
-    members = {one.node or _UNKNOWN_MEMBER: one for one in result.outcome.by_member}
-    notes = [f"{_UNKNOWN_MEMBER}: no response, or one that does not name its member."] * (_UNKNOWN_MEMBER in members)
+    members = {member.node or _UNKNOWN_MEMBER: member for member in result.outcome.by_member}
+    notes = []
+    if _UNKNOWN_MEMBER in members:
+        notes.append(f"{_UNKNOWN_MEMBER}: no response, or one that does not name its member.")
     return _request_metrics_table("member", list(members.items()), result.outcome, notes)
 
 
@@ -208,7 +211,9 @@ def _request_metrics_table(
         for latencies in [map(milliseconds, (one.p50_us, one.p99_us))]
     ]
     heading = (row_noun, "reads", "writes", "failed", "req/s", "p50 ms", "p99 ms")
-    return Table(f"Requests per {row_noun}", heading, rows, notes, optional_columns=("p50 ms", "req/s"))
+    return Table(
+        f"Requests per {row_noun}", heading, rows, notes, optional_columns=("p50 ms", "req/s", "reads", "writes")
+    )
 
 
 def requests_per_node_table(per_node: Mapping[str, int], name_of: NodeNamer, row_noun: str = "node") -> Table:
@@ -237,48 +242,54 @@ def verification_table(v: Verification | None, name_of: NodeNames = NO_NAMES, in
     """Tabulate the durability check ``v``, which read the acknowledged writes back after the run."""
     if v is None:
         return NO_TABLE
-    broken: list[NameValueRow] = [
-        (str(one.breach), "; ".join([one.key, *(f"{name_of(at)}: {what}" for at, what in one.holds.items())]), "bad")
-        for one in v.broken[:_MAX_TABLE_NOTES]
-    ]
-    more = max(len(v.broken), v.lost + v.diverged + v.phantom) - len(broken)
+    note = name_of.resolve(v.note)
+    broken = [_broken_write_row(write, name_of) for write in v.broken[:_MAX_TABLE_NOTES]]
+    notes = [note] if v.conclusive else []
+    if (more := max(len(v.broken), v.lost + v.diverged + v.phantom) - len(broken)) > 0:
+        notes.append(f"{more:,} more such writes; the run's _lost.csv lists up to 1,000.")
     return Table.of_pairs(
         "Writes, read back",
-        (
-            "inconclusive",
-            not v.conclusive and (name_of.resolve(v.note) or "nothing was read back"),
-            "warn" if v.inconclusive else "plain",
-        ),
+        ("inconclusive", not v.conclusive and (note or "nothing was read back"), "warn" if v.inconclusive else "plain"),
+        *_violation_rows(v),
+        *_coverage_rows(v, in_warmup),
+        ("checked without", ", ".join(f"{name_of(node.node)} ({node.why})" for node in v.without), "warn"),
+        *broken,
+        notes=notes,
+    )
+
+
+def _broken_write_row(write: BrokenKey, name_of: NodeNames) -> NameValueRow:
+    holds = (f"{name_of(node)}: {value}" for node, value in write.holds.items())
+    return str(write.breach), "; ".join([write.key, *holds]), "bad"
+
+
+def _violation_rows(v: Verification) -> list[NameValueRow]:
+    late = f"; {v.late:,} late" if v.late else ""
+    return [
         ("lost", (v.conclusive or v.failed) and count(v.lost), "bad" if v.lost else "good"),
         ("seeded keys lost", v.lost_seeded and f"{v.lost_seeded:,} of the lost", "bad"),
         ("deletes lost", v.lost_deletes and f"{v.lost_deletes:,} of the lost (the keys came back)", "bad"),
         ("unreadable", v.unreadable and f"{v.unreadable:,} of the lost (no node can return them)", "bad"),
         ("diverged", v.diverged and f"{v.diverged:,} (permanently different on one node)", "bad"),
-        ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{f'; {v.late:,} late' if v.late else ''})", "bad"),
+        ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{late})", "bad"),
         ("stale", v.stale and f"{v.stale:,} (different for less than 5 s)", "warn"),
-        (
-            "acknowledged",
-            count(v.acknowledged - v.by_probe - in_warmup) + f" + {in_warmup:,} warm-up" * bool(in_warmup),
-        ),
+    ]
+
+
+def _coverage_rows(v: Verification, in_warmup: int) -> list[NameValueRow]:
+    warmup = f" + {in_warmup:,} warm-up" if in_warmup else ""
+    nodes = f", from {v.nodes_read} of {v.nodes} nodes" if v.nodes else ""
+    return [
+        ("acknowledged", count(v.acknowledged - v.by_probe - in_warmup) + warmup),
         ("probe writes", v.by_probe and f"{v.by_probe:,} acknowledged, and read back with the others"),
         ("seeded keys", v.seeded and f"{v.seeded:,} read back"),
-        (
-            "read back",
-            f"{counted(v.checked, 'key')} in {seconds(v.seconds)}"
-            + f", from {v.nodes_read} of {v.nodes} nodes" * bool(v.nodes),
-        ),
+        ("read back", f"{counted(v.checked, 'key')} in {seconds(v.seconds)}{nodes}"),
         ("rejected", count(v.refused)),
         ("indeterminate", f"{v.unknown:,}, {v.recovered:,} applied"),
         ("on too few nodes", v.unproven, "warn"),
         ("not caught up", v.not_caught_up, "warn"),
         ("not read back", v.unread, "warn"),
-        ("checked without", ", ".join(f"{name_of(one.node)} ({one.why})" for one in v.without), "warn"),
-        *broken,
-        notes=(
-            name_of.resolve(v.note) if v.conclusive else "",
-            (f"{more:,} more such writes; the run's _lost.csv lists up to 1,000." if more > 0 else ""),
-        ),
-    )
+    ]
 
 
 def resource_usage_table(
@@ -289,13 +300,18 @@ def resource_usage_table(
     found = {
         label: (use.gauges[key], key in _PERCENT_GAUGES) for key, label in _USAGE_LABELS.items() if key in use.gauges
     }
-    found |= {f"cpu {worker[:40]}, %": (used, True) for worker, used in sorted(use.worker_cpu.items())}
+    found |= {f"cpu {worker}, %": (used, True) for worker, used in sorted(use.worker_cpu.items())}
     found |= {f"cpu {name_of(node)}, %": (used, True) for node, used in sorted(use.node_cpu.items())}
     rows = [
         (label, *(f"{value * 100:.0f}" if is_share else three_digits(value) for value in (used.mean, used.max)))
         for label, (used, is_share) in found.items()
     ]
     return Table(title, ("", "mean", "max"), rows)
+
+
+def node_cpu_table(use: GeneratorUse | None, name_of: NodeNamer) -> Table:
+    """Tabulate the part of `resource_usage_table` that is about the cluster."""
+    return resource_usage_table(use and replace(use, gauges={}, worker_cpu={}), name_of, "Nodes")
 
 
 def operations_table(result: ScenarioResult) -> Table:

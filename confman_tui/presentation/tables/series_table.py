@@ -52,7 +52,9 @@ def metrics_by_step_table(series: RunSeries, scenario: str) -> Table:
             )
         )
     heading = (*head, "p50 ms", "p95 ms", "p99 ms", "max ms", "failed")
-    return Table(f"Steps of {scenario}", heading, rows, optional_columns=(head[-1], "max ms", "p95 ms", "p50 ms"))
+    return Table(
+        f"Steps of {scenario}", heading, rows, optional_columns=(head[-1], "max ms", "p95 ms", "p50 ms", "± 95 %")
+    )
 
 
 def capacity_trials_table(series: RunSeries, capacity: Capacity) -> Table:
@@ -63,6 +65,6 @@ def capacity_trials_table(series: RunSeries, capacity: Capacity) -> Table:
         latencies = map(milliseconds, (outcome.p50_us, outcome.p99_us, outcome.max_us))
         rows.append((str(number), text, f"{trial.rate:,}", rate(outcome.rps), *latencies, f"{outcome.failures:,}"))
     heading = ("#", "result", "offered", "achieved", "p50 ms", "p99 ms", "max ms", "failed")
-    return Table(
-        f"Trials, in {capacity.unit}", heading, rows, texts=2, optional_columns=("max ms", "p50 ms", "achieved")
-    )
+    optional = ("max ms", "p50 ms", "achieved")
+    title = f"Trials, in {capacity.unit}"
+    return Table(title, heading, rows, texts=2, optional_columns=optional, long_columns=("result",))

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import sys
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from itertools import chain, repeat
+from itertools import chain, compress, repeat
 
+from confman_tui.presentation.tables.column_layout import ColumnLayout
 from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH as MAX_TABLE_WIDTH
 from confman_tui.presentation.tables.terminal import PLAIN, Style, StyledLine, Terminal
 from confman_tui.presentation.tables.terminal import Tone as Tone
@@ -36,6 +38,8 @@ class Table:
     """How many rows and notes were cut."""
     rest_in: str = ""
     """Where what was cut can be read."""
+    long_columns: Sequence[str] = ()
+    """Titles of the columns of text that must not be dropped, but may be too long for any row."""
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "title", one_line(self.title))
@@ -58,46 +62,52 @@ class Table:
         kept = replace(self, rows=self.rows[:limit], notes=self.notes[: max(limit, _MIN_NOTES)])
         return replace(kept, left_out=self.left_out + cut, rest_in=rest_in) if cut else self
 
+    def without_column(self, title: str) -> Table:
+        kept = [name != title for name in self.heading]
+        heading, *rows = (tuple(compress(row, kept)) for row in (self.heading, *self.rows))
+        return replace(self, heading=heading, rows=rows)
+
     @property
     def shown_notes(self) -> list[str]:
-        more = ": ".join(filter(None, (f"{self.left_out:,} more", self.rest_in)))
-        return [*[more] * bool(self.left_out), *self.notes]
+        if not self.left_out:
+            return list(self.notes)
+        return [": ".join(filter(None, (f"{self.left_out:,} more", self.rest_in))), *self.notes]
 
     def lines(self, width: int = MAX_TABLE_WIDTH) -> list[str]:
-        """Return aligned heading and rows. If too wide, optional columns are dropped, then the first column is cut."""
-        rows = [row for row in (self.heading, *self.rows) if row and self.rows]
-        widths = {place: max(map(len, column)) for place, column in enumerate(zip(*rows, strict=True))}
-
-        def over() -> int:
-            return sum(widths.values()) + 2 * (len(widths) - 1) - width
-
-        for title in self.optional_columns:
-            if over() > 0 and title in self.heading:
-                del widths[self.heading.index(title)]
-        if self.heading and over() > 0:
-            widths[0] = max(min(8, widths[0]), widths[0] - over())
-        forms = {place: f"{'<' if place < self.texts else '>'}{size}" for place, size in widths.items()}
-        return [
-            "  ".join(f"{_cut_in_middle(row[at], widths[at]):{forms[at]}}" for at in widths).rstrip() for row in rows
-        ]
+        """Return exactly one line for the heading and for each row, with the columns that fit."""
+        layout = self._layout(width, long=())
+        return [line for row in self._all_rows for line in layout.lines(row)]
 
     def styled_lines(self, width: int = MAX_TABLE_WIDTH) -> list[StyledLine]:
-        """Return `lines` with the heading dimmed and each row in its tone."""
+        """Return the dimmed heading and each row in its tone. A name or a cell of ``long_columns`` for which dropping
+        the optional columns makes no room has a line of its own."""
+        if not self.rows:
+            return []
+        layout = self._layout(width, long=list(dict.fromkeys([*self._indexes(self.long_columns), 0])))
         heading: list[Style] = ["dim"] if self.heading else []
-        plain: Style = "plain"
-        return [[pair] for pair in zip(self.lines(width), chain(heading, self.tones, repeat(plain)), strict=False)]
+        styles: Iterable[Style] = chain(heading, self.tones, repeat("plain"))
+        return [
+            [(line, style)] for row, style in zip(self._all_rows, styles, strict=False) for line in layout.lines(row)
+        ]
+
+    @property
+    def _all_rows(self) -> list[Sequence[str]]:
+        return [row for row in (self.heading, *self.rows) if row and self.rows]
+
+    def _indexes(self, titles: Sequence[str]) -> list[int]:
+        return [self.heading.index(title) for title in dict.fromkeys(titles) if title in self.heading]
+
+    def _layout(self, width: int, long: Sequence[int]) -> ColumnLayout:
+        left_aligned = {*range(self.texts), *self._indexes(self.long_columns)}
+        # a name is of no use without its value
+        room = width if self.heading else sys.maxsize
+        return ColumnLayout(self._all_rows, room, left_aligned, self._indexes(self.optional_columns), long)
 
     def text(self, width: int = MAX_TABLE_WIDTH, terminal: Terminal = PLAIN) -> str:
         notes: list[StyledLine] = [
             [(wrap_for_terminal(note, min(terminal.width, MAX_TABLE_WIDTH)), "dim")] for note in self.shown_notes
         ]
         return terminal.render([*self.styled_lines(width), *notes])
-
-
-def _cut_in_middle(text: str, width: int) -> str:
-    """Keep both ends of a long cell, since names such as a locustfile's often differ only at their end."""
-    tail = (width - 1) // 2
-    return text if len(text) <= width else f"{text[: width - 1 - tail]}…{text[len(text) - tail :]}"
 
 
 NO_TABLE = Table("", (), ())

@@ -1,4 +1,4 @@
-"""The width and colours of the stream that a command prints to."""
+"""The width and colours of the stream that a command prints to, and what renderers need to fit text into it."""
 
 from __future__ import annotations
 
@@ -6,6 +6,12 @@ import os
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Literal, TextIO
+
+from confman_tui.core.text.cell_width import COMMAND as COMMAND
+from confman_tui.core.text.cell_width import cell_width as cell_width
+from confman_tui.core.text.cell_width import packed as packed
+from confman_tui.core.text.cell_width import padded as padded
+from confman_tui.core.text.cell_width import wrapped as wrapped
 
 Tone = Literal["good", "bad", "warn", "plain"]
 Style = Tone | Literal["dim", "strong", "title"]

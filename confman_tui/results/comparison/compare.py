@@ -189,8 +189,9 @@ def _pool_capacity(pooled: _PooledSamples, run: SavedRun) -> None:
     results = [point.results[0] for point in series.points]
     values = {"capacity_rps": found.rps or 0}
     pooled.add(run, [Sample(values, run.manifest.started, results[0].entries_before, not series.stopped_early)])
-    pooled.notes += [f"{run.id}: {found.result_text}"] * (found.is_lower_bound or not found.confirmed)
-    pooled.lost += sum(one.verification.lost + one.verification.diverged for one in results if one.verification)
+    if found.is_lower_bound or not found.confirmed:
+        pooled.notes.append(f"{run.id}: {found.result_text}")
+    pooled.lost += sum(check.lost + check.diverged for result in results if (check := result.verification))
 
 
 def _pool_drill(pooled: _PooledSamples, run: SavedRun) -> None:

@@ -102,25 +102,37 @@ def sample_reasons_of(experiment: Experiment) -> tuple[SampleReason, ...]:
 
 def answer_of(experiment: Experiment, comparisons: Sequence[RunComparison]) -> Answer:
     """Answer by the failure of one side if there is one, and otherwise by the metrics that users feel."""
-    failures = [one for one in sample_reasons_of(experiment) if one.code in FAILURES_OF_A_SIDE]
-    failed = [side for side in SIDES if any(one.hits[side] for one in failures)]
+    failures = [reason for reason in sample_reasons_of(experiment) if reason.code in FAILURES_OF_A_SIDE]
+    failed = [side for side in SIDES if any(failure.hits[side] for failure in failures)]
     if len(failed) == 1:
         return Answer(AnswerKind.A_FAILED if failed == ["A"] else AnswerKind.B_FAILED, failure=failures[0])
-    main = {load.main_metric for load in experiment.loads}
-    rows = [row for one in comparisons for row in one.metrics if is_in_answer(experiment, row.metric)]
-    rows.sort(key=lambda row: row.metric.name not in main)
-    worse, better = (
-        tuple(dict.fromkeys(row.metric for row in rows if row.verdict is verdict))
-        for verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER)
-    )
-    if worse:
-        return Answer(AnswerKind.MIXED if better else AnswerKind.WORSE, worse, better)
-    if comparisons and all(one.is_tested for one in comparisons):
-        return Answer(AnswerKind.BETTER if better else AnswerKind.NO_DIFFERENCE, better=better)
+    if (answer := _answer_by_metrics(experiment, comparisons)) is not None:
+        return answer
     if failed:
         return Answer(AnswerKind.BOTH_FAILED, failure=failures[0])
-    has_values = comparisons and all(one.metrics for one in comparisons)
+    has_values = comparisons and all(comparison.metrics for comparison in comparisons)
     return Answer(AnswerKind.TOO_FEW if has_values else AnswerKind.NOT_COMPARED)
+
+
+def _answer_by_metrics(experiment: Experiment, comparisons: Sequence[RunComparison]) -> Answer | None:
+    """Return None if nothing is worse, but not every load could be tested."""
+    worse = _metrics_in_answer(experiment, comparisons, ComparisonVerdict.WORSE)
+    better = _metrics_in_answer(experiment, comparisons, ComparisonVerdict.BETTER)
+    if worse:
+        return Answer(AnswerKind.MIXED if better else AnswerKind.WORSE, worse, better)
+    if comparisons and all(comparison.is_tested for comparison in comparisons):
+        return Answer(AnswerKind.BETTER if better else AnswerKind.NO_DIFFERENCE, better=better)
+    return None
+
+
+def _metrics_in_answer(
+    experiment: Experiment, comparisons: Sequence[RunComparison], verdict: ComparisonVerdict
+) -> tuple[ComparedMetric, ...]:
+    """Return the answer's metrics that have this verdict in any load, the main ones first."""
+    main = {load.main_metric for load in experiment.loads}
+    metrics = dict.fromkeys(row.metric for load in comparisons for row in load.metrics_with_verdict(verdict))
+    in_answer = (metric for metric in metrics if is_in_answer(experiment, metric))
+    return tuple(sorted(in_answer, key=lambda metric: metric.name not in main))
 
 
 def is_in_answer(experiment: Experiment, metric: ComparedMetric) -> bool:

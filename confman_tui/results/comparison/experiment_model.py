@@ -87,6 +87,8 @@ class ExperimentSample(msgspec.Struct, frozen=True, kw_only=True):
     """False if the sample belongs to no pair: the experiment ended during it, or its pair was taken again."""
     crash_log: str = ""
     """If a node crashed, the name of the subfolder of the experiment's folder that has the nodes' logs."""
+    reproduce: tuple[str, ...] = ()
+    """If the sample failed, the arguments of the command that repeats its run."""
 
     def values_of(self, load: str) -> dict[str, float]:
         return next((one.values for one in self.measurements if one.load == load), {})

@@ -44,20 +44,34 @@ def short_answer_text(answer: Answer) -> str:
 
 
 def answer_text(experiment: Experiment, answer: Answer, verdict: Verdict) -> str:
-    """Return the first line of the result, such as ``B is worse than A in throughput, after 8 pairs``. It ends with the
+    """Return the result in a sentence, such as ``B is worse than A in throughput, after 8 pairs``. It ends with the
     verdict if the experiment did not pass for another reason."""
-    done, planned, text = len(experiment.pairs), experiment.planned_pairs, short_answer_text(answer)
-    already_said = {text}
-    if answer.failure is not None:
-        text = f"{text}: {_counts_text(answer.failure)}"
-        already_said.add(answer.failure.word)
-    elif answer.worse and answer.better:
+    text = verdict_text(answer)
+    if answer.worse and answer.better:
         text = f"B is worse than A in {metrics_text(answer.worse)}, but better in {metrics_text(answer.better)}"
     elif changed := answer.worse or answer.better:
-        text = f"{text} than A in {metrics_text(changed)}"
-    pairs = f"{done} pairs" if done == planned else f"{done} of {planned} pairs"
-    doubt = f"; {verdict}" if verdict.exit_code and verdict.main_reason not in already_said else ""
-    return f"{text}, after {pairs}{doubt}"
+        text = f"{text} in {metrics_text(changed)}"
+    return "; ".join(filter(None, (f"{text}, {pairs_text(experiment)}", doubt_text(answer, verdict))))
+
+
+def verdict_text(answer: Answer) -> str:
+    """Return the answer without its metrics, such as ``B is worse than A``."""
+    text = short_answer_text(answer)
+    if answer.failure is not None:
+        return f"{text}: {_counts_text(answer.failure)}"
+    return f"{text} than A" if answer.worse or answer.better else text
+
+
+def pairs_text(experiment: Experiment) -> str:
+    done = len(experiment.pairs)
+    planned = experiment.planned_pairs
+    return f"after {done} pairs" if done == planned else f"after {done} of {planned} pairs"
+
+
+def doubt_text(answer: Answer, verdict: Verdict) -> str:
+    """Return the verdict of an experiment that did not pass for a reason other than its answer; else nothing."""
+    already_said = (short_answer_text(answer), answer.failure and answer.failure.word)
+    return str(verdict) if verdict.exit_code and verdict.main_reason not in already_said else ""
 
 
 def metrics_text(metrics: Sequence[ComparedMetric]) -> str:

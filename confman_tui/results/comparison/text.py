@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime
 
 from confman_tui.results.comparison.drift import TAIL_DRIFT_FACTOR
@@ -28,6 +28,8 @@ DISPLAY_UNITS = {
 DISPLAY_DIVISORS = {ComparisonUnit.MICROSECONDS: 1000, ComparisonUnit.SHARE: 0.01, ComparisonUnit.BYTES: 1024**2}
 """What a value is divided by to get its display unit, if that differs."""
 _MAIN_METRICS = ("rps", "p50_us", "p99_us", "without_writes_s", "client_stall_s")
+_HEADLINE_METRICS = ("capacity_rps", "without_writes_s", "rps", "failed", "p99_us", "p50_us", "client_stall_s")
+_MAX_MAIN_CHANGES = 2
 LEGEND = (
     "throughput: means, with Welch's interval; other metrics: medians, with the Mann-Whitney interval",
     "better, worse: significant at 5 %, corrected for the number of metrics, and a change of at least 5 % (tail "
@@ -85,17 +87,47 @@ def overall_verdict(comparisons: Sequence[RunComparison]) -> str:
 
 
 def overall_answer(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> str:
-    """Return the first line of a comparison: the overall verdict, where it comes from and what casts doubt on it."""
+    """Return the overall verdict, where it comes from and what casts doubt on it."""
     verdict = overall_verdict(comparisons)
-    changed = [one.name for one in comparisons if any(metric.verdict in _CHANGED for metric in one.metrics)]
+    changed = [load.name for load in comparisons if any(metric.verdict in _CHANGED for metric in load.metrics)]
+    if changed and len(comparisons) > 1:
+        verdict = f"{verdict} in {', '.join(changed)}"
+    return f"overall: {'; '.join([verdict, *_doubt_texts(comparisons, problems)])}"
+
+
+def _doubt_texts(comparisons: Sequence[RunComparison], problems: Sequence[str]) -> list[str]:
     doubts = {
-        "some runs failed": any(one.failures for one in comparisons),
-        "the runs are not comparable": any(one.not_comparable for one in comparisons),
+        "some runs failed": any(comparison.failures for comparison in comparisons),
+        "the runs are not comparable": any(comparison.not_comparable for comparison in comparisons),
         "some runs were not compared": bool(problems),
     }
-    parts = [f"{verdict} in {', '.join(changed)}" if changed and len(comparisons) > 1 else verdict]
-    parts += [text for text, applies in doubts.items() if applies]
-    return f"overall: {'; '.join(parts)}"
+    return [text for text, applies in doubts.items() if applies]
+
+
+def main_change_texts(
+    comparisons: Sequence[RunComparison], matters: Callable[[ComparedMetric], bool] = lambda metric: True
+) -> list[str]:
+    """Return the first changes for the worse and for the better, such as ``throughput -81.0 %``; without any, those of
+    the first main metrics. Only a metric that ``matters`` is named."""
+    rows = [(comparison, row) for comparison in comparisons for row in comparison.metrics if matters(row.metric)]
+    rows.sort(key=lambda pair: _rank_of(pair[1].metric))
+
+    def text(comparison: RunComparison, row: MetricComparison) -> str:
+        where = f" in {comparison.name}" if len(comparisons) > 1 else ""
+        return f"{row.metric.label} {change_text(row)}{where}"
+
+    worse, better = (
+        [text(comparison, row) for comparison, row in rows if row.verdict is verdict]
+        for verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER)
+    )
+    if worse and better:
+        return [worse[0], f"but {better[0]}"]
+    unchanged = [text(comparison, row) for comparison, row in rows if row.change]
+    return (worse or better or unchanged)[:_MAX_MAIN_CHANGES]
+
+
+def _rank_of(metric: ComparedMetric) -> int:
+    return _HEADLINE_METRICS.index(metric.name) if metric.name in _HEADLINE_METRICS else len(_HEADLINE_METRICS)
 
 
 def legend_lines(comparisons: Sequence[RunComparison]) -> list[str]:
@@ -115,18 +147,21 @@ def is_undecided(comparison: RunComparison) -> bool:
     return _common_verdict(comparison) in _UNDECIDED
 
 
-def summary_line(comparison: RunComparison) -> str:
+def summary_line(comparison: RunComparison, *, with_changes: bool = True) -> str:
+    """Name the metrics by their verdict; ``with_changes`` is for where no table has the numbers."""
+
+    def listed(rows: Iterable[MetricComparison]) -> str:
+        return ", ".join(f"{row.metric.label} {change_text(row)}" if with_changes else row.metric.label for row in rows)
+
     if (common := _common_verdict(comparison)) in _UNDECIDED:
-        main = [one for one in comparison.metrics if one.metric.name in _MAIN_METRICS] or comparison.metrics[:3]
-        changes = ", ".join(f"{one.metric.label} {change_text(one)}" for one in main)
+        main = [row for row in comparison.metrics if row.metric.name in _MAIN_METRICS] or comparison.metrics[:3]
+        changes = f"{listed(main)}; " if with_changes else ""
         too_few = "too few pairs to say" if comparison.old.sample_kind == "sample" else "too few runs to tell"
-        return f"{comparison.name}: {changes}; {too_few if common is ComparisonVerdict.TOO_FEW else common}"
+        return f"{comparison.name}: {changes}{too_few if common is ComparisonVerdict.TOO_FEW else common}"
     parts = []
     for verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER):
-        if found := sorted(
-            comparison.metrics_with_verdict(verdict), key=lambda one: one.metric.name not in _MAIN_METRICS
-        ):
-            parts.append(f"{verdict}: {', '.join(f'{one.metric.label} {change_text(one)}' for one in found)}")
+        if rows := comparison.metrics_with_verdict(verdict):
+            parts.append(f"{verdict}: {listed(sorted(rows, key=lambda row: row.metric.name not in _MAIN_METRICS))}")
     for verdict in (ComparisonVerdict.NO_DIFFERENCE, *_UNDECIDED):
         if count := len(comparison.metrics_with_verdict(verdict)):
             whole = count == len(comparison.metrics)
@@ -165,5 +200,7 @@ def worse_metrics_text(comparisons: Sequence[RunComparison]) -> str:
 
 def side_lines(comparison: RunComparison) -> list[str]:
     """Describe the old and the new runs, and what differed between their clusters."""
-    changed = [f"what differed: {'; '.join(comparison.cluster_differences)}"] * bool(comparison.cluster_differences)
-    return [side_text("old", comparison.old), side_text("new", comparison.new), *changed]
+    lines = [side_text("old", comparison.old), side_text("new", comparison.new)]
+    if comparison.cluster_differences:
+        lines.append(f"what differed: {'; '.join(comparison.cluster_differences)}")
+    return lines

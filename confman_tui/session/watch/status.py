@@ -90,5 +90,5 @@ def status_text(health: ClusterHealth, width: int, terminal: Terminal = PLAIN) -
         terminal.paint(wrap_for_terminal(f"{severity}: {text}", min(width, 100)), tone)
         for (severity, text), tone in zip(table.rows, table.tones, strict=True)
     ]
-    headline = terminal.paint(health_headline(health), HEALTH_TONES.get(health.state, "warn"))
+    headline = terminal.paint(health_headline(health, with_cause=True), HEALTH_TONES.get(health.state, "warn"))
     return "\n\n".join(filter(None, (headline, members_table(health).text(width, terminal), "\n".join(findings))))

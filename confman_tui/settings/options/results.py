@@ -17,6 +17,7 @@ from confman_tui.settings.setting import (
     LOAD_COMMANDS,
     LOAD_OR_WATCH,
     POLLING_COMMANDS,
+    REPLAY,
     REPORT,
     RUNS,
     SAVED_RUN_COMMANDS,
@@ -136,5 +137,9 @@ class ResultOptions:
         "print the latest results in --output-dir and exit; needs no cluster",
         flag_only=True,
     )
-    verbose: bool = _option("--verbose", LOAD_COMMANDS, "add method notes and details to the headless summary")
+    verbose: bool = _option(
+        "--verbose",
+        LOAD_OR_WATCH | {RUNS, COMPARE, REPORT, REPLAY},
+        "add this program's own diagnostics to a result; headless: also the log, method notes and details",
+    )
     json: bool = _option("--json", POLLING_COMMANDS | {RUNS, COMPARE, CHECK}, "print the result as JSON on stdout")

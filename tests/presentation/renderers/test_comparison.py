@@ -68,12 +68,12 @@ def test_the_page_has_verdict_differences_table_and_graphs_in_this_order(tmp_pat
     )
     text = report(tmp_path, "before..after", "--format", "markdown")
     assert text == report(tmp_path, "before", "after", "--format", "markdown")
-    assert in_order(text, "## before → after", "**❌ overall: worse**", "| fsync | off | on |", "| throughput req/s |")
+    assert in_order(text, "## **❌ overall: worse**", "before → after", "| throughput req/s |", "| fsync | off | on |")
 
 
 def test_the_ids_of_two_labels_are_two_sides(tmp_path):
     text = report(tmp_path, *two_labels(tmp_path), "--format", "markdown")
-    assert text.startswith("## before → after\n\n**❌ overall: worse**")
+    assert text.startswith("## **❌ overall: worse** · throughput -25.2 %, p99 +32.7 %\n\nbefore → after")
     assert text.count("| throughput req/s |") == 1
 
 

@@ -1,6 +1,7 @@
 """A report as Markdown: short enough for a CI's summary, and no text of a node is markup."""
 
 import re
+import shlex
 from dataclasses import replace
 
 import pytest
@@ -8,6 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.cluster.elections import ElectionCause
+from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.renderers.markdown import MAX_BYTES, escape_markdown, render_markdown
 from confman_tui.storage.runs.run_data import RunData, load_run_data
@@ -17,11 +19,24 @@ from tests.support.result_samples import election, result
 
 def test_a_run_in_short(tmp_path):
     text = render_markdown([saved_page(load_run_data(keep(tmp_path, "one", label="before the fix")))])
-    assert text.startswith("## write-10u (before the fix)\n")
-    assert "\n**✅ passed** · write-10u, 1 election" in text
+    assert text.startswith("## **✅ passed** · write-10u: 2.34 s write downtime, 0 lost, 1 election")
+    assert "\nwrite-10u (before the fix) · " in text
     for words in ("| Write downtime | ⚠️ **2.34 ± ", "| p99 |", "### Elections", "### Writes, read", "req/s"):
         assert words in text
     assert len(text.encode()) < 10_000
+
+
+def test_what_is_unfolded_is_short_and_has_every_failure_and_warning():
+    findings = (
+        Finding("leases", FindingStatus.FAILED, "3 revoked"),
+        Finding("memory", FindingStatus.WARNING, "grew by 2 GB"),
+        Finding("faults", FindingStatus.PASSED, "all took effect"),
+    )
+    run = result(findings=findings, reproduce=("confman-tui", "--headless", "--label", "x y" * 50))
+    unfolded, folded = render_markdown([saved_page(RunData("one", result=run))]).split("<details>")
+    assert len(unfolded.splitlines()) <= 40
+    assert all(words in unfolded for words in ("3 revoked", "grew by 2 GB", f"\n    {shlex.join(run.reproduce)}\n"))
+    assert all(words in folded and words not in unfolded for words in ("all took effect", "Latency in ms", "Elections"))
 
 
 def test_a_report_says_why_a_leader_was_replaced():

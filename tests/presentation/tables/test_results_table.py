@@ -32,6 +32,7 @@ def test_the_table_of_a_series():
         "    s write downtime, 12 of 9,297 requests failed, 0 of 1,320 acknowledged writes lost",
         "",
         "✓ durability passed: 0 lost of 1,320 acknowledged writes",
+        "· think time caps write-10u; `confman-tui capacity` finds the limit",
         "",
         "scenario     requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
         "write-10u       1,332  12 (0.90 %)   88.0    34.1    81.2     110   1,630  1,000",
@@ -50,7 +51,7 @@ def test_the_table_of_a_series():
         "  understate the outage (coordinated omission); --rate corrects for that",
         "write-10u: after a redirect: 3 requests",
         "read-10u: after a redirect: 3 requests",
-        "files in results/ · tier small",
+        "files in results/",
     ]
 
 

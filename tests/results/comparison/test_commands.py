@@ -1,6 +1,7 @@
 """``confman-tui compare``: which runs it takes, what it prints, its exit codes."""
 
 import json
+import re
 import shutil
 
 import pytest
@@ -42,7 +43,7 @@ def test_by_label_as_text(labelled, capsys):
     assert "\nold: before the fix, 5 runs from " in out
     row = next(line for line in out.splitlines() if line.startswith("p99 ms"))
     assert row.endswith("worse")
-    assert out.startswith("overall: worse\n\nwrite-10u: worse: p99 +")
+    assert re.match(r"overall: worse; p99 \+[\d.]+ %.*\n\nwrite-10u: worse: p99", out)
     assert max(map(len, out.splitlines())) <= 100
     assert compare(labelled, "before the fix", "after") == 0
     assert capsys.readouterr().out == out

@@ -36,7 +36,7 @@ def test_five_pairs_show_their_numbers_and_no_answer():
     result = result_of(drifting_pairs(5, 0.3))
     assert result.answer == "too few pairs to say, after 5 pairs"
     assert result.comparisons[0].metric("rps").change < -0.6
-    assert "write-stress-10u: throughput -" in text_of(result)
+    assert text_of(result).startswith("too few pairs to say: throughput -72.1 %")
     assert "worse" not in text_of(result)
 
 

@@ -90,7 +90,7 @@ def test_the_answer_comes_first_with_what_could_have_been_detected():
     result = ExperimentResult(experiment_of(drifting_pairs(8)))
     first, second = text_of(result).splitlines()[:2]
     document = result.document()
-    assert first == "no difference shown, after 8 pairs"
+    assert first == "no difference shown: throughput -1.2 %, p99 +1.2 %, after 8 pairs"
     assert second == (
         f"smallest detectable change: {100 * document['detectable']:.0f} % in throughput; "
         f"about {document['pairs_for_5_percent']} pairs would detect 5 %"

@@ -40,7 +40,7 @@ def test_it_is_one_row_that_shows_its_result_and_goes_with_its_samples(command, 
     assert len(rows) == 1
     assert rows[0].endswith("B is worse (1 run)")
     shown = command("runs", "show", "latest")[1]
-    assert "\nB is worse than A in throughput, p50 and 1 more, after 8 pairs\n" in shown
+    assert shown.startswith("B is worse than A: throughput -40.7 %, p99 +68.7 %, after 8 pairs\n")
     assert "write-stress-10u-A1" in shown
     assert json.loads(command("runs", "show", "latest", "--json")[1])["experiment"]["verdict"] == "worse"
     assert command("runs", "rm", "latest", "--yes")[1].startswith("2 runs removed")

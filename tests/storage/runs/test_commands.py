@@ -3,7 +3,6 @@
 import json
 import os
 import pty
-import re
 import subprocess
 import time
 from pathlib import Path
@@ -40,19 +39,21 @@ def refused(folder, *words):
 
 
 @pytest.mark.parametrize("release", range(2, 7))
-def test_the_list_fits_80_columns_with_whole_ids_systems_and_verdicts(monkeypatch, release):
+def test_the_list_fits_80_columns_with_one_line_and_a_whole_id_for_each_run(monkeypatch, release):
     monkeypatch.setenv("COLUMNS", "80")
     folder = Path(__file__).parents[2] / "data" / "stored" / f"results-{release}"
     text = said(folder)
     assert max(map(len, text.splitlines())) <= 80
     runs = {run.id: run for run in RunStore(folder).runs()}
-    entries = [entry for entry in re.split(r"\n(?! )", text) if entry.split()[0] in runs]
-    assert entries
-    for entry in entries:
-        run = runs[entry.split()[0]]
-        assert f"{'demo ' * run.cluster.demo}{run.cluster.system}" in entry
-        assert run_state_text(run) in entry
-        assert run.label in entry
+    rows = [line for line in text.splitlines()[1:] if "runs show ID" not in line]
+    assert rows
+    monkeypatch.delenv("COLUMNS")
+    for row, piped in zip(rows, said(folder).splitlines()[1:], strict=False):
+        run = runs[row.split()[0]]
+        assert run.label in row
+        assert run.listed_metrics.state.replace("marked", "warnings").removeprefix("passed with ") in row
+        assert f"{'demo ' if run.cluster.demo else ''}{run.cluster.system}" in piped
+        assert run_state_text(run) in piped
 
 
 def test_demo_etcd_is_named_and_a_long_id_stays_whole(tmp_path, monkeypatch):
@@ -60,9 +61,10 @@ def test_demo_etcd_is_named_and_a_long_id_stays_whole(tmp_path, monkeypatch):
     long_id = "2026-11-24T13.30.09-" + "checkout" * 6
     report_runs.keep(tmp_path, long_id, cluster=ClusterInfo(demo=True, system="etcd"))
     lines = said(tmp_path).splitlines()
-    assert lines[1] == long_id
-    assert "demo etcd" in lines[2]
+    assert lines[1].split() == [long_id, "passed"]
     assert max(map(len, lines)) <= 80
+    monkeypatch.setenv("COLUMNS", "100")
+    assert "demo etcd" in said(tmp_path)
 
 
 def test_a_wide_list_has_a_row_for_each_run(tmp_path, monkeypatch):
@@ -148,7 +150,7 @@ def test_runs_of_a_newer_version_are_shown_as_far_as_possible(tmp_path):
 def test_a_damaged_file_of_a_run_is_reported_and_the_rest_is_shown(tmp_path):
     folder = kept(tmp_path, 0, result_samples.result())
     (folder.path / "small-write-10u_summary.json").write_text("{")
-    assert "summary.json is broken" in said(tmp_path, "show", "latest")
+    assert "summary.json is broken" in " ".join(said(tmp_path, "show", "latest").split())
     assert "summary.json is broken" in json.loads(said(tmp_path, "show", "latest", "--json"))["problems"][0]
 
 
