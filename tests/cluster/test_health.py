@@ -54,9 +54,14 @@ def test_unlisted_members_are_never_counted_as_up_but_can_be_known_to_be_down(tr
     health = tracker.assess(view_of("L??"))
     assert health.tolerates == 0
     assert health_headline(health) == "healthy: 1 of 3 voters up, 2 not observed, tolerates at most 1 more failure"
+    assert health.findings[0].text == "not observed: n2, n3"
     tracker.record_live_peers(URLS[0], ("a1",), 100.0)
     health = tracker.assess(view_of("L??"))
     assert (health.state, health.findings[0].subject, health.tolerates_at_most) == ("degraded", "n3", 0)
+    assert health_headline(health, with_cause=True).startswith(
+        "degraded (member down: n3): 1 of 3 voters up, 1 not obs"
+    )
+    assert health.findings[-1].text == "known only through other members: n3; not observed: n2"
 
 
 @pytest.mark.parametrize("error", ["memberID:1 alarm:NOSPACE ", "memberID:77  alarm:CORRUPT", "alarm:NOSPACE "])

@@ -123,13 +123,24 @@ def check_leader_identity(view: ClusterView) -> Iterator[HealthFinding]:
         yield HealthFinding(Problem.LEADER_UNKNOWN, Severity.DEGRADED, text, advice)
 
 
+def _unlisted_text(members: Sequence[MemberHealth]) -> str:
+    """Name the members without an endpoint. Only a voter whose state is unknown counts as not observed."""
+    unknown = [member for member in members if member.works is None]
+    groups = {
+        "known only through other members": [member for member in members if member.works is not None],
+        "no endpoint, and no vote": [member for member in unknown if not member.voter],
+        "not observed": [member for member in unknown if member.voter],
+    }
+    return "; ".join(f"{what}: {', '.join(member.name for member in group)}" for what, group in groups.items() if group)
+
+
 def unobserved_findings(
     members: Sequence[MemberHealth], membership: Membership, metrics_hints: Mapping[str, str]
 ) -> Iterator[HealthFinding]:
     """Yield what could not be checked. ``metrics_hints``: how to get the missing metrics, by endpoint."""
-    if unlisted := ", ".join(member.name for member in members if not (member.endpoint or member.evidence.responds)):
-        text, advice = f"not observed: {unlisted}", "Add them to --nodes, or use --discover."
-        yield HealthFinding(Problem.NOT_OBSERVED, Severity.INFO, text, advice)
+    if unlisted := [member for member in members if not (member.endpoint or member.evidence.responds)]:
+        advice = "Add them to --nodes, or use --discover."
+        yield HealthFinding(Problem.NOT_OBSERVED, Severity.INFO, _unlisted_text(unlisted), advice)
     if any(member.evidence.lacks_credentials for member in members):
         text = "serving was not checked: the nodes deny the read"
         advice = "Give credentials that may read, for example in CONFMAN_BENCH_API_KEY."
