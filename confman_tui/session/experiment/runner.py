@@ -192,6 +192,7 @@ class ExperimentRunner:
             reasons=reasons,
             finished=taker.finished and is_valid,
             crash_log=name if taker.crashes else "",
+            reproduce=taker.repeat_arguments if any(reason.code for reason in reasons) else (),
         )
         known = {one.variable for one in experiment.log_mentions if one.side == self._side}
         mentions = [LogMention(self._side, *one) for one in taker.log_mentions.items() if one[0] not in known]

@@ -16,6 +16,7 @@ from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.reasons.own_findings import troubles_of
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.tree import saved_id_of
+from confman_tui.results.verdict import verdict_of
 from confman_tui.session.cluster_access.connection import MakeDemo
 from confman_tui.session.events import Sink
 from confman_tui.session.experiment.fresh_run import FreshRun
@@ -72,6 +73,13 @@ class SampleTaker(FreshRun):
         """Whether each load has metrics, and some request that succeeded."""
         runs = self._values_by_run()
         return len(runs) == len(self._experiment.loads) and all(one and one.get("rps") != 0 for _, _, one in runs)
+
+    @property
+    def repeat_arguments(self) -> tuple[str, ...]:
+        """The command that repeats the first run that failed or, if only the sample did, its last run."""
+        runs = self.session.result.runs
+        failed = [run for run in runs if verdict_of(run).exit_code]
+        return next((run.reproduce for run in (*failed, *reversed(runs))), ())
 
     def measurements(self, *, is_valid: bool = True) -> tuple[Measurement, ...]:
         """Return each load's run; without values after a crash, or if the caller knows that they are not valid."""
