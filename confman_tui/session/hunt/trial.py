@@ -12,6 +12,7 @@ from confman_tui.checks.crashes import crashes_finding
 from confman_tui.faults.unsynced_report import CHECK as UNSYNCED_DATA
 from confman_tui.faults.unsynced_report import POWER_CUT_KEPT_UNSYNCED
 from confman_tui.history.finding import Finding
+from confman_tui.history.statement import StatementKind
 from confman_tui.presentation.building.advice import kind_and_advice
 from confman_tui.presentation.building.checks import shown_finding
 from confman_tui.results.formatting import name_list
@@ -52,7 +53,8 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -
         coverage = "" if run.verification is None else names.resolve(run.verification.note)
         return structs.replace(trial, notes=(coverage,) if coverage else ())
     happenings = _happenings(run, violations[0].finding, names)
-    return structs.replace(trial, happenings=happenings, notes=_notes_on_files(run, names), kept_data=run.node_data)
+    notes = _notes_on_files(run, violations[0].kind, names)
+    return structs.replace(trial, happenings=happenings, notes=notes, kept_data=run.node_data)
 
 
 def _violation(kind: ViolationKind, finding: Finding, run: ScenarioResult | None, names: NodeNames) -> Violation:
@@ -74,11 +76,18 @@ def _why_not_counted(trial: HuntTrial, fresh: FreshRun, run: ScenarioResult | No
     return ""
 
 
-def _notes_on_files(run: ScenarioResult, names: NodeNames) -> tuple[str, ...]:
+def _notes_on_files(run: ScenarioResult, violation: ViolationKind, names: NodeNames) -> tuple[str, ...]:
     findings = [found for found in run.findings if found.check in (UNSYNCED_DATA, NODE_DATA)]
+    if violation is ViolationKind.CRASH:  # a demo node's exit reason says that it does not fsync
+        findings = [_without_blame_on_demo(found) for found in findings]
     return tuple(
         f"{found.check}: {finding_text(found, names)}" for found in findings if found != POWER_CUT_KEPT_UNSYNCED
     )
+
+
+def _without_blame_on_demo(finding: Finding) -> Finding:
+    kept = (statement for statement in finding.statements if statement.kind != StatementKind.DEMO_WITHOUT_FSYNC)
+    return replace(finding, statements=tuple(kept))
 
 
 def _happenings(run: ScenarioResult, violation: Finding, names: NodeNames) -> tuple[Happening, ...]:
