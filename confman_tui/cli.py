@@ -189,7 +189,7 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
     if settings.results_only:
         from confman_tui.presentation.commands.results_only import results_only
 
-        write_result(results_only(settings.output_dir, as_json=settings.json))
+        write_result(results_only(settings.output_dir, as_json=settings.json, verbose=settings.verbose))
         return errors.EXIT_OK
     _check_threads_for(settings)
     if settings.command in (CAPACITY, DRILL) and _shows_live_view(settings):

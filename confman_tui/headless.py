@@ -194,7 +194,9 @@ def _save_and_report(settings: Settings, started_at: float, result: CommandResul
         return result, []
     from confman_tui.presentation.commands.report_files import write_command_reports  # imports jinja2
 
-    result, lines = write_command_reports(settings.output_dir, settings.reports, started_at, os.environ, result)
+    result, lines = write_command_reports(
+        settings.output_dir, settings.reports, started_at, os.environ, result, verbose=settings.verbose
+    )
     return save_command_findings(settings.output_dir, result), lines
 
 
@@ -379,7 +381,9 @@ def run_watch(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
             lines.wait_until_printed()
         if lines is not None or session.final_page is None:
             return None
-        pages = [page.brief("") for page in led_by_verdict(session.result, [session.final_page])]
+        pages = led_by_verdict(session.result, [session.final_page])
+        if not settings.verbose:
+            pages = [page.brief("") for page in pages]
         return CommandOutput.of_pages(dict, lambda: pages, verbose=True)
 
     return run_task(settings, make_demo, SessionTask(work, output), lines or Printer(sys.stderr))
