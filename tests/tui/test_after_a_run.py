@@ -216,7 +216,7 @@ def farewell(tmp_path, capsys, monkeypatch):
 
 def test_leaving_prints_the_summary_table(farewell):
     text = farewell(ran=True)
-    assert text.startswith("✓ passed · 2 scenarios, 1 election (killed by you)\n\n┃ throughput")
+    assert text.startswith("✓ passed · 2 scenarios: 1.62 s write downtime, 0 lost, 1 election (killed by you)\n\n┃ ")
     assert "┃ of 6,200" in text
     assert re.findall(r"(?m)^(#\d \S+)  ", text) == ["#1 read-1u", "#2 write-10u"]
 

@@ -68,7 +68,8 @@ class DetailsDialog(ResultDialog):
 
     def show_page(self, page: ResultPage) -> None:
         """Show the head and the wide tables across the dialog, and the others in two columns."""
-        self.write("verdict", head_block(page), *(one for one in sections_in(page, "wide") if one.brief))
+        wide = (section for section in sections_in(page, "wide") if section.brief)
+        self.write("verdict", head_block(self.with_capacity_key(page)), *wide)
         columns = sections_in(page, "column")
         middle = (len(columns) + 1) // 2
         cards = [partial(card_lines, election, self._names) for election in page.elections[-MAX_ELECTION_CARDS:]]

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
+from dataclasses import replace
 from itertools import chain, repeat
-from typing import ClassVar, get_args
+from typing import ClassVar, cast, get_args
 
 from textual.binding import Binding, BindingType
 from textual.content import Content
@@ -17,7 +18,7 @@ from confman_tui.presentation.renderers import plain_text as text
 from confman_tui.presentation.tables.terminal import StyledLine
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.screens.dialog import Box, Dialog
+from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
 from confman_tui.tui.widgets.graphs.graph import ResultGraph
 
 SIDE_BY_SIDE_WIDTH, LOW_HEIGHT = 104, 32
@@ -64,6 +65,11 @@ class ResultDialog(Dialog[None]):
         width = place.content_size.width or 60
         parts = [one(width, look) if callable(one) else table_lines(one, width, look) for one in blocks]
         place.update(Content("\n\n").join(Content("\n").join(lines) for lines in parts if lines))
+
+    def with_capacity_key(self, page: ResultPage) -> ResultPage:
+        """Return the page with the key of the capacity search in place of its command, if this app has the key."""
+        key = cast(DialogHost, self.app).shown_key("capacity")
+        return replace(page, head=replace(page.head, limit_finder=f"{key} on the dashboard")) if key else page
 
     def draw(self, graphs: Sequence[Graph | None]) -> None:
         """Show the graphs in the ``graphs`` container, skipping None."""

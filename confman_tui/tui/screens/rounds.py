@@ -58,7 +58,7 @@ class RoundsDialog(ResultDialog):
             load = state.drill_ended.load
             named_load = load and replace(load, node_names=load.node_names or state.names)
             page = drill_page(replace(state.drill_ended, load=named_load))
-            self.write("verdict", head_block(page))
+            self.write("verdict", head_block(self.with_capacity_key(page)))
             self.write("rounds", *sections_in(page, "wide"), bars)
             self.write("rest", *sections_in(page, "column"), caveats_block(page))
         self.draw(round_graphs(done[-MAX_ROUND_GRAPHS:]))

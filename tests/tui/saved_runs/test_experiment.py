@@ -43,7 +43,7 @@ async def test_it_opens_with_its_answer_and_the_arrows_choose_the_metric(tmp_pat
         await board.press("h")
         await until(lambda: "B is worse" in board.text(), "the row")
         await board.press("enter")
-        expected = ("B is worse than A in throughput", "B: [red]new", "throughput req/s of each sample")
+        expected = ("B is worse than A · throughput -", "B: [red]new", "throughput req/s of each sample")
         await until(lambda: all(words in board.text() for words in expected), "the dialog")
         assert isinstance(board.app.screen, ExperimentDialog)
         await board.press("right")
