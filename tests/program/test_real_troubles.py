@@ -56,7 +56,7 @@ def test_a_cluster_that_serves_nothing_is_not_healthy_and_the_token_is_named(tmp
 
 @pytest.mark.parametrize(
     ("stuck", "token", "headline"),
-    [({2}, "t0ken", "degraded (not serving: "), (set(), "", "{} (serving not checked): ")],
+    [({2}, "t0ken", "degraded (member stalled: "), (set(), "", "{} (serving not checked): ")],
 )
 @pytest.mark.parametrize("reads_need_leader", [True, False])
 def test_each_node_of_a_plugin_must_answer_a_read_if_we_may_read(tmp_path, reads_need_leader, stuck, token, headline):

@@ -30,6 +30,7 @@ def experiment(tmp_path, monkeypatch):
         taken = []
 
         class Taker:
+            repeat_arguments = ("confman-tui", "--headless")
             finished, is_measured, error, crashes, file_system, pause, found = True, True, None, (), "ext4", None, ()
 
             def __init__(self, *_):

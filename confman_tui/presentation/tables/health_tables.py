@@ -10,6 +10,7 @@ from confman_tui.cluster.health.model import (
     ClusterHealth,
     Health,
     MemberHealth,
+    Problem,
     Role,
     Severity,
 )
@@ -54,15 +55,15 @@ def health_headline(health: ClusterHealth, *, with_cause: bool = False) -> str:
     elif health.size_unknown or (health.size_assumed and len(works) < 3):
         voters = f"{works.count(True)} up, cluster size unknown"
     unknown = f", {works.count(None)} not observed" if None in works else ""
-    cause = f" ({_degradation_text(health)})" if with_cause and health.state is Health.DEGRADED else ""
+    cause = f" ({text})" if with_cause and (text := _degradation_text(health)) else ""
     return f"{health_word(health)}{cause}: {voters}{unknown}, {failure_tolerance_text(health)}"
 
 
 def _degradation_text(health: ClusterHealth) -> str:
-    """Return a text such as ``member down: n2, n3``."""
+    """Return a text such as ``member down: n2, n3``, without what was not observed: the voters' count has that."""
     subjects_by_kind: dict[str, list[str]] = {}
     for finding in health.findings:
-        if finding.severity is Severity.DEGRADED:
+        if finding.severity is Severity.DEGRADED and finding.kind is not Problem.NOT_OBSERVED:
             subjects_by_kind.setdefault(finding.kind.replace("_", " "), []).append(finding.subject)
     return "; ".join(
         ": ".join(filter(None, (kind, ", ".join(filter(None, subjects)))))
