@@ -140,7 +140,8 @@ class HeadlessCommands:
 
 def _run_experiment(request: CommandRequest) -> CommandReply:
     variables: dict[str, str] = {}  # the caller's credentials are for its own cluster
-    flags, collector = _parse_flags(AB, request.flags, variables), _ReplyCollector()
+    flags = _parse_flags(AB, request.flags, variables)
+    collector = _ReplyCollector()
     plan = cli.checked_experiment_plan(resolve(AB, flags, variables, arguments=request.words), flags, variables)
     headless.run_experiment(plan, cli.make_demo, collector)
     # whatever ended the experiment, its finished pairs are a result

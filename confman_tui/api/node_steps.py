@@ -74,7 +74,8 @@ class NodeSteps:
         await self._close_session()
 
     async def _close_session(self) -> None:
-        session, self._session = self._session, None
+        session = self._session
+        self._session = None
         if session is not None:
             await session.close()
 
@@ -140,7 +141,8 @@ async def _pause(cluster: ClusterConnection, settings: Settings, target: str) ->
 
 async def _restart(cluster: ClusterConnection, settings: Settings, target: str) -> str:
     """Bring back a node that is killed or paused, or stop and start one that runs; wait until it has recovered."""
-    node, tracker = await _resolve(cluster, settings, target), cluster.incidents.fault_tracker
+    node = await _resolve(cluster, settings, target)
+    tracker = cluster.incidents.fault_tracker
     cycles = list(tracker.log.awaiting_undo(node))
     if not cycles and cluster.demo is not None and node in cluster.demo.ended:  # it crashed, or a run left it down
         tracker.inject(FaultKind.RESTART, node, BY_USER)

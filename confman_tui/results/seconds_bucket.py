@@ -61,9 +61,11 @@ class SecondsBucket(ShownPercentiles):
             return [_step(self.start, self.end, self)]
         steps = []
         for part in self.slices:
-            start, end = part.number / SLICES_PER_S, (part.number + 1) / SLICES_PER_S
+            start = part.number / SLICES_PER_S
+            end = (part.number + 1) / SLICES_PER_S
             if start < self.end and self.start < end:
-                start, end = max(start, self.start), min(end, self.end)
+                start = max(start, self.start)
+                end = min(end, self.end)
             steps.append(_step(start, end, part))
         return steps
 

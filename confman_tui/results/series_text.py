@@ -48,10 +48,11 @@ def series_headline_metrics(series: RunSeries) -> list[HeadlineMetric]:
 
 
 def _knee_summary(series: RunSeries) -> HeadlineMetric:
-    points, knee = usable_points(series), knee_of(series)
+    points = usable_points(series)
+    knee = knee_of(series)
     if len(points) < MIN_KNEE_POINTS:
         whole = f"{len(points) or 'no'} whole step{plural_s(len(points))}"
-        bound = sum(any(one.generator_bound is not None for one in point.results) for point in series.points)
+        bound = sum(any(result.generator_bound is not None for result in point.results) for point in series.points)
         whole += f", since the generator was the limit of {bound}" if bound else ""
         return HeadlineMetric(HeadlineTopic.OTHER, f"no knee: {whole}, and a bend shows with {MIN_KNEE_POINTS} or more")
     if knee is None:
@@ -102,11 +103,11 @@ def insignificant_change_lines(series: RunSeries) -> list[str]:
     measure: Measure
     measure, name = ("p50_us", "p50") if series.kind is SeriesKind.ENTRIES else ("rps", "req/s")
     for before, after in pairwise(usable_points(series)):
-        for one, other in zip(before.results, after.results, strict=True):
-            apart = difference(values_of(one, measure), values_of(other, measure), measure)
+        for earlier, other in zip(before.results, after.results, strict=True):
+            apart = difference(values_of(earlier, measure), values_of(other, measure), measure)
             if apart is not None and apart.within_noise and apart.noise is not None:
                 lines.append(
-                    f"{one.name}, {step_value_text(series.kind, before.value)} to "
+                    f"{earlier.name}, {step_value_text(series.kind, before.value)} to "
                     f"{step_value_text(series.kind, after.value)}: "
                     f"{name} {apart.change * 100:+.1f} %, within the noise ({relative_margin_text(apart.noise)})"
                 )

@@ -277,7 +277,8 @@ def _cluster_change_line(fact: Fact, node_name: NodeNamer) -> EventLine:
     node = node_name(fact.node)
     term = f", term {fact.term}" if fact.term is not None else ""
     detail = f" ({fact.detail})" if fact.detail else ""
-    news, bad = Level.INFO, Level.WARNING
+    news = Level.INFO
+    bad = Level.WARNING
     glyph, text, level = {
         FactKind.LEADER_LOST: ("✕", f"{node} lost as leader{term}{detail}", bad),
         FactKind.TERM_ADVANCED: ("↑", f"term {fact.term}{detail}", news),
@@ -306,7 +307,8 @@ def election_log_level(election: Election) -> Level:
 
 def _node_recovery_line(recovery: NodeRecovery, node_name: NodeNamer) -> EventLine | None:
     """Return a line with the steps of a node's recovery or, once it is complete, with any impact on clients."""
-    node, at = node_name(recovery.node), recovery.at + (recovery.total_s or 0.0)
+    node = node_name(recovery.node)
+    at = recovery.at + (recovery.total_s or 0.0)
     if recovery.over:
         cost = recovery_impact_text(recovery)
         return EventLine(at, "↘", f"recovery of {node}: {cost}", Topic.CLUSTER, Level.WARNING) if cost else None
@@ -351,7 +353,8 @@ def _verdict_level(result: ScenarioResult | DrillEnded | RunSeries) -> Level:
 
 
 def _scenario_ended_line(result: ScenarioResult) -> EventLine:
-    outcome, name = result.outcome, "the drill's load" if result.catalogue_name == DRILL_NAME else result.name
+    outcome = result.outcome
+    name = "the drill's load" if result.catalogue_name == DRILL_NAME else result.name
     notes = [
         (f"{outcome.not_started:,} never sent" if outcome.not_started else ""),
         result.note,

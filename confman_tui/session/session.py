@@ -163,11 +163,7 @@ class Session:
     def report_phase(self, phase: Phase, detail: str = "") -> None:
         self.emit(PhaseChanged(phase, self.clock(), detail))
 
-    def notice(
-        self,
-        text: str,
-        level: Level = Level.INFO,
-    ) -> None:
+    def notice(self, text: str, level: Level = Level.INFO) -> None:
         self.emit(NoticeGiven(level, text, self.clock()))
 
     def report_finding(self, finding: Finding) -> None:

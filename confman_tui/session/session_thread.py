@@ -128,7 +128,8 @@ class SessionThread:
     async def _main(self, ready_for_commands: threading.Event) -> None:
         self._loop = asyncio.get_running_loop()
         self._quit_event_on_loop = asyncio.Event()
-        command, first = self._command, _FIND_CLUSTER_ACTIVITY
+        command = self._command
+        first = _FIND_CLUSTER_ACTIVITY
         session = self._session = session_for(self._settings, self._sink, self._make_demo, interactive=command is None)
         if command is not None:
             first = Activity(self._settings.command, partial(self._run_command, command))
@@ -161,7 +162,8 @@ class SessionThread:
 
     def _post(self, command: Callable[[ActivityRunner, *_Arguments], object], *arguments: *_Arguments) -> None:
         """Schedule ``command``, an `ActivityRunner` method, on the session's loop if that loop is running."""
-        loop, activities = self._loop, self._activities
+        loop = self._loop
+        activities = self._activities
         if loop is None or activities is None:
             return
         with contextlib.suppress(RuntimeError):  # the loop is closed
@@ -246,7 +248,8 @@ class SessionThread:
 
     def cause_fault(self, kind: FaultKind, node: str, peer: str = "") -> None:
         # Another node may have failed while the confirmation was open.
-        warned, self._fault_previewed_as_losing_quorum = self._fault_previewed_as_losing_quorum == (kind, node), None
+        warned = self._fault_previewed_as_losing_quorum == (kind, node)
+        self._fault_previewed_as_losing_quorum = None
         self._post(ActivityRunner.cause_fault, kind, node, not warned, peer)
 
     def revive(self) -> None:
@@ -295,7 +298,8 @@ class SessionThread:
 
     def quit(self) -> None:
         self._quit_requested.set()
-        quit_event, loop = self._quit_event_on_loop, self._loop
+        quit_event = self._quit_event_on_loop
+        loop = self._loop
         if quit_event is not None and loop is not None:
             with contextlib.suppress(RuntimeError):  # the loop is closed
                 loop.call_soon_threadsafe(quit_event.set)

@@ -112,6 +112,10 @@ class BaseApp(CrashRecordingApp):
         state.drill_row.scenario = replace(state.drill_row.scenario, key=self.shown_key("drill"))
         return state
 
+    @property
+    def is_verbose(self) -> bool:
+        return self.options.verbose
+
     def shown_key(self, action: str) -> str:
         """Return an action's key as it is displayed; empty if this app lacks the action."""
         return self.KEY_TABLE.shown_key(action, self.options.keymap)

@@ -158,7 +158,8 @@ def card_lines(
         # above the steps, which a small pane cuts off
         both = [f"{gap} · {stall}"] if gap and len(f"{gap} · {stall}") <= room else [gap, str(stall)]
         style = f"bold {look.alarm}" if stall.users else loud
-        below, gap = [Content.assemble((fit(part, room), style)) for part in both if part], ""
+        below = [Content.assemble((fit(part, room), style)) for part in both if part]
+        gap = ""
     below.append(steps_bar(election, min(room, MAX_BAR_WIDTH), look, now=now))
     below += step_lines(election, room, look, ongoing=ongoing, suffix=(gap, loud))
     below += [

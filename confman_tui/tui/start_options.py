@@ -15,8 +15,6 @@ from confman_tui.settings.options.load import CAPACITY_TRIAL_S
 from confman_tui.settings.scenarios import Scenario
 
 QUIT_TIMEOUT_S = 5.0
-USUAL_TIER = "small"
-"""The default of ``--tier``, which the TUI does not name."""
 PlanExperiment = Callable[[Mapping[str, str]], ExperimentPlan]
 """Takes the experiment form's texts by field name. Raises UsageError."""
 PlanHunt = Callable[[Mapping[str, str]], HuntPlan]

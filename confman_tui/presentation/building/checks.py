@@ -91,8 +91,9 @@ def _downtime_text(results: Sequence[ScenarioResult], verification: Verification
     reasons = [outage.reason for outage in outages if outage.reason is not None]
     if len(outages) < 2 and not any(reason.advice for reason in reasons):
         return ""
-    seconds, margin = sum(one.seconds for one in outages), sum(one.uncertainty_s for one in outages)
-    text = format_number(duration(seconds, margin, unfinished=any(one.lasting for one in outages)))
+    seconds = sum(outage.seconds for outage in outages)
+    margin = sum(outage.uncertainty_s for outage in outages)
+    text = format_number(duration(seconds, margin, unfinished=any(outage.lasting for outage in outages)))
     if len(outages) > 1:
         events = len(downtime_events(outages))
         text += f" in total, in {'one run of slow acknowledgements' if events == 1 else f'{events:,} outages'}"

@@ -129,7 +129,8 @@ def _correctness_cases(group: str, result: ScenarioResult | DrillEnded, verdict:
 
 
 def _threshold_case(group: str, threshold: ThresholdOutcome, duration_s: float, verdict: Verdict) -> TestCase:
-    name, seconds = threshold.expression, round(duration_s, 3)
+    name = threshold.expression
+    seconds = round(duration_s, 3)
     if threshold.failed and not verdict.exit_code:  # a trial of a capacity search
         return TestCase(group, name, "skipped", threshold_failure_text(threshold), seconds=seconds)
     if threshold.failed:

@@ -127,11 +127,14 @@ def _differing_settings_table(comparison: RunComparison) -> Table:
 
 
 def _runs_table(comparisons: Sequence[RunComparison]) -> Table:
-    sides = [pair for one in comparisons for pair in (("old", one.old), ("new", one.new))]
+    sides = [pair for comparison in comparisons for pair in (("old", comparison.old), ("new", comparison.new))]
     runs = {run.id: (word, run.metrics) for word, side in sides for run in side.manifests}
-    rows = [(id, word, label_of(one.state), ", ".join(map(label_of, one.reasons))) for id, (word, one) in runs.items()]
+    rows = [
+        (id, word, label_of(manifest.state), ", ".join(map(label_of, manifest.reasons)))
+        for id, (word, manifest) in runs.items()
+    ]
     by_state = {state.value: tone for state, tone in TONE_BY_STATE.items() if tone != "good"}
-    tones = [by_state.get(one.state, "plain") for _, one in runs.values()]
+    tones = [by_state.get(manifest.state, "plain") for _, manifest in runs.values()]
     return Table(
         "Runs", ("run", "side", "verdict", "cause"), rows, (), 4, tones, ("side",), long_columns=("cause", "verdict")
     )
@@ -197,9 +200,11 @@ def _samples_table(result: ExperimentResult) -> Table:
 def _experiment_cases(result: ExperimentResult) -> tuple[TestCase, ...]:
     """Return a case for each load, which fails if B is worse and ``--fail-on`` was given, and one for each other
     failure."""
-    comparisons, cases = {one.name: one for one in result.comparisons}, []
+    comparisons = {comparison.name: comparison for comparison in result.comparisons}
+    cases = []
     for load in result.experiment.loads:
-        case, compared = TestCase(load.name, "B is not worse than A"), comparisons.get(load.name)
+        case = TestCase(load.name, "B is not worse than A")
+        compared = comparisons.get(load.name)
         if compared is None or not compared.is_tested:
             case = replace(case, outcome="skipped", message="too few pairs were measured")
         elif compared.is_worse and not result.experiment.fail_on_worse:

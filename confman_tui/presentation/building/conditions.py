@@ -55,7 +55,8 @@ def setup_tables(data: RunData) -> list[Table]:
 
 
 def _settings_table(data: RunData) -> Table:
-    settings, cluster = section_of(data.environment, "settings"), section_of(data.environment, "cluster")
+    settings = section_of(data.environment, "settings")
+    cluster = section_of(data.environment, "cluster")
     timeouts = settings.get("demo") is True and settings.get("demo_election_timeout_ms")
     use = data.result.watch if data.result is not None else None
     names = NodeNames(data.result.node_names) if data.result is not None else data.run_timeline.node_names
@@ -101,7 +102,8 @@ def _members_text(members: object) -> str:
 
 
 def _machine_table(data: RunData) -> Table:
-    machine, versions = section_of(data.environment, "machine"), section_of(data.environment, "versions")
+    machine = section_of(data.environment, "machine")
+    versions = section_of(data.environment, "versions")
     cores, usable, memory = map(machine.get, ("cpu_count", "cpu_usable", "memory_bytes"))
     return Table.of_pairs(
         "Machine and versions",

@@ -177,7 +177,8 @@ def _election_phrases(results: Sequence[ScenarioResult]) -> Iterator[Phrase]:
 
 
 def _election_cause_text(election: Election) -> str:
-    fault, cause = election.fault, election.cause
+    fault = election.fault
+    cause = election.cause
     if fault is not None:
         return f"{PAST_TENSE[fault.kind]} {_FAULT_SOURCE_TEXTS.get(fault.by, f'by {fault.by}')}"
     return "cause unknown" if cause is None or cause is ElectionCause.UNKNOWN else cause.text

@@ -96,7 +96,7 @@ def drill_page(drill: DrillEnded) -> ResultPage:
     remarks = remarks_of(verdict_of(drill).reasons, findings_of(drill), RemarkContext(names, loads, [drill]))
     remarks += run_notes(replace(load, availability=()), names) if load is not None else ()
     # a node that the drill shut down is expected to be out of service
-    ended_by_us = {one.fault.node for one in drill.rounds if one.fault and one.fault.kind.ends_process}
+    ended_by_us = {round_.fault.node for round_ in drill.rounds if round_.fault and round_.fault.kind.ends_process}
     unserved = result_notes.read_outage_texts(
         [served for served in measured.availability if served.node not in ended_by_us], False, names
     )
@@ -108,7 +108,7 @@ def drill_page(drill: DrillEnded) -> ResultPage:
             may_be_cut=True,
         ),
         Section.main(*(drill_table.recovery_table(drill.rounds, names, only_notable=brief) for brief in (False, True))),
-        _thresholds_section([("", one) for one in thresholds]),
+        _thresholds_section([("", threshold) for threshold in thresholds]),
         *(_run_sections(replace(load, verification=measured.verification), names) if load else ()),
         *(() if load else [Section(run_tables.verification_table(measured.verification, names))]),
     ]
@@ -136,9 +136,11 @@ def series_page(series: RunSeries) -> ResultPage:
     remarks = remarks_of(own, (), RemarkContext(names))
     if capacity is not None and capacity.generator_bound and (failed := capacity.lowest_failed_trial):
         # the reason's own text starts with the rate that was sustained, which the tile has
-        cause, advice = f"at {failed.rate:,} {capacity.unit}, {failed.reason}", "remove that limit, and search again"
+        cause = f"at {failed.rate:,} {capacity.unit}, {failed.reason}"
+        advice = "remove that limit, and search again"
         remarks = [
-            replace(one, cause=cause, advice=advice) if one.kind == Reason.GENERATOR_BOUND else one for one in remarks
+            replace(remark, cause=cause, advice=advice) if remark.kind == Reason.GENERATOR_BOUND else remark
+            for remark in remarks
         ]
     thresholds: list[tuple[str, ThresholdOutcome]] = []
     for point in series.points:
@@ -146,7 +148,7 @@ def series_page(series: RunSeries) -> ResultPage:
             where = f"{result.name} at {step_value_text(series.kind, point.value)}"
             if capacity is None:
                 remarks += of_run(where, _scenario_remarks(result, names, several=True))
-                thresholds += [(where, one) for one in result.thresholds]
+                thresholds += [(where, threshold) for threshold in result.thresholds]
             else:  # a search is meant to overload the cluster, so what follows from that is left out
                 reasons = list(reasons_of_part(series, result, ""))
                 remarks += of_run(where, remarks_of(reasons, (), RemarkContext(names, [result], [result])))
@@ -156,7 +158,10 @@ def series_page(series: RunSeries) -> ResultPage:
         *(Section.main(metrics_by_step_table(series, name)) for name in series.scenarios),
         _thresholds_section(thresholds),
         Section(_verification_table(series.results, names)),
-        Section(elections_table([one for result in series.results for one in result.elections], names), place="wide"),
+        Section(
+            elections_table([election for result in series.results for election in result.elections], names),
+            place="wide",
+        ),
     ]
     caveats = [f"each step lasted {series.step_s:g} s"]
     if series.kind is SeriesKind.ENTRIES:

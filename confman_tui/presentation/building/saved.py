@@ -113,7 +113,8 @@ def _page_and_test_cases(data: RunData) -> tuple[ResultPage, list[TestCase]]:
         return drill_page(data.drill), ci_cases.drill_cases(data.drill)
     if data.result is not None:
         return scenarios_page([data.result]), ci_cases.scenario_cases(data.result, data.result.name)
-    watched, verdict = data.run_timeline.watched, data.verdict
+    watched = data.run_timeline.watched
+    verdict = data.verdict
     if data.kind == "watch" and watched.view is not None:
         page = watch_page(watched, verdict, data.ended or watched.view.at)
         return page, ci_cases.watch_cases(verdict, watched.health, page.head.subject)
@@ -145,8 +146,9 @@ def _recorded_outages(data: RunData) -> tuple[Outage, ...]:
 
 
 def _recorded_incidents(data: RunData, outages: Sequence[Outage]) -> list[Incident]:
-    timeline, names = data.run_timeline, data.run_timeline.node_names
+    timeline = data.run_timeline
+    names = data.run_timeline.node_names
     found = [Incident(fault.at, IncidentKind.FAULT, fault_text(fault, names)) for fault in timeline.faults]
     found += membership_incidents(timeline.watched.member_changes)
     found += cluster_incidents(timeline.elections, outages, timeline.recoveries, names, timeline.faults)
-    return sorted(found, key=lambda one: one.at)
+    return sorted(found, key=lambda incident: incident.at)

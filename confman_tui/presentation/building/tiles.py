@@ -59,7 +59,8 @@ def _throughput_tile(result: ScenarioResult) -> Tile:
 def _latency_tile(result: ScenarioResult) -> Tile:
     if (p99 := median_of(result, "p99_us")) is None:
         return Tile("Latency p99", "p99", NOT_MEASURED)
-    number, details = Number(p99 / 1000, "ms"), (f"p50 {milliseconds(median_of(result, 'p50_us'))}",)
+    number = Number(p99 / 1000, "ms")
+    details = (f"p50 {milliseconds(median_of(result, 'p50_us'))}",)
     return Tile("Latency p99", "p99", number, "plain", details, Phrase(Topic.P99, f"p99 {format_number(number)}"))
 
 
@@ -105,8 +106,9 @@ def _downtime_tile(number: Number, tone: Tone, detail: str = "", phrase: Phrase 
 
 
 def _outages_tile(outages: Sequence[Outage]) -> Tile:
-    longest, events = max(outages, key=lambda one: one.seconds), len(downtime_events(outages))
-    unfinished = any(one.lasting for one in outages)
+    longest = max(outages, key=lambda outage: outage.seconds)
+    events = len(downtime_events(outages))
+    unfinished = any(outage.lasting for outage in outages)
     number = duration(longest.seconds, longest.uncertainty_s, unfinished=unfinished)
     details = [f"longest of {events}"] if events > 1 else []
     if longest.reason is not None and longest.reason.kind is not DowntimeKind.NO_LEADER:
@@ -207,7 +209,8 @@ def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile
             "Writes lost", "lost", NOT_MEASURED, details=("not verified" if _sent_writes(results) else "no writes",)
         )
     load, own = split_acknowledged(v, results)
-    counts, details = f"of {load:,}", tuple(f"+ {count:,} {kind}" for kind, count in own.items())
+    counts = f"of {load:,}"
+    details = tuple(f"+ {count:,} {kind}" for kind, count in own.items())
     if not (v.conclusive or v.failed):
         phrase = Phrase(
             Topic.OTHER, f"lost writes not measured, of {acknowledged_text(v, results)}", "writes not checked"
@@ -232,12 +235,15 @@ def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile
 
 def split_acknowledged(v: Verification, results: Sequence[ScenarioResult]) -> tuple[int, dict[str, int]]:
     """Return the acknowledged writes of the measured load, and by kind those that no other number of the run counts."""
-    load, warm = v.acknowledged - v.by_probe, 0
-    for one in results:
-        if one.warmup_s and one.verification is not None:
+    load = v.acknowledged - v.by_probe
+    warm = 0
+    for result in results:
+        if result.warmup_s and result.verification is not None:
             # of repeats, only the last has its writes apart from its reads
-            earlier = sum(run.requests - run.failures for run in one.repeats[:-1])
-            warm += max(0, one.verification.acknowledged - one.verification.by_probe - one.outcome.writes_ok - earlier)
+            earlier = sum(run.requests - run.failures for run in result.repeats[:-1])
+            warm += max(
+                0, result.verification.acknowledged - result.verification.by_probe - result.outcome.writes_ok - earlier
+            )
     own = {"probe": v.by_probe, "warm-up": warm, "seeded": v.seeded}
     return load - warm, {kind: count for kind, count in own.items() if count}
 

@@ -70,7 +70,8 @@ def _check_text(checked: dict[str, list[Finding]], verdict: Verdict) -> str:
 
 def _check_run_or_file(argument: str, store: RunStore) -> dict[str, list[Finding]]:
     # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
-    exists, is_folder = os.path.exists, os.path.isdir
+    exists = os.path.exists
+    is_folder = os.path.isdir
     if argument == _STDIO_ARGUMENT or (
         not is_folder(argument) and (exists(argument) or "/" in argument or argument.endswith((".jsonl", ".json")))
     ):

@@ -90,7 +90,8 @@ def compare_all(
     if len(before) == 1 and len(after) == 1:
         # whatever they are: if they differ, the error says in what
         return [compare_runs(*before.values(), *after.values(), anyway=anyway)], []
-    comparisons, problems = [], []
+    comparisons = []
+    problems = []
     for key in before.keys() & after.keys():
         try:
             comparisons.append(compare_runs(before[key], after[key], anyway=anyway))
@@ -101,7 +102,7 @@ def compare_all(
             problems.append(f"only on the {side} side, so not compared: {one_line(', '.join(alone), 400)}")
     if not comparisons:
         raise UsageError("; ".join(problems) or "there is nothing to compare")
-    return sorted(comparisons, key=lambda one: one.old.started), problems
+    return sorted(comparisons, key=lambda comparison: comparison.old.started), problems
 
 
 def _key_text(key: _PairKey) -> str:
@@ -157,7 +158,8 @@ def sides_of(store: RunStore, args: Sequence[str]) -> tuple[tuple[StoredRun, ...
     if len(args) != 1 or SIDE_SEPARATOR not in args[0]:
         raise UsageError(_USAGE)
     # a label may itself contain two dots: use the first split for which both sides exist
-    word, problems = args[0], []
+    word = args[0]
+    problems = []
     for at in range(len(word) - 1):
         if word[at : at + 2] == SIDE_SEPARATOR:
             try:

@@ -52,14 +52,16 @@ def load(directory: Path) -> FolderResults:
     problems: list[str] = []
     results: dict[tuple[str, str], ScenarioResult] = {}
     series: list[RunSeries] = []
-    newest, cluster = float("-inf"), {}
+    newest = float("-inf")
+    cluster = {}
     for name in names:
         if name.endswith(_SUMMARY_SUFFIX):
             with reporting_errors(problems.append):
                 result, document = read_summary(directory / name)
                 results[result.tier, result.name] = result
                 if result.outcome.ended > newest and isinstance(document.get("cluster"), dict):
-                    newest, cluster = result.outcome.ended, document["cluster"]
+                    newest = result.outcome.ended
+                    cluster = document["cluster"]
     for name in names:
         which = _tier_and_scenario(name)
         if which is not None and which not in results:

@@ -174,7 +174,8 @@ def _page_of(run: StoredRun, *, verbose: bool) -> ResultPage:
 def run_details_json(run: StoredRun) -> str:
     document: dict[str, Any] = {"run": msgspec.to_builtins(run.manifest), "folder": str(run.folder)}
     try:
-        result, series = run.result(), run.series()
+        result = run.result()
+        series = run.series()
         document["result"] = None if result is None else scenario_document(result)
         document["series"] = None if series is None else series_document(series)
         document["drill"] = run.document("drill.json")

@@ -200,7 +200,8 @@ def _leader_term_and_node_lanes(roles: Roles, origin: float, end: float, name_of
 
 
 def _downtime_span(outage: Outage, origin: float, end: float, name_of: NodeNamer) -> Span:
-    start_s, end_s = max(outage.start - origin, 0.0), min(outage.end, end) - origin
+    start_s = max(outage.start - origin, 0.0)
+    end_s = min(outage.end, end) - origin
     return Span(
         start_s,
         end_s,

@@ -42,10 +42,14 @@ def comparison_graphs(comparison: RunComparison, bins: int = 60) -> list[Graph]:
 
 def _bar_graph(comparison: MetricComparison, sides: list[tuple[str, str, Side]]) -> Graph:
     """Plot one metric with a bar per run. ``sides`` is a (colour key, legend name, runs) each for old and new runs."""
-    metric, unit, counted = comparison.metric, DISPLAY_UNITS[comparison.metric.unit], sides[0][2].sample_kind
+    metric = comparison.metric
+    unit = DISPLAY_UNITS[comparison.metric.unit]
+    counted = sides[0][2].sample_kind
     scale = DISPLAY_DIVISORS.get(metric.unit, 1)
     average = "median" if metric.method is SignificanceTest.MANN_WHITNEY else "mean"
-    lines, ticks, left = [], [], 0.5
+    lines = []
+    ticks = []
+    left = 0.5
     each = zip(sides, (comparison.old_values, comparison.new_values), (comparison.old, comparison.new), strict=True)
     for (role, name, _), values, middle in each:
         corners = [
@@ -54,7 +58,13 @@ def _bar_graph(comparison: MetricComparison, sides: list[tuple[str, str, Side]])
             for corner in ((left + at + 0.1, 0.0), (left + at + 0.9, value / scale))
         ]
         lines.append(
-            Line(role, name, corners, "bars", tooltips=[f"{format_value(one, metric.unit)} {unit}" for one in values])
+            Line(
+                role,
+                name,
+                corners,
+                "bars",
+                tooltips=[f"{format_value(sample, metric.unit)} {unit}" for sample in values],
+            )
         )
         ticks.append((left + len(values) / 2, f"{average} {format_value(middle, metric.unit)} {unit}"))
         left += len(values) + 1

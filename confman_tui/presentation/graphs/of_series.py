@@ -55,7 +55,8 @@ def _latency_by_key_count(series: RunSeries, scenario: str) -> Graph | None:
     lines = _metric_lines(series, scenario, _LATENCY_LABELS_AND_FIELDS[:2])
     if not lines:
         return None
-    axis, fitted = _x_axis(series), slope_of(series, scenario)
+    axis = _x_axis(series)
+    fitted = slope_of(series, scenario)
     if fitted is not None:
         sizes = [size for size, _ in _step_results(series, scenario)]
         ends = [
@@ -85,7 +86,8 @@ def _step_results(series: RunSeries, scenario: str) -> list[tuple[int, ScenarioR
 def _x_axis(series: RunSeries) -> Axis:
     values = [point.value for point in series.points]
     ticks = tuple((float(value), step_tick_label(series.kind, value)) for value in values)
-    low, high = float(min(values)), float(max(values))
+    low = float(min(values))
+    high = float(max(values))
     if series.kind is SeriesKind.PAYLOAD:
         by = max((high / max(low, 1.0)) ** _AXIS_END_MARGIN_FRACTION, 1.1)
         return Axis(max(low, 1.0) / by, high * by, log=True, fixed_ticks=ticks)
@@ -144,10 +146,12 @@ def capacity_graphs(series: RunSeries, capacity: Capacity) -> list[Graph]:
 
     x = Axis.up_to(max(offered for offered, _ in trials), unit=AxisUnit.PER_SECOND)
     objective = trials[0][1].thresholds[0]
-    limit_ms, limited, short = objective.limit / 1000, objective.expression, ""
+    limit_ms = objective.limit / 1000
+    limited = objective.expression
+    short = ""
     with suppress(ThresholdError):  # from a file of another version
         threshold = parse_saved(limited)
-        limited = requirement_name(threshold, {kind for _, one in trials for kind in one.outcome.operations})
+        limited = requirement_name(threshold, {kind for _, trial in trials for kind in trial.outcome.operations})
         short = requirement_name(threshold, ())
     latencies = (
         Line("asked", "threshold", [(0.0, limit_ms), (x.high, limit_ms)]),
@@ -159,7 +163,7 @@ def capacity_graphs(series: RunSeries, capacity: Capacity) -> list[Graph]:
         line("ok", "achieved", lambda result: result.outcome.rps, AxisUnit.PER_SECOND),
     )
     marks = () if capacity.rps is None else (Mark(capacity.rps, f"{capacity.rps:,}", "knee"),)
-    y = Axis.log_covering([point[1] for one in latencies for point in one.points if point])
+    y = Axis.log_covering([point[1] for line in latencies for point in line.points if point])
     return [
         Graph(f"Latency by offered {capacity.unit}", "Milliseconds (logarithmic).", x, y, latencies, marks),
         Graph(f"Throughput by offered {capacity.unit}", "Successful requests per second.", x, x, rates, marks),

@@ -84,7 +84,8 @@ def throughput_graph(data: TimeChartData) -> Graph:
         lines.append(Line("asked", "target (--rate)", target))
         highest = max(highest, *(row.rate or 0.0 for row in rows))
     about = "Successful requests per second" + (", reads on top of writes." if len(lines) > 1 else ".")
-    x, y = _time_axis(data.length_s), Axis.up_to(highest * 1.03, unit=AxisUnit.PER_SECOND)
+    x = _time_axis(data.length_s)
+    y = Axis.up_to(highest * 1.03, unit=AxisUnit.PER_SECOND)
     return Graph("Throughput", about + _point_span_text(data, "the mean of"), x, y, tuple(lines), _event_marks(data))
 
 
@@ -112,7 +113,8 @@ def _watch_or_lease_graph(data: TimeChartData, view: StreamGraphDefinition) -> G
     values = [point[1] for line in lines for point in line.points if point]
     if not values:
         return None
-    title, about = f"{view.title.capitalize()} latency", f"{view.caption} At the end: {view.status(data.streams[-1])}."
+    title = f"{view.title.capitalize()} latency"
+    about = f"{view.caption} At the end: {view.status(data.streams[-1])}."
     return Graph(title, about, _time_axis(data.length_s), Axis.log_covering(values), tuple(lines), _event_marks(data))
 
 

@@ -96,7 +96,8 @@ def _assemble_svg(
     free = left_margin + WIDTH + RIGHT + 1.0
     # the last label matters most: earlier ones are shown where there is room
     for value, text in reversed(x.ticks(10, horizontal=True)):
-        at, half = left_margin + x.position(value) * WIDTH, len(text) * _LETTER_WIDTH / 2
+        at = left_margin + x.position(value) * WIDTH
+        half = len(text) * _LETTER_WIDTH / 2
         if at + half < free:
             ticks.append(
                 tag("path", class_="tick", stroke=GRID_COLOUR, d=f"M{format_coordinate(at)} {TOP + height:g}v4")

@@ -43,7 +43,8 @@ class RunSection:
 
 
 def render_html(pages: Sequence[ResultPage]) -> str:
-    style, script = _read_asset("report.css"), _read_asset("report.js")
+    style = _read_asset("report.css")
+    script = _read_asset("report.js")
     text = (
         _jinja_environment()
         .get_template("report.html.j2")
@@ -99,7 +100,8 @@ def _read_asset(name: str) -> str:
 
 
 def _drawn(page: ResultPage, anchor: str) -> RunSection:
-    charts, shown = list[SvgChart](), page.time_graphs
+    charts = list[SvgChart]()
+    shown = page.time_graphs
     if shown is not None:
         # the top graph names the fault lines of all
         charts = [

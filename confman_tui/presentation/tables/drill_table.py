@@ -103,23 +103,29 @@ def _election_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
 
 def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
     rows = []
-    for one in rounds:
-        learner = one.return_s is not None and one.votes_s is None
+    for round_ in rounds:
+        learner = round_.return_s is not None and round_.votes_s is None
         role = (
-            UNKNOWN_TEXT if one.fault is None else "leader" if one.was_leader else "learner" if learner else "follower"
+            UNKNOWN_TEXT
+            if round_.fault is None
+            else "leader"
+            if round_.was_leader
+            else "learner"
+            if learner
+            else "follower"
         )
         change = "none"
-        if (election := one.election) is not None and not election.stalled:
+        if (election := round_.election) is not None and not election.stalled:
             change = "transfer" if election.transfer else "election"
-            change += f", term {_term_change(one)}" if election.term_after is not None else ""
+            change += f", term {_term_change(round_)}" if election.term_after is not None else ""
         rows.append(
             (
-                _round_label(one),
-                _faulted_node_name(one, name_of),
+                _round_label(round_),
+                _faulted_node_name(round_, name_of),
                 role,
                 change,
-                *_metric_cells(one, _CLIENT_IMPACT_COLUMNS.values()),
-                two_decimals(one.votes_s),
+                *_metric_cells(round_, _CLIENT_IMPACT_COLUMNS.values()),
+                two_decimals(round_.votes_s),
             )
         )
     if gaps := downtimes(rounds):
@@ -167,12 +173,14 @@ def _round_problems(round_: DrillRound, name_of: NodeNames) -> Iterator[str]:
 
 
 def _round_notes(round_: DrillRound, name_of: NodeNames) -> Iterator[str]:
-    head, election = f"round {round_.number}", round_.election
+    head = f"round {round_.number}"
+    election = round_.election
     yield from _round_problems(round_, name_of)
     if election is not None and election.transfer and not round_.rolling:
         yield f"{head}: the leader handed over (leadership transfer), so no election timeout had to pass"
     if election is not None and round_.downtime is not None and not round_.rolling:
-        own, longest = two_decimals(election.without_writes_s or 0.0), two_decimals(round_.downtime[0])
+        own = two_decimals(election.without_writes_s or 0.0)
+        longest = two_decimals(round_.downtime[0])
         if own != longest:
             yield f"{head}: the election's own write downtime was {own} s; another outage lasted {longest} s"
     if election is not None and election.stuck_writes:
@@ -187,17 +195,17 @@ def _is_notable_recovery(round_: DrillRound) -> bool:
 def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES, *, only_notable: bool = False) -> Table:
     """Tabulate the nodes' recoveries; with ``only_notable``, the first few that were slow or made writes fail."""
     rows = []
-    for one in filter(_is_notable_recovery, rounds) if only_notable else rounds:
-        if one.back is not None or one.return_s is not None:
-            back = one.back
-            steps = _metric_cells(one, ("back_answers_s", "back_follows_s", "return_s"))
+    for round_ in filter(_is_notable_recovery, rounds) if only_notable else rounds:
+        if round_.back is not None or round_.return_s is not None:
+            back = round_.back
+            steps = _metric_cells(round_, ("back_answers_s", "back_follows_s", "return_s"))
             dip = UNKNOWN_TEXT if back is None or back.dip_s is None else "none"
             if back is not None and back.dip_s:
                 dip = f"{back.dip_s:.2f} at {100 * (back.dip_share or 0.0):.0f} %"
             rows.append(
                 (
-                    str(one.number),
-                    _faulted_node_name(one, name_of, recovering=True),
+                    str(round_.number),
+                    _faulted_node_name(round_, name_of, recovering=True),
                     *steps,
                     dip,
                     count(back.writes_failed) if back else UNKNOWN_TEXT,

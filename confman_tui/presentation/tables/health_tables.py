@@ -154,25 +154,25 @@ def health_findings_table(health: ClusterHealth) -> Table:
 
 def findings_history_table(record: HealthRecord) -> Table:
     seen = record.seen
-    lasting = findings_by_cause(one.finding for one in seen if not one.cleared)
+    lasting = findings_by_cause(sighting.finding for sighting in seen if not sighting.cleared)
     rows = [
         (
-            clock_time(one.first_at, "%Y-%m-%d %H:%M:%S"),
-            one.finding.severity,
-            one.finding.text,
-            "active" if one.active else "cleared" if one.cleared else "not seen to clear",
-            str(one.times),
-            short_seconds(one.seconds),
+            clock_time(sighting.first_at, "%Y-%m-%d %H:%M:%S"),
+            sighting.finding.severity,
+            sighting.finding.text,
+            "active" if sighting.active else "cleared" if sighting.cleared else "not seen to clear",
+            str(sighting.times),
+            short_seconds(sighting.seconds),
         )
-        for one in seen
+        for sighting in seen
     ]
     return Table(
         "Health findings",
         ("first seen", "severity", "finding", "at the end", "times", "total duration"),
         rows,
-        notes=[f"{one.text}: {one.advice}" for one in lasting],
+        notes=[f"{cause.text}: {cause.advice}" for cause in lasting],
         texts=4,
-        tones=[SEVERITY_TONES[one.finding.severity] for one in seen],
+        tones=[SEVERITY_TONES[sighting.finding.severity] for sighting in seen],
         optional_columns=("times", "first seen", "total duration"),
         long_columns=("finding",),
     )

@@ -74,7 +74,8 @@ def _read_shares_text(nodes: Sequence[NodeOutcome], name_of: NodeNamer) -> str:
 def target_rate_note(result: ScenarioResult) -> str:
     if result.rate is None:
         return ""
-    text, changes = f"{result.rate:g} requests/s target", result.rate_changes
+    text = f"{result.rate:g} requests/s target"
+    changes = result.rate_changes
     if changes:
         times = "once" if len(changes) == 1 else f"{len(changes)} times"
         text += f", changed {times}, to {three_digits(changes[-1].rate)} at the end"
@@ -118,8 +119,10 @@ def payload_kind_note(result: ScenarioResult) -> str:
 
 def slower_failures_note(result: ScenarioResult) -> str:
     """Say that failed requests waited longer than the slowest successful one, which is all that the latencies show."""
-    runs, outcome = repetitions_of(result), result.outcome
-    failures, slowest_us = sum(run.failures for run in runs), max(run.max_us or 0 for run in runs)
+    runs = repetitions_of(result)
+    outcome = result.outcome
+    failures = sum(run.failures for run in runs)
+    slowest_us = max(run.max_us or 0 for run in runs)
     timeouts = outcome.failures_by_cause.get(Cause.TIMEOUT, 0)
     limit = ""
     if timeouts:

@@ -60,10 +60,8 @@ def format_metric(metric: str, value: float | None) -> str:
 
 
 def run_overview_table(result: ScenarioResult) -> Table:
-    outcome, last = (
-        result.outcome,
-        "".join(f", {format_target_rate(one.rate)} at the end" for one in result.rate_changes[-1:]),
-    )
+    outcome = result.outcome
+    last = "".join(f", {format_target_rate(change.rate)} at the end" for change in result.rate_changes[-1:])
     redirects = f"{milliseconds(outcome.redirect_p50_us)} ms median, max {milliseconds(outcome.redirect_max_us)}"
     return Table.of_pairs(
         "Last run" if len(result.repeats) > 1 else "Run",
@@ -140,12 +138,15 @@ def repeats_table(result: ScenarioResult) -> Table:
 
 
 def repeat_statistics_table(result: ScenarioResult) -> Table:
-    rows, runs = [], 0
-    for name, one in spread_by_metric(result).items():
-        cells = [format_metric(name, value) for value in (one.median, one.min, one.max, one.mad, one.mean)]
-        within = " … ".join(format_metric(name, end) for end in shown_interval(one) or ()) or UNKNOWN_TEXT
+    rows = []
+    runs = 0
+    for name, spread in spread_by_metric(result).items():
+        cells = [
+            format_metric(name, value) for value in (spread.median, spread.min, spread.max, spread.mad, spread.mean)
+        ]
+        within = " … ".join(format_metric(name, end) for end in shown_interval(spread) or ()) or UNKNOWN_TEXT
         rows.append((f"  {METRIC_LABELS[name]}", *cells, within, confidence_margin_text(result, name)))
-        runs = runs or one.runs
+        runs = runs or spread.runs
     heading = (f"{result.name}, {runs} runs", "median", "min", "max", "mad", "mean", "95 % confidence", "±")
     return Table("Spread", heading, rows, optional_columns=("mad", "mean", "±", "min", "max"))
 
@@ -205,9 +206,9 @@ def _request_metrics_table(
 ) -> Table:
     lasted = max(run.ended - run.started, 1e-9)
     rows = [
-        (name, *map(count, (one.reads, one.writes, one.failed)), rate(one.ok / lasted), *latencies)
-        for name, one in outcomes_by_name
-        for latencies in [map(milliseconds, (one.p50_us, one.p99_us))]
+        (name, *map(count, (served.reads, served.writes, served.failed)), rate(served.ok / lasted), *latencies)
+        for name, served in outcomes_by_name
+        for latencies in [map(milliseconds, (served.p50_us, served.p99_us))]
     ]
     heading = (row_noun, "reads", "writes", "failed", "req/s", "p50 ms", "p99 ms")
     return Table(

@@ -82,9 +82,11 @@ def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bo
     stopped runs are left out with a note, if their set has usable runs. Raises UsageError for
     an unusable set, and NotComparableError if the sets' load differs, unless ``anyway`` is set."""
     _validate_sides(old, new)
-    before, after = _pool_runs(old), _pool_runs(new)
+    before = _pool_runs(old)
+    after = _pool_runs(new)
     old_samples, new_samples = independent_samples(before.samples, after.samples)
-    old_side, new_side = _summarize_side(before, len(old_samples)), _summarize_side(after, len(new_samples))
+    old_side = _summarize_side(before, len(old_samples))
+    new_side = _summarize_side(after, len(new_samples))
     name = _comparison_name(before, after)
     reasons = [
         *blocking_differences(before.manifests, after.manifests, old_side, new_side),
@@ -110,7 +112,9 @@ def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bo
         notes += _omitted_percentiles_note(metrics)
     compared = compare_samples(metrics, old_samples, new_samples)
     notes += _too_few_samples_notes(compared, old_side, new_side)
-    changed = tuple(one for one in cluster_differences(before.manifests, after.manifests) if one not in reasons)
+    changed = tuple(
+        difference for difference in cluster_differences(before.manifests, after.manifests) if difference not in reasons
+    )
     failures = (*_failed_runs_note("old", old), *_failed_runs_note("new", new))
     remarked = tuple(dict.fromkeys(notes))
     return RunComparison(name, old_side, new_side, compared, tuple(reasons), remarked, changed, failures)
@@ -144,8 +148,9 @@ def _validate_sides(old: Sequence[SavedRun], new: Sequence[SavedRun]) -> None:
 
 
 def _pool_runs(runs: Sequence[SavedRun]) -> _PooledSamples:
-    pooled, left_out = _PooledSamples(), list[str]()
-    for run in sorted(runs, key=lambda one: one.manifest.started):
+    pooled = _PooledSamples()
+    left_out = list[str]()
+    for run in sorted(runs, key=lambda stored: stored.manifest.started):
         try:
             {"drill": _pool_drill, "series": _pool_capacity}.get(run.manifest.kind, _pool_scenario)(pooled, run)
         except UsageError as error:

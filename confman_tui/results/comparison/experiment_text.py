@@ -191,7 +191,8 @@ def sample_text(experiment: Experiment, sample: ExperimentSample) -> str:
     """Return each load's main metric in one sample, and the sample's failure or warning."""
     parts = []
     for load in experiment.loads:
-        metric, value = BY_NAME[load.main_metric], sample.values_of(load.name).get(load.main_metric)
+        metric = BY_NAME[load.main_metric]
+        value = sample.values_of(load.name).get(load.main_metric)
         parts.append(f"{load.name} {'not measured' if value is None else f'{metric.label} {metric.format(value)}'}")
     verdict = verdict_from_reasons(sample.reasons)
     return ", ".join(parts) + (f" ({verdict})" if verdict.reasons else "")

@@ -63,7 +63,8 @@ def change_text(compared: MetricComparison) -> str:
 
 
 def interval_text(compared: MetricComparison) -> str:
-    low, high = compared.change_low, compared.change_high
+    low = compared.change_low
+    high = compared.change_high
     if low is None or high is None:
         return "-"
     if not compared.metric.is_relative:  # a share moves by 100 points at most

@@ -15,12 +15,14 @@ def spread(values: Sequence[float]) -> Spread:
     """Return summary statistics with Student's 95 % interval of the mean. Raises ValueError without values."""
     if not values:
         raise ValueError("no values")
-    mean, middle = fmean(values), median(values)
+    mean = fmean(values)
+    middle = median(values)
     deviation = low = high = None
     if len(values) > 1:
         deviation = stdev(values)
         half = t_quantile(len(values) - 1) * deviation / math.sqrt(len(values))
-        low, high = mean - half, mean + half
+        low = mean - half
+        high = mean + half
     return Spread(
         runs=len(values),
         median=middle,
@@ -39,7 +41,8 @@ def difference(before: Sequence[float], after: Sequence[float], measure: Measure
     only labels the result with the metric that was compared."""
     if not before or not after or fmean(before) <= 0:
         return None
-    old, new = fmean(before), fmean(after)
+    old = fmean(before)
+    new = fmean(after)
     known = error_of_means(before, after)
     noise = None if known is None else t_quantile(int(known.degrees_of_freedom + 1e-9)) * known.error / old
     return Change(measure, old, new, (new - old) / old, noise)

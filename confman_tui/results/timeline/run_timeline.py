@@ -168,7 +168,8 @@ class RunTimeline:
             track = self._acknowledging.setdefault(node, Track())
             track.set(event.counts[0][0], True)
             track.set(event.at + _ACKNOWLEDGEMENT_HOLDS_S, False)
-        before, self._ongoing_downtime = self._ongoing_downtime, event.open_window
+        before = self._ongoing_downtime
+        self._ongoing_downtime = event.open_window
         if (
             self._downtime_awaiting_close is not None
             and event.at - (self._downtime_awaiting_close.end or event.at) > _DOWNTIME_END_CONFIRMATION_TIMEOUT_S
@@ -311,7 +312,8 @@ def generator_bound_text(bound: GeneratorBound) -> str:
 
 
 def fault_text(fault: Fault, name_of: NodeNamer = node_display_name) -> str:
-    node, peer = name_of(fault.node) if fault.node else "a node", fault.peer and name_of(fault.peer)
+    node = name_of(fault.node) if fault.node else "a node"
+    peer = fault.peer and name_of(fault.peer)
     return f"{format_fault(fault.kind, node, fault.amount, peer)} ({fault.by})"
 
 

@@ -74,7 +74,8 @@ class WaitLog:
         return None if last is None else (last.end - last.oldest_in_flight_s, last.end)
 
     def add(self, sample: SecondSample | SlicedSecond) -> None:
-        previous, self._previous = self._previous, sample
+        previous = self._previous
+        self._previous = sample
         if previous is not None and sample.start - previous.end > _MAX_SAMPLE_GAP_S:
             self.unobserved.append((previous.end, sample.start))
             previous = None
@@ -88,7 +89,8 @@ class WaitLog:
         self._add_open_request(sample)
 
     def _add_stall(self, sample: SecondSample | SlicedSecond, waited_before_s: float) -> None:
-        seconds, end = _longest_wait_s(sample), sample.end
+        seconds = _longest_wait_s(sample)
+        end = sample.end
         if not sample.still_stalled and sample.oldest_in_flight_s < STALL_THRESHOLD_S:
             end = min(sample.start + max(seconds - waited_before_s, 0.0), end)
         stall = Stall(end - seconds, end, max(sample.stalled_count, sample.still_stalled, 1), seconds)

@@ -24,7 +24,8 @@ async def with_data_compared(
     cluster: MonitoredCluster, health: ClusterHealth, *, user_requested: bool
 ) -> ClusterHealth:
     """Compare the members' data hashes and return the new health, with the reason for anything not compared."""
-    signs, tracker = signs_of(cluster.system), cluster.monitor.health.tracker
+    signs = signs_of(cluster.system)
+    tracker = cluster.monitor.health.tracker
     if signs is None or signs.data_hash is None:
         return replace(
             health, data_not_compared=(f"data ({cluster.system.facts.title} has no hashes)" if user_requested else "")
@@ -33,7 +34,9 @@ async def with_data_compared(
         return health
     if not user_requested and any((member.db_bytes or 0) >= MAX_AUTO_HASH_BYTES for member in health.members):
         return replace(health, data_not_compared="data hashes (the database has 100 MB or more: use --compare-data)")
-    urls = {one.name: one.endpoint for one in health.members if one.endpoint and one.works and one.voter}
+    urls = {
+        member.name: member.endpoint for member in health.members if member.endpoint and member.works and member.voter
+    }
     responses = await _hashes_at_one_revision(cluster, signs.data_hash, list(urls.values()))
     compared = tracker.agreement.hashes = _comparable_hashes(dict(zip(urls, responses, strict=True)))
     left_out = ", ".join(member.name for member in health.members if member.voter and member.name not in compared)
@@ -53,7 +56,8 @@ def _comparable_hashes(responses: Mapping[str, HashResponse | str]) -> dict[str,
 
 async def compare_and_publish_result(cluster: MonitoredCluster) -> None:
     """Compare the hashes, and put the progress and then the result as text into the cluster's health report."""
-    monitor, tracker = cluster.monitor, cluster.monitor.health.tracker
+    monitor = cluster.monitor
+    tracker = cluster.monitor.health.tracker
     signs = signs_of(cluster.system)
     if signs is None or signs.data_hash is None:
         tracker.hash_comparison_text = (
@@ -73,9 +77,12 @@ async def compare_and_describe(cluster: MonitoredCluster) -> str:
     tracker = cluster.monitor.health.tracker
     agreement = tracker.agreement
     # A member whose data has diverged does not count as working, and would be left out.
-    earlier, agreement.hashes = agreement.hashes, {}
+    earlier = agreement.hashes
+    agreement.hashes = {}
     health = tracker.assess(cluster.monitor.view)
-    agreement.hashes = earlier = {one.name: earlier[one.name] for one in health.members if one.name in earlier}
+    agreement.hashes = earlier = {
+        member.name: earlier[member.name] for member in health.members if member.name in earlier
+    }
     if health.contradictions or len(health.members) < 2:
         why = "the members contradict each other already" if health.contradictions else "there is only one member"
         return f"no data hashes were compared: {why}"
@@ -95,7 +102,7 @@ async def _hashes_at_one_revision(
     be new: for the revision of its last compaction, etcd returns the hash that it stored then. So a revision is named
     only to the members that are ahead of the others."""
     latest = await asyncio.gather(*(_request_data_hash(cluster, data_hash, url, _LATEST_REVISION) for url in urls))
-    revision = min((one.latest_revision for one in latest if isinstance(one, HashResponse)), default=0)
+    revision = min((response.latest_revision for response in latest if isinstance(response, HashResponse)), default=0)
 
     async def at_revision(url: str, first: HashResponse | str) -> HashResponse | str:
         if isinstance(first, str) or first.latest_revision == revision:

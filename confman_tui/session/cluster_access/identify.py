@@ -56,7 +56,8 @@ class IdentifiedCluster:
 
 def nodes_of(settings: Settings) -> tuple[str, ...]:
     """Return the nodes of ``--nodes`` or ``--host``, or the system's defaults. Raises UsageError if malformed."""
-    host, is_default = settings.host, settings.host == BY_NAME["host"].default
+    host = settings.host
+    is_default = settings.host == BY_NAME["host"].default
     given = settings.host_given or not is_default
     facts = None if settings.system == AUTO else configured_system(settings.system, settings).facts
     if settings.nodes is not None:
@@ -108,7 +109,9 @@ async def _detect_system(
     settings: Settings, nodes: tuple[str, ...], tls: SSLContext, configured: System | None, *, demo: bool
 ) -> tuple[DetectedSystem | None, EtcdProtocolSupport]:
     """Return (the system, or None if no node responds; the protocols served, if the system is etcd)."""
-    found, failure, served = None, None, EtcdProtocolSupport()
+    found = None
+    failure = None
+    served = EtcdProtocolSupport()
     try:
         among = (configured,) if configured else SYSTEMS.values()
         found = DetectedSystem(configured) if configured is CONFMAN else await find_system(nodes, tls, among)

@@ -208,7 +208,8 @@ class FaultTracker:
 
     def _report_fault_transitions(self) -> None:
         for cycle, change in self.log.take_transitions():
-            fault, name = cycle.fault, self.injector.short_name(cycle.node)
+            fault = cycle.fault
+            name = self.injector.short_name(cycle.node)
             match change:
                 case FaultTransition.FINISHED if fault.command is not None and cycle.finished_at is not None:
                     how = fault.command.problem or f"returned after {cycle.finished_at - fault.at:.2f} s"

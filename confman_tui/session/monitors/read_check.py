@@ -46,7 +46,8 @@ class ReadCheck:
         self._first_stale_read: StaleRead | None = None
         self._last_stale_read_at = float("-inf")
         self._emit_timer: asyncio.TimerHandle | None = None
-        self._running, self._run_id = False, ""
+        self._running = False
+        self._run_id = ""
         monitor.register_listeners.append(self._on_operation)
 
     def begin(self, scenario: str) -> None:

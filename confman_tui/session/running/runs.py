@@ -102,7 +102,9 @@ def _read_routing(session: Session) -> ReadRouting:
 
 
 def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = None) -> RunPlan:
-    settings, dataset, rate = session.settings, session.cluster.dataset, session.settings.rate
+    settings = session.settings
+    dataset = session.cluster.dataset
+    rate = session.settings.rate
     payload_bytes = (step.payload_bytes if step is not None else None) or settings.payload_bytes
     payload_bytes = max(scenario.workload.size_weights(payload_bytes))
     if step is not None and step.rate is not None:
@@ -181,7 +183,8 @@ async def _prepare_run(
     session: Session, scenario: Scenario, step: SeriesStep | None, repeat: int
 ) -> ScenarioRun | None:
     """Wait for a leader and prepare the data and workers for one repeat; return None if the user stopped the run."""
-    cluster, settings = session.cluster, session.settings
+    cluster = session.cluster
+    settings = session.settings
     leader = await cluster.wait_for_leader()
     if session.stopping():
         return None
@@ -263,7 +266,8 @@ async def new_run(
 
 async def _with_workload_keys_seeded(session: Session, plan: RunPlan) -> RunPlan:
     """Remove the previous workload's keys, seed the keys of the plan's workload, and return the plan with them."""
-    cluster, workload = session.cluster, plan.workload
+    cluster = session.cluster
+    workload = plan.workload
     if workload.keys:
         session.report_phase(Phase.SEEDING, f"{workload.keys:,} keys of {workload.name or plan.scenario}")
     await cluster.dataset.remove_workload_keys()
@@ -369,7 +373,8 @@ async def write_canaries(cluster: ClusterConnection, run: ScenarioRun, clock: Cl
     workload overwrites or deletes keys. Reading an overwritten key back shows only its last write, which can hide lost
     Raft log entries; a lost canary is always noticed by the durability check. A warm-up overwrites too, and gets
     canaries if the run has a fault schedule."""
-    keys, monitor = run.plan.key_space, cluster.monitor
+    keys = run.plan.key_space
+    monitor = cluster.monitor
     masks_losses = run.plan.workload.request_share(*WRITE_KINDS - {OperationKind.PUT})
     # a locustfile's writes are not recorded, so without the probe there would be nothing to read back
     unprobed = run.plan.workload.locustfile and run.settings.probe_s == 0

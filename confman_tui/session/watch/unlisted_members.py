@@ -21,7 +21,8 @@ class UnlistedMembers:
 
     async def check(self, cluster: MonitoredCluster) -> None:
         """Request the unlisted members' liveness once. If the request fails, their state stays unknown."""
-        system, monitor = cluster.system, cluster.monitor
+        system = cluster.system
+        monitor = cluster.monitor
         view = monitor.view
         if not (view.membership.unlisted and view.leader and view.ready and isinstance(system, ReportsLiveness)):
             return

@@ -63,7 +63,8 @@ def health_findings(watched: WatchSummary, now: float) -> Iterator[Finding]:
     and for time that was not observed. Brief past leaderless periods, as in a normal election, are ignored."""
     gaps = unobserved_finding(watched.unobserved.of_cluster(end=now), now - (watched.started_at or now))
     for seen in watched.health.seen:
-        finding, word = seen.finding, Reason(seen.finding.kind.replace("_", " "))
+        finding = seen.finding
+        word = Reason(seen.finding.kind.replace("_", " "))
         brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
         passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY)
         said = gaps is not None and finding.kind is Problem.UNREACHABLE
@@ -144,9 +145,11 @@ class WatchSession(Session):
             yield Finding.of_reason(EXIT_NO_CLUSTER, Reason("polls refused"), text)
         elif view.leader is None and (thresholds_for_watch(self.settings) or not self.watched.leader_ever_seen):
             hint = "" if self.watched.leader_ever_seen else ignored_variables_hint(self.settings)
-            what, word = ("no leader", Reason.NO_LEADER)
+            what = "no leader"
+            word = Reason.NO_LEADER
             if view.blindness is not None:
-                what, word = view.why_no_leader, Reason(Problem.UNREACHABLE)
+                what = view.why_no_leader
+                word = Reason(Problem.UNREACHABLE)
             yield Finding.of_reason(
                 EXIT_NO_CLUSTER, word, f"{what}: {self.cluster.monitor.describe_cluster_state()}{hint}"
             )

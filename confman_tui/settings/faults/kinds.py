@@ -46,7 +46,8 @@ class FaultKind(StrEnum):
     def __new__(cls, value: str, traits: FaultTraits | None = None) -> Self:
         assert traits is not None  # optional only so that type checkers accept the look-up FaultKind("kill")
         member = str.__new__(cls, value)
-        member._value_, member.traits = value, traits
+        member._value_ = value
+        member.traits = traits
         return member
 
     KILL = "kill", FaultTraits("killed", "end its process (SIGKILL)", "restart", signal="KILL", removes_node=True)

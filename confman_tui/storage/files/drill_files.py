@@ -49,7 +49,8 @@ _COLUMNS = (
 
 
 def _round_document(round_: DrillRound) -> dict[str, Any]:
-    fault, election = round_.fault, round_.election
+    fault = round_.fault
+    election = round_.election
     return {
         "round": round_.number,
         "fault": fault.name if fault is not None else None,
@@ -119,7 +120,8 @@ def save_drill(
 
 
 def _round_fields_only_in_json(round_: DrillRound) -> dict[str, Any]:
-    fault, election = round_.fault, round_.election
+    fault = round_.fault
+    election = round_.election
     return {
         "total": round_.total,
         "began": None if round_.began is None else iso(round_.began, "microseconds"),
@@ -151,8 +153,10 @@ def read_drill(path: Path, load: ScenarioResult | None = None) -> DrillEnded:
 
 
 def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str, Any]:
-    fault, election = None, row["election"]
-    gap, election_gap = row.get("without_writes_s"), rounded((election or {}).get("without_writes_s"))
+    fault = None
+    election = row["election"]
+    gap = row.get("without_writes_s")
+    election_gap = rounded((election or {}).get("without_writes_s"))
     has_own_downtime = gap is not None and (is_rolling_restart or gap > (election_gap or 0.0))
     if row["fault"] is not None:
         at = from_iso(row["fault_at"])

@@ -50,7 +50,8 @@ def election_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     origin = from_iso(document["origin"])
     fault = None
     if document["fault"] is not None:
-        node, by = document["fault_node"] or "", document["fault_by"] or ""
+        node = document["fault_node"] or ""
+        by = document["fault_by"] or ""
         fault = {"kind": document["fault"], "node": node, "at": origin, "by": by}
     return {**document, "origin": origin, "fault": fault}
 

@@ -131,8 +131,10 @@ def _csv_rows(series: RunSeries) -> list[dict[str, Any]]:
     rows = []
     for point in series.points:
         for result in point.results:
-            runs, spread = repetitions_of(result), spread_by_metric(result)
-            rps, p99 = spread.get("rps"), spread.get("p99_us")
+            runs = repetitions_of(result)
+            spread = spread_by_metric(result)
+            rps = spread.get("rps")
+            p99 = spread.get("p99_us")
             row = (
                 *(
                     series.kind,

@@ -52,7 +52,8 @@ class OpenedRun:
 
     def per_second_timeline(self) -> Timeline:
         """Read the per-second metrics; empty if there are none. A series of runs has them only in its single runs."""
-        path, outcome = self.stored.path_or_none("timeline.csv"), self.result.outcome if self.result else None
+        path = self.stored.path_or_none("timeline.csv")
+        outcome = self.result.outcome if self.result else None
         end = outcome.ended if outcome else None
         timeline = self.read_or_default(lambda: read_timeline(path, end), Timeline()) if path else Timeline()
         rows = [row for row in timeline.rows if not row.warmup]
@@ -69,7 +70,8 @@ class OpenedRun:
 
     def _read_events(self) -> RunTimeline:
         decoder = LineDecoder(get_args(ClusterEvent), SampleRecorded=_ReportedSecond)
-        events, lines = RunTimeline(), EventLines(self.stored.path(EVENT_LOG_NAME), decoder)
+        events = RunTimeline()
+        lines = EventLines(self.stored.path(EVENT_LOG_NAME), decoder)
         for _, event in lines:
             if not isinstance(event, _ReportedSecond):
                 events.add_event(event)

@@ -71,7 +71,7 @@ class DialogActions(BaseApp):
         if row.start_event is None:
             self.toast(f"{scenario} has not run yet; {row.scenario.key} starts it.")
             return
-        self.push_screen(DetailsDialog(row, self.state.names, self.renderer, verbose=self.options.verbose))
+        self.push_screen(DetailsDialog(row, self.state.names, self.renderer))
 
     def action_help(self) -> None:
         unavailable = {action.id for action in self.KEY_TABLE.actions if self.why_unavailable(action.id)}

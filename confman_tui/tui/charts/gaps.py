@@ -47,7 +47,8 @@ def downtimes(grid: Grid, history: History, now: float) -> Iterator[Period]:
 
 
 def request_gaps(grid: Grid, requests: Sequence[RequestColumn | None], history: History, now: float) -> ColumnGaps:
-    unobserved, known_until = [(-math.inf, history.earliest_time or math.inf)], now
+    unobserved = [(-math.inf, history.earliest_time or math.inf)]
+    known_until = now
     unobserved += unpolled_periods(history.timeline, grid.start, now)
     if (reported := history.load_reported_until) is not None:
         if now - reported > MAX_SAMPLE_DELAY_S:

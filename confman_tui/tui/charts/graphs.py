@@ -147,12 +147,14 @@ class LatencyPlot(TimePlot):
         )
         hint = f"{self.percentiles_key} adds p95, max" if self.percentiles_key and not self.all_percentiles else ""
         lines = (*others, Series(OLDEST_REQUEST, "warn", _oldest_request_ages_ms(view)))
-        title, failed = "latency · ms, log", _failed_waits_ms(view)
+        title = "latency · ms, log"
+        failed = _failed_waits_ms(view)
         return Plot(title, [p50], failed, lines, log_ms=True, hint=hint, gaps=view.request_gaps, of_requests=True)
 
 
 def _oldest_request_ages_ms(view: PlotView) -> ColumnValues:
-    grid, ages = view.grid, list[float | None]([None] * view.grid.cells)
+    grid = view.grid
+    ages = list[float | None]([None] * view.grid.cells)
     for sent, until in view.history.timeline.waits.open_requests:
         if until > grid.start and sent < min(grid.end, view.axis.now):
             for cell in grid.cells_of(sent + MIN_OPEN_AGE_S, min(until, view.axis.now)):
@@ -163,12 +165,11 @@ def _oldest_request_ages_ms(view: PlotView) -> ColumnValues:
 
 def _failed_waits_ms(view: PlotView) -> list[Series]:
     """Return a series per cause. They have no names, since the legend of the throughput has them."""
-    grid, waits = view.grid, dict[Cause, list[float | None]]()
+    grid = view.grid
+    waits = dict[Cause, list[float | None]]()
     for at, cause, waited_ms in view.history.timeline.waits.failures_between(grid.start, min(grid.end, view.axis.now)):
-        values, cell = (
-            waits.get(cause) or waits.setdefault(cause, [None] * grid.cells),
-            min(grid.cell_at(at), grid.cells - 1),
-        )
+        values = waits.get(cause) or waits.setdefault(cause, [None] * grid.cells)
+        cell = min(grid.cell_at(at), grid.cells - 1)
         values[cell] = max(waited_ms, values[cell] or 0.0)
     return [Series("", CAUSE_ROLES[cause], values, CAUSE_GLYPHS[cause]) for cause, values in waits.items()]
 
@@ -180,20 +181,27 @@ class StreamPlot(TimePlot):
         self._definition = definition
 
     def plot(self, view: PlotView) -> Plot:
-        latencies, axis = self._definition.latencies, view.axis
-        samples = [one for one in view.history.timeline.streams if axis.start <= (one.start + one.end) / 2 <= axis.end]
+        latencies = self._definition.latencies
+        axis = view.axis
+        samples = [
+            sample
+            for sample in view.history.timeline.streams
+            if axis.start <= (sample.start + sample.end) / 2 <= axis.end
+        ]
         lines = [
             Series(
                 name_of(node, view.names),
                 member_role(place),
-                view.grid.peaks((one.start, one.end, latencies(one).get(node)) for one in samples),
+                view.grid.peaks((sample.start, sample.end, latencies(sample).get(node)) for sample in samples),
             )
-            for place, node in enumerate(sorted({node for one in samples for node in latencies(one)}))
+            for place, node in enumerate(sorted({node for sample in samples for node in latencies(sample)}))
         ]
         status = next(filter(None, map(self._definition.status, reversed(samples))), "")
         title = " · ".join(filter(None, (f"{self._definition.title} (max, ms)", status)))
         # each write should have an event, whereas leases are renewed only now and then
-        sampled = view.grid.peaks((one.start, one.end, 1.0) for one in samples if self._definition is WATCH_GRAPH)
+        sampled = view.grid.peaks(
+            (sample.start, sample.end, 1.0) for sample in samples if self._definition is WATCH_GRAPH
+        )
         known = [
             gap or (None if column is None else GapReason.STALL if watched and column.writes else GapReason.NO_LOAD)
             for gap, column, watched in zip(view.request_gaps, view.requests, sampled, strict=True)

@@ -131,7 +131,8 @@ class HealthMetricPlot(TimePlot):
         self.placeholders = (metric.empty_text,)
 
     def plot(self, view: PlotView) -> Plot:
-        grid, periods = view.grid, dict[str, list[tuple[float, float, float | None]]]()
+        grid = view.grid
+        periods = dict[str, list[tuple[float, float, float | None]]]()
         known = view.history.health_store.between(grid.start - OLD_ASSESSMENT_INTERVAL_S, min(grid.end, view.axis.now))
         unpolled = unpolled_periods(view.history.timeline, grid.start, grid.end)
         for before, health in pairwise([*known[:1], *known]):
@@ -142,9 +143,10 @@ class HealthMetricPlot(TimePlot):
             Series(name, member_role(place) if name else "ok", grid.peaks(found))
             for place, (name, found) in enumerate(periods.items())
         ]
-        bars, lines = [one for one in series if not one.name], [one for one in series if one.name]
+        bars = [entry for entry in series if not entry.name]
+        lines = [entry for entry in series if entry.name]
         # a bar of no height would look like a gap
-        lines += [Series("", one.role, [value if value == 0 else None for value in one.values]) for one in bars]
+        lines += [Series("", bar.role, [value if value == 0 else None for value in bar.values]) for bar in bars]
         idle = ((before.at, health.at) for before, health in pairwise(known) if self.metric.is_idle(health))
         gaps = _gaps(view, series, idle)
         return Plot(self.metric.title, bars, lines=lines, min_top=self.metric.min_axis_top, gaps=gaps)

@@ -56,7 +56,8 @@ class UsagePlot(TimePlot):
     """A line per node: its memory or disk space, in MB."""
 
     def __init__(self, title: str, read: Callable[[NodeUsage], int | None]) -> None:
-        self._title, self._read = title, read
+        self._title = title
+        self._read = read
 
     def plot(self, view: PlotView) -> Plot:
         grid = view.grid

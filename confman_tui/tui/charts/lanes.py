@@ -76,7 +76,10 @@ class Lanes:
 
     def rows(self, view: PlotView) -> list[tuple[str, str, Cells]]:
         """Return (label, the label's colour role, cells) of each lane."""
-        axis, grid, history, names = view.axis, view.grid, view.history, view.names
+        axis = view.axis
+        grid = view.grid
+        history = view.history
+        names = view.names
         leader = history.timeline.roles.leader.at(min(axis.now, grid.end))
         lanes = [
             (
@@ -150,11 +153,13 @@ def _node_lane(grid: Grid, history: History, node: str, leader: str | None) -> t
     periods = history.timeline.roles.states(node, grid.start, grid.end)
     reigns = [begin for begin, _, (state, _) in periods if state is NodeState.LEADER]
     highlighted = reigns[-1] if reigns and node == leader else None
-    cells, roles = [" "] * grid.cells, ["dim"] * grid.cells
+    cells = [" "] * grid.cells
+    roles = ["dim"] * grid.cells
     weights = [0.0] * grid.cells
     for begin, end, (state, _) in periods:
         look = LANE_GLYPHS[state], "leader on reign" if begin == highlighted else _state_colour_role(state)
-        first, last = (begin - grid.start) / grid.cell_s, (end - grid.start) / grid.cell_s
+        first = (begin - grid.start) / grid.cell_s
+        last = (end - grid.start) / grid.cell_s
         # A short outage must be seen even in a cell that was fine for most of its time.
         favour = 4.0 if state in ALARMING_STATES else 1.5 if state in (NodeState.LEADER, NodeState.NOT_READY) else 1.0
         for cell in range(max(math.floor(first), 0), min(math.ceil(last), grid.cells)):
@@ -167,7 +172,8 @@ def _node_lane(grid: Grid, history: History, node: str, leader: str | None) -> t
             cells[cell], roles[cell] = GAP_CELLS[GapReason.NOT_OBSERVED]
     for at, glyph, role in _node_marks(grid, history, node):
         cell = min(max(grid.cell_after(at), 0), grid.cells - 1)
-        cells[cell], roles[cell] = glyph, role
+        cells[cell] = glyph
+        roles[cell] = role
     return cells, roles
 
 
@@ -199,7 +205,8 @@ def _mark_cells_without_writes(cells: list[str], roles: list[str], grid: Grid, s
     if since is None:
         return
     probe_cells = math.ceil(PROBE_IDLE_S * 1.5 / grid.cell_s)
-    begin, end = max(grid.cell_at(since), 0), min(grid.cell_at(now), grid.cells)
+    begin = max(grid.cell_at(since), 0)
+    end = min(grid.cell_at(now), grid.cells)
     last: int | None = None
     silent: list[int] = []
     for cell in range(begin, end):
@@ -208,7 +215,8 @@ def _mark_cells_without_writes(cells: list[str], roles: list[str], grid: Grid, s
         elif last is not None and cell - last < probe_cells:
             cells[cell] = BAR_GLYPHS[1]
         else:
-            cells[cell], roles[cell] = NO_WRITES_SENT_GLYPH, "dim"
+            cells[cell] = NO_WRITES_SENT_GLYPH
+            roles[cell] = "dim"
             silent.append(cell)
     for start, after in adjacent_ranges(silent):
         at = (start + after - len(NO_WRITES_SENT_TEXT)) // 2
@@ -219,10 +227,13 @@ def _mark_cells_without_writes(cells: list[str], roles: list[str], grid: Grid, s
 def _mark_probe_writes(cells: list[str], roles: list[str], view: PlotView) -> None:
     """Replace the bars of acknowledged writes where none was a user's. Until the load has reported a second, its users
     are taken to go on as before, unless a downtime came between."""
-    grid, reported = view.grid, view.history.load_reported_until
+    grid = view.grid
+    reported = view.history.load_reported_until
     awaited = grid.cells if reported is None else grid.cell_at(reported)
     # a user's write, too, is drawn until the next one is due
-    reach, last_by_user, probed = math.ceil(PROBE_IDLE_S / 2 / grid.cell_s), -grid.cells, []
+    reach = math.ceil(PROBE_IDLE_S / 2 / grid.cell_s)
+    last_by_user = -grid.cells
+    probed = []
     has_reported = any(view.requests)
     for cell, column in enumerate(view.requests):
         goes_on = cell >= awaited and cells[cell] != " " and (cell - last_by_user <= reach or not has_reported)
@@ -231,7 +242,8 @@ def _mark_probe_writes(cells: list[str], roles: list[str], view: PlotView) -> No
         elif cells[cell] == " ":
             last_by_user = -grid.cells
         elif cells[cell] in BAR_GLYPHS and not _is_between_users_writes(view, cell, last_by_user, reach):
-            cells[cell], roles[cell] = PROBE_GLYPH, "text"
+            cells[cell] = PROBE_GLYPH
+            roles[cell] = "text"
             probed.append(cell)
     for first, after in adjacent_ranges(probed):
         _label_cells(cells, roles, first + 1, after - 1, (f" {PROBE_TEXT} ", " probe "), "text")
@@ -248,7 +260,8 @@ def _label_cells(cells: list[str], roles: list[str], first: int, after: int, tex
     """Centre the first of ``texts`` that fits in ``cells[first:after]``, so that no other cell is covered."""
     text = next((text for text in texts if len(text) <= after - first), "")
     for cell, character in enumerate(text.replace(" ", "\u00a0"), first + (after - first - len(text)) // 2):
-        cells[cell], roles[cell] = character, role
+        cells[cell] = character
+        roles[cell] = role
 
 
 def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[list[str], list[str]]:
@@ -281,16 +294,20 @@ def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[
 
 def reads_lane(grid: Grid, reads: ReadStore) -> tuple[list[str], list[str]]:
     """Return the cells' (glyphs, colour roles). A cell shows stale if any read was stale, refused only if all were."""
-    cells, roles = [" "] * grid.cells, ["dim"] * grid.cells
+    cells = [" "] * grid.cells
+    roles = ["dim"] * grid.cells
     stale: list[int] = []
     for cell, seen in enumerate(reads.per_cell(grid.start, grid.cell_s, grid.cells)):
         if seen.stale > 0:
-            cells[cell], roles[cell] = STALE_GLYPH, "alarm"
+            cells[cell] = STALE_GLYPH
+            roles[cell] = "alarm"
             stale.append(cell)
         elif seen.fresh > 0:
-            cells[cell], roles[cell] = FRESH_GLYPH, "good"
+            cells[cell] = FRESH_GLYPH
+            roles[cell] = "good"
         elif seen.refused > 0:
-            cells[cell], roles[cell] = REFUSED_GLYPH, "warn"
+            cells[cell] = REFUSED_GLYPH
+            roles[cell] = "warn"
     for first, after in adjacent_ranges(stale):
         oldest = reads.stalest_read(grid.start + first * grid.cell_s, grid.start + after * grid.cell_s)
         if oldest is None or oldest.age_s is None:

@@ -47,7 +47,8 @@ def tick_rows(scale: RowScale, margin: int, width: int) -> list[Cells]:
 def axis_row(ticks: Sequence[tuple[int, str]], width: int) -> Cells:
     """Return a horizontal axis with each (column, label) that has room. The last label matters most. Of only
     two, the first stands left of its tick if it would touch the second."""
-    row, free = [BLANK] * width, width
+    row = [BLANK] * width
+    free = width
     for column, label in reversed(ticks):
         fits_right = column + len(label) < (free if len(ticks) == 2 else width)
         start = column if fits_right else column - len(label)

@@ -113,13 +113,16 @@ class _Marks:
     def __init__(
         self, view: PlotView, margin: int, graph_rows: range, gaps_by_row: Mapping[int, ColumnGaps], cursor: int | None
     ) -> None:
-        grid, history = view.grid, view.history
+        grid = view.grid
+        history = view.history
 
         def columns(start: float, end: float) -> range:
             cells = grid.cells_of(start, end)
             return range(margin + cells.start, margin + cells.stop)
 
-        self._margin, self._graph_rows, self._gaps_by_row = margin, graph_rows, gaps_by_row
+        self._margin = margin
+        self._graph_rows = graph_rows
+        self._gaps_by_row = gaps_by_row
         self._downtimes = [columns(*period) for period in downtimes(grid, history, view.axis.now)]
         stalls = history.timeline.waits.stalls_between(grid.start, min(grid.end, view.axis.now))
         self._stalls = [(stall, columns(stall.start, min(stall.end, view.axis.now))) for stall in stalls]
@@ -149,7 +152,8 @@ class _Marks:
 
 def _share_rows(weights: Sequence[float], rows: int) -> list[int]:
     """Divide the rows between graphs by their weights; each gets at least `MIN_GRAPH_ROWS`."""
-    spare, sums = rows - MIN_GRAPH_ROWS * len(weights), [0.0, *accumulate(weights)]
+    spare = rows - MIN_GRAPH_ROWS * len(weights)
+    sums = [0.0, *accumulate(weights)]
     ends = [round(spare * weight / (sums[-1] or 1)) for weight in sums]
     return [MIN_GRAPH_ROWS + end - start for start, end in pairwise(ends)]
 

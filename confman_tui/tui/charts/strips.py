@@ -84,7 +84,8 @@ class StripCache:
         """Store new rows; return the regions that changed, or None if everything did."""
         same = list(styles[: len(self._styles)]) == list(self._styles)
         if not same or len(rows) != len(self._rows):
-            self._rows, self._styles = list(rows), styles
+            self._rows = list(rows)
+            self._styles = styles
             self._strips = [to_strip(row, styles, width) for row in rows]
             return None
         self._styles = styles

@@ -28,7 +28,8 @@ _MAX_NOTICES = 3
 class ExperimentAdvanced(Message):
     def __init__(self, shown: ShownExperiment, progress: ExperimentProgress) -> None:
         super().__init__()
-        self.shown, self.progress = shown, progress
+        self.shown = shown
+        self.progress = progress
 
 
 class LiveExperiment(ExperimentDialog):
@@ -72,7 +73,8 @@ class ExperimentApp(RunnerApp[ExperimentResult]):
         self.post_from_runner(ExperimentAdvanced(self._latest, progress))
 
     def on_experiment_advanced(self, message: ExperimentAdvanced) -> None:
-        view, progress = self.view, message.progress
+        view = self.view
+        progress = message.progress
         view.shown = message.shown
         if progress.notice:
             view.notices = [*view.notices, progress.notice][-_MAX_NOTICES:]

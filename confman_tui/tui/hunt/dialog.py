@@ -9,7 +9,7 @@ from confman_tui.presentation.building.hunt_page import hunt_page
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.result_dialog import ResultDialog, caveats_block, head_block
+from confman_tui.tui.screens.result_dialog import ResultDialog, closing_blocks, head_block
 
 
 class HuntDialog(ResultDialog):
@@ -26,4 +26,4 @@ class HuntDialog(ResultDialog):
     def update_content(self) -> None:
         page = self._page
         self.write("verdict", head_block(page))
-        self.write("rest", page.events, *page.sections, caveats_block(page))
+        self.write("rest", page.events, *page.sections, *closing_blocks(page))

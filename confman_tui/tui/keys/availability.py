@@ -100,7 +100,8 @@ def _why_view_unavailable(action: str, context: KeyContext) -> str | None:
         case "rounds" if not state.drill_rounds and state.drill_ended is None:
             return "No drill has been run yet."
         case "series" if state.series is None:
-            settings, capacity = shown_key("overrides", state.keymap), shown_key("capacity", state.keymap)
+            settings = shown_key("overrides", state.keymap)
+            capacity = shown_key("capacity", state.keymap)
             return f"No series has been run yet; {settings} sets several users or rates, {capacity} finds the capacity."
         case "graphs" if not context.has_hidden_graph:
             return "All graphs are shown." if context.graphs_shown else "The screen is too small for graphs."
@@ -149,7 +150,8 @@ def _why_load_action_unavailable(action: str, state: UiState) -> str | None:
     if state.phase is Phase.FINDING and _all_connections_refused(state):
         return f"No node is running; {shown_key('demo', state.keymap)} starts the demo cluster."
     if state.phase is Phase.OFFLINE:
-        again, demo = shown_key("retry", state.keymap), shown_key("demo", state.keymap)
+        again = shown_key("retry", state.keymap)
+        demo = shown_key("demo", state.keymap)
         return (
             f"There is no cluster; {again} tries again{'' if state.launches else f', {demo} starts the demo cluster'}."
         )

@@ -46,7 +46,8 @@ def describe_load(scenario: Scenario) -> str:
 
 def describe_mix(scenario: Scenario) -> str:
     """Describe the requests that a scenario sends, such as ``reads`` or ``20 % writes``."""
-    workload, share = scenario.workload, scenario.write_share
+    workload = scenario.workload
+    share = scenario.write_share
     what = {0.0: "reads", 1.0: "writes"}.get(share, f"{share * 100:.0f} % writes")
     if scenario.name == workload.name:
         return "locustfile" if workload.locustfile else what

@@ -107,11 +107,13 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
 
     def seek(self, at: float) -> None:
         keyframe = self.keyframes.after_events(self.replay_session.seek(at))
-        self.state, self.history = keyframe.state, keyframe.history
+        self.state = keyframe.state
+        self.history = keyframe.history
         self.window.unfreeze()
         zoomed = self.window.zoomed
         self.window.go_live()
-        self.window.current_run, self.window.zoomed = keyframe.window.current_run, zoomed
+        self.window.current_run = keyframe.window.current_run
+        self.window.zoomed = zoomed
         if keyframe.window.fitted_run is not None:
             self.window.fit(*keyframe.window.fitted_run)
         self.window_fitter.last_fitted_result = keyframe.window_fitter.last_fitted_result
@@ -125,7 +127,8 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         return False
 
     def current_frame(self) -> Frame:
-        clock, generator = self.clock, self.state.generator_sample
+        clock = self.clock
+        generator = self.state.generator_sample
         if generator is not None:
             self._recorded_lag.seconds = generator.screen_lag_s or 0.0
         mark = ReplayPosition(clock.elapsed_s, self.recording.duration_s, clock.speed, clock.paused, clock.ended)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import ClassVar
+from typing import ClassVar, cast
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
@@ -26,7 +26,7 @@ from confman_tui.tui.saved_runs.listing import COLUMNS, RunRow, SortOrder, detai
 from confman_tui.tui.saved_runs.prompts import LabelDialog, delete_confirmation
 from confman_tui.tui.saved_runs.run_dialogs import SavedRunActions, dialog_for
 from confman_tui.tui.saved_runs.run_table import RunTable
-from confman_tui.tui.screens.dialog import Dialog
+from confman_tui.tui.screens.dialog import Dialog, DialogHost
 from confman_tui.tui.screens.findings import CheckDialog
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.text import clean
@@ -82,7 +82,8 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
     async def _reload(self) -> None:
         found_now = await in_daemon_thread(lambda: reading.list_runs(self._store), "saved runs")
-        self._rows, self._has_loaded = found_now.rows, True
+        self._rows = found_now.rows
+        self._has_loaded = True
         known = {row.id for row in self._rows}
         self._marked = [id_ for id_ in self._marked if id_ in known]
         self._update_table(load_to_cursor=True)
@@ -299,8 +300,11 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         if not self._may_read_runs_or_warn():
             return
 
+        verbose = cast(DialogHost, self.app).is_verbose
+
         async def work() -> None:
-            path = await in_daemon_thread(lambda: reading.save_report(self._store, runs, comparison), "report")
+            save = partial(reading.save_report, self._store, runs, comparison, verbose=verbose)
+            path = await in_daemon_thread(save, "report")
             self._app_callbacks.show_toast(f"Report written: {path}", "information")
 
         self._start_worker(work(), "report")

@@ -16,8 +16,8 @@ from confman_tui.presentation.commands.run_listing import METRIC_COLUMNS, metric
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import EXPERIMENT, HUNT, collapsed_steps, step_count_text, step_setting_text
 from confman_tui.results.verdict import State, label_of
+from confman_tui.settings.tiers import DEFAULT_TIER
 from confman_tui.tui import numbers
-from confman_tui.tui.start_options import USUAL_TIER
 from confman_tui.tui.text import clean, fit
 
 
@@ -253,7 +253,8 @@ def filter_rows(rows: Sequence[RunRow], text: str) -> list[RunRow]:
 
 def with_steps_folded(rows: Sequence[RunRow], expanded_ids: Collection[str]) -> list[RunRow]:
     """Collapse each series into one row, which is followed by its steps' rows if its ID is in ``expanded_ids``."""
-    by_id, folded = {row.id: row for row in rows}, collapsed_steps(row.manifest for row in rows if row.manifest)
+    by_id = {row.id: row for row in rows}
+    folded = collapsed_steps(row.manifest for row in rows if row.manifest)
     hidden = {step.id for steps in folded.values() for step in steps}
     shown = []
     for row in (row for row in rows if row.id not in hidden):
@@ -298,7 +299,7 @@ def _setup_texts(run: Manifest) -> list[str]:
         pieces.append(run.kind)
     if run.users:
         pieces.append(f"{run.users:,} user{plural_s(run.users)}")
-    if run.tier and run.tier != USUAL_TIER:
+    if run.tier and run.tier != DEFAULT_TIER:
         pieces.append(f"tier {run.tier}")
     if run.rate is not None:
         pieces.append(f"at {numbers.format_target_rate(run.rate)}")

@@ -66,7 +66,8 @@ def load_run(stored: StoredRun) -> OpenedRun:
 def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> ComparedRuns:
     """Compare two runs and their repeats (same label or ``--repeat``), even if their settings differ. Raises
     `UsageError` for a drill against a scenario, the same run twice or no results; `ResultsError` for damaged files."""
-    before, after = _with_repeats(store, old, new), _with_repeats(store, new, old)
+    before = _with_repeats(store, old, new)
+    after = _with_repeats(store, new, old)
     comparison = compare_runs(before, after, anyway=True)
     earlier, later = (tuple(load_run(run) for run in side) for side in (before, after))
     return ComparedRuns(comparison, earlier, later, (old, new))
@@ -74,29 +75,32 @@ def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> Compared
 
 def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredRun, ...]:
     """Return ``run`` and the runs of its label or ``--repeat`` group, unless ``other`` is in that group too."""
-    mine, theirs = run.manifest, other.manifest
+    mine = run.manifest
+    theirs = other.manifest
     if mine.label and mine.label != theirs.label:
         alike = (mine.kind, mine.scenario, mine.tier)
         same = [
-            one
-            for one in reversed(store.runs_with_label(mine.label))
-            if (one.manifest.kind, one.manifest.scenario, one.manifest.tier) == alike and one.manifest.complete
+            saved
+            for saved in reversed(store.runs_with_label(mine.label))
+            if (saved.manifest.kind, saved.manifest.scenario, saved.manifest.tier) == alike and saved.manifest.complete
         ]
     elif mine.group and mine.group != theirs.group:
         same = list(store.repeats(run))
     else:
         same = []
-    return tuple(same) if any(one.id == run.id for one in same) else (run,)
+    return tuple(same) if any(saved.id == run.id for saved in same) else (run,)
 
 
-def save_report(store: RunStore, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> Path:
+def save_report(
+    store: RunStore, runs: Sequence[StoredRun], comparison: RunComparison | None = None, *, verbose: bool = False
+) -> Path:
     """Write a report of the runs, or of their comparison, and return its path. May raise `ResultsError`."""
     # imported here, so that only reports wait for it
     from confman_tui.presentation.commands.report_files import HTML, render_comparison, save_report_text, write_report
 
     if comparison is not None:
         return save_report_text(render_comparison([comparison]), store, runs, HTML, None)
-    return write_report(store, runs, HTML)
+    return write_report(store, runs, HTML, verbose=verbose)
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,7 +139,8 @@ def _build_history(reader: EventsReader, stop: Stop) -> tuple[History, tuple[flo
         history.apply(event)
         match event:
             case SampleRecorded(sample=sample):
-                start, end = start or sample.start, sample.end
+                start = start or sample.start
+                end = sample.end
             case ScenarioEnded(result=result):
                 end = result.outcome.ended
     return history, None if start is None or end is None or end <= start else (start, end)

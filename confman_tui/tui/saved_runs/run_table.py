@@ -80,13 +80,17 @@ class RunTable(DataTable[Text]):
     ) -> None:
         """Show these rows, with the cursor on the run ``cursor_id``. If that run is beyond the first `CHUNK_ROWS` rows,
         the cursor moves there only with ``load_to_cursor``."""
-        self._all_rows, self._marked, self._order = rows, marked_ids, order
+        self._all_rows = rows
+        self._marked = marked_ids
+        self._order = order
         self._rebuild(cursor_id, load_to_cursor=load_to_cursor)
 
     def set_marked(self, marked_ids: Sequence[str]) -> None:
         """Show `MARKED_GLYPH` on exactly these runs, which the user has selected."""
-        before, self._marked = set(self._marked), marked_ids
-        changed, look = before ^ set(marked_ids), self._theme_styles
+        before = set(self._marked)
+        self._marked = marked_ids
+        changed = before ^ set(marked_ids)
+        look = self._theme_styles
         for row in self._all_rows[: self.row_count]:
             if row.id in changed:
                 self.update_cell(row.id, "mark", self._selection_and_verdict_cell(row, look))

@@ -150,7 +150,8 @@ class Dashboard(ScreenUnderDialogs[None]):
     def _graph_pages(self) -> tuple[tuple[TimePlot, ...], ...]:
         """The groups of graphs that the user cycles through; the throughput is in each if there is room for two. An
         empty group stands for the scenario table."""
-        count, plots = max(self.plan.graph_count if self.plan is not None else 0, 1), self._plots
+        count = max(self.plan.graph_count if self.plan is not None else 0, 1)
+        plots = self._plots
         count = min(count, len(plots) - len(self._active_stream_plots))  # a run adds pages, but no pane
         pinned = plots[:1] if count > 1 and not self._read_only else ()
         size = count - len(pinned)
@@ -160,7 +161,8 @@ class Dashboard(ScreenUnderDialogs[None]):
     @property
     def _current_page(self) -> tuple[TimePlot, ...]:
         """The graphs to show: the group that contains the last graph of the user's chosen group, else the first."""
-        pages, wanted = self._graph_pages, self._chosen_page
+        pages = self._graph_pages
+        wanted = self._chosen_page
         if wanted is None:
             return pages[0]
         return next((page for page in pages if (wanted[-1] in page if wanted else not page)), pages[0])

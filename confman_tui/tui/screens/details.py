@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
+from typing import cast
 
 from textual.app import ComposeResult
 from textual.containers import Container
@@ -20,11 +21,11 @@ from confman_tui.results.timeline.run_timeline import generator_bound_text
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card_lines
 from confman_tui.tui.node_names import name_of
-from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.dialog import Box, DialogHost
 from confman_tui.tui.screens.result_dialog import (
     Block,
     ResultDialog,
-    caveats_block,
+    closing_blocks,
     head_block,
     sections_in,
     text_block,
@@ -38,11 +39,10 @@ MAX_ELECTION_CARDS = 20
 class DetailsDialog(ResultDialog):
     """Shows a scenario's metrics: of the current run so far, or of the last finished run."""
 
-    def __init__(self, row: Row, names: Mapping[str, str], renderer: ChartRenderer, *, verbose: bool = False) -> None:
+    def __init__(self, row: Row, names: Mapping[str, str], renderer: ChartRenderer) -> None:
         super().__init__(renderer)
         self._row = row
         self._names = names
-        self._verbose = verbose
 
     def compose(self) -> ComposeResult:
         with Box(self._row.scenario.name, self.border_keys, wide=True, id="details-text"):
@@ -69,13 +69,14 @@ class DetailsDialog(ResultDialog):
 
     def show_page(self, page: ResultPage) -> None:
         """Show the head and the wide tables across the dialog, and the others in two columns."""
+        page = self.as_shown(page)
         wide = (section for section in sections_in(page, "wide") if section.brief)
-        self.write("verdict", head_block(self.with_capacity_key(page)), *wide)
+        self.write("verdict", head_block(page), *wide)
         columns = sections_in(page, "column")
         middle = (len(columns) + 1) // 2
         cards = [partial(card_lines, election, self._names) for election in page.elections[-MAX_ELECTION_CARDS:]]
         self.write("metrics", *columns[:middle])
-        self.write("rest", page.events, *cards, *columns[middle:], *self.last_blocks(), caveats_block(page))
+        self.write("rest", page.events, *cards, *columns[middle:], *self.last_blocks(), *closing_blocks(page))
         self.draw(page.graphs[-1:])
 
     def last_blocks(self) -> list[Block]:
@@ -91,7 +92,7 @@ class DetailsDialog(ResultDialog):
         if row.last_sample is not None:
             used.add(row.last_sample, row.generator_sample)
         generator = tables.resource_usage_table(used.summary(), name, "Generator, last second")
-        has_diagnostics = self._verbose or bound is not None
+        has_diagnostics = cast(DialogHost, self.app).is_verbose or bound is not None
         has_operations = row.scenario.workload.keys or row.scenario.workload.name
         self.write(
             "metrics",

@@ -19,6 +19,10 @@ Result = TypeVar("Result")
 class DialogHost(Protocol):
     """What dialogs need from the app."""
 
+    @property
+    def is_verbose(self) -> bool:
+        """Whether this program's own diagnostics are shown."""
+
     def shown_key(self, action: str) -> str:
         """Return an action's key as it is displayed."""
 

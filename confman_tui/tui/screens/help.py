@@ -211,7 +211,8 @@ class _DefinitionList:
         self.lines.append(Content.assemble((text, f"bold {self._look.accent}")))
 
     def add_entry(self, left: str, right: str, style: str, right_style: str = "") -> None:
-        indent, right_style = self._indent, right_style or self._look.text
+        indent = self._indent
+        right_style = right_style or self._look.text
         if cell_len(left) + 3 > indent:
             self.lines.append(Content.assemble("  ", (left, style)))
             left = ""

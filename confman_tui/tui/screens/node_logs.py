@@ -89,7 +89,9 @@ class NodeLogsDialog(Dialog[None]):
         self, state: Callable[[], UiState], moment: Callable[[], float | None], move: Callable[[int], None]
     ) -> None:
         super().__init__()
-        self._state, self._moment, self._move = state, moment, move
+        self._state = state
+        self._moment = moment
+        self._move = move
         self._pane = _LogLines()
         self._filter = 1
         self._listed: tuple[int, int] | None = None
@@ -108,11 +110,14 @@ class NodeLogsDialog(Dialog[None]):
 
     def follow(self) -> None:
         """Take in new lines, and choose the line at the dashboard's moment if that has moved."""
-        state, pane, moment = self._state(), self._pane, self._moment()
+        state = self._state()
+        pane = self._pane
+        moment = self._moment()
         relisted = self._listed != (state.node_log.added, self._filter)
         if relisted:
             self._listed = (state.node_log.added, self._filter)
-            pane.lines, pane.names = state.node_log.lines(_FILTERS[self._filter][1]), state.names
+            pane.lines = state.node_log.lines(_FILTERS[self._filter][1])
+            pane.names = state.names
         if moment != self._followed_moment or (moment is not None and self._chosen_line is None):
             self._followed_moment = moment
             self._choose(None if moment is None else self._index_at(moment))
@@ -135,7 +140,8 @@ class NodeLogsDialog(Dialog[None]):
         self._chosen_line = None if self._pane.chosen is None else lines[self._pane.chosen]
 
     def _draw(self) -> None:
-        moment, dropped = self._followed_moment, self._state().node_log.dropped
+        moment = self._followed_moment
+        dropped = self._state().node_log.dropped
         where = "" if moment is None else f"at {numbers.time_of_day(moment, 2)}"
         lacking = f"{dropped:,} less important lines dropped" if dropped else ""
         title = " · ".join(filter(None, ("node logs", where, _FILTERS[self._filter][0], lacking)))
@@ -148,7 +154,8 @@ class NodeLogsDialog(Dialog[None]):
         self.follow()
 
     def action_scroll(self, lines: int) -> None:
-        count, chosen = len(self._pane.lines), self._pane.chosen
+        count = len(self._pane.lines)
+        chosen = self._pane.chosen
         index = max(0, (count if chosen is None else chosen) + lines)
         self._choose(index if self._followed_moment is None else min(index, max(0, count - 1)))
         self._draw()
@@ -158,6 +165,7 @@ class NodeLogsDialog(Dialog[None]):
         self.follow()
 
     def action_copy_text(self) -> None:
-        lines, names = self._pane.visible_lines, self._pane.names
+        lines = self._pane.visible_lines
+        names = self._pane.names
         text = "\n".join(f"{name_of(line.node, names)} {line.text}" for line in lines)
         cast(DialogHost, self.app).copy(text, "1 line" if len(lines) == 1 else f"{len(lines)} lines")

@@ -72,10 +72,13 @@ class ResultDialog(Dialog[None]):
             place.styles.min_width = widest if widest > width else None
         place.update(Content("\n\n").join(Content("\n").join(lines) for lines in parts if lines))
 
-    def with_capacity_key(self, page: ResultPage) -> ResultPage:
-        """Return the page with the key of the capacity search in place of its command, if this app has the key."""
-        key = cast(DialogHost, self.app).shown_key("capacity")
-        return replace(page, head=replace(page.head, limit_finder=f"{key} on the dashboard")) if key else page
+    def as_shown(self, page: ResultPage) -> ResultPage:
+        """Return the page with diagnostics only for ``--verbose``, and with the capacity search's key in place of its
+        command, if this app has the key."""
+        host = cast(DialogHost, self.app)
+        if key := host.shown_key("capacity"):
+            page = replace(page, head=replace(page.head, limit_finder=f"{key} on the dashboard"))
+        return page if host.is_verbose else page.without_diagnostics()
 
     def draw(self, graphs: Sequence[Graph | None]) -> None:
         """Show the graphs in the ``graphs`` container, skipping None."""
@@ -96,9 +99,9 @@ def head_block(page: ResultPage) -> Block:
     """Return what every result starts with: the verdict, the tiles, and the warnings and notes with their evidence."""
 
     def lines(width: int, look: ThemeStyles) -> list[Content]:
-        problems = [line for one in page.file_problems for line in text.paragraph(one, width, "warn", "▲ ")]
+        problems = [line for problem in page.file_problems for line in text.paragraph(problem, width, "warn", "▲ ")]
         intro = [line for sentence in page.intro for line in text.paragraph(sentence, width, hang="  ")]
-        remarks = remarks_block(page.remarks)(width, look)
+        remarks = remarks_block((*page.warnings, *page.notes))(width, look)
         return [
             *_contents([*problems, *text.head_lines(page.head, width), *intro], look),
             *([Content(), *remarks] if remarks else ()),
@@ -118,6 +121,11 @@ def sections_in(page: ResultPage, place: str) -> list[Section]:
 
 def caveats_block(page: ResultPage) -> Table:
     return Table("", (), (), (*page.caveats, " · ".join(page.footer)))
+
+
+def closing_blocks(page: ResultPage) -> list[Block]:
+    """Return what every result ends with: the checks that passed, and how to read the numbers."""
+    return [remarks_block(page.passed_checks), caveats_block(page)]
 
 
 def table_lines(table: Table | Section, width: int, look: ThemeStyles) -> list[Content]:

@@ -20,7 +20,7 @@ from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_card import bars_on_common_scale
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.result_dialog import ResultDialog, caveats_block, head_block, sections_in
+from confman_tui.tui.screens.result_dialog import ResultDialog, closing_blocks, head_block, sections_in
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part, fit_line
 from confman_tui.tui.widgets.so_far import drill_progress_parts
@@ -66,8 +66,8 @@ class RoundsDialog(ResultDialog):
         else:
             load = state.drill_ended.load
             named_load = load and replace(load, node_names=load.node_names or state.names)
-            page = drill_page(replace(state.drill_ended, load=named_load))
-            self.write("verdict", head_block(self.with_capacity_key(page)))
+            page = self.as_shown(drill_page(replace(state.drill_ended, load=named_load)))
+            self.write("verdict", head_block(page))
             self.write("rounds", *sections_in(page, "wide"), bars)
-            self.write("rest", *sections_in(page, "column"), caveats_block(page))
+            self.write("rest", *sections_in(page, "column"), *closing_blocks(page))
         self.draw(round_graphs(done[-MAX_ROUND_GRAPHS:]))

@@ -16,7 +16,7 @@ from confman_tui.session.events import Phase
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.result_dialog import ResultDialog, caveats_block, head_block, text_block
+from confman_tui.tui.screens.result_dialog import ResultDialog, closing_blocks, head_block, text_block
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean
 
@@ -48,10 +48,12 @@ class SeriesDialog(ResultDialog):
             await self.app.run_action("stop")
 
     def _capacity_trial_status(self) -> str:
-        state, series = self._state, self._state.series
+        state = self._state
+        series = self._state.series
         if series is None or (found := series.capacity) is None or found.next_rate is None:
             return ""
-        row, doing = state.row(series.scenarios[0]), str(state.phase)
+        row = state.row(series.scenarios[0])
+        doing = str(state.phase)
         if state.phase is Phase.RUNNING and row is not None and row.last_sample is not None:
             doing = "warming up" if row.last_sample.warmup else f"p99 now {milliseconds(row.last_sample.p99_us)} ms"
         trial = f"trial {len(found.trials) + 1}: {found.next_rate:,} {found.unit}"
@@ -62,7 +64,9 @@ class SeriesDialog(ResultDialog):
         if series is None:
             return
         self.query_one(Box).border_title = Content(clean(series.title))
-        page, done, wanted = series_page(series), len(series.points), len(series.wanted)
+        page = self.as_shown(series_page(series))
+        done = len(series.points)
+        wanted = len(series.wanted)
         if (found := series.capacity) is not None and self._state.searching_capacity:
             so_far = f"{found.rps:,} {found.unit} sustained so far" if found.rps else "looking for the highest rate"
             self.write(
@@ -76,4 +80,4 @@ class SeriesDialog(ResultDialog):
         else:
             self.write("verdict", head_block(page))
         self.draw(page.graphs)
-        self.write("rest", *page.sections, caveats_block(page))
+        self.write("rest", *page.sections, *closing_blocks(page))

@@ -284,12 +284,15 @@ def _change_phase(state: UiState, event: PhaseChanged) -> None:
     if event.phase in (Phase.GATHERING, Phase.SEEDING, Phase.IDLE, Phase.RUNNING, Phase.DRILL):
         state.cluster_found = True
     if event.phase is Phase.DRILL and state.drill_ended is not None:
-        state.drill_rounds, state.drill_ended = (), None
+        state.drill_rounds = ()
+        state.drill_ended = None
     if event.phase in (Phase.IDLE, Phase.OFFLINE, Phase.CLOSED):
         _unmark_queued_rows(state, state.queued_scenarios)
-        state.queued_scenarios, state.batch = [], replace(state.batch, finished=True)
+        state.queued_scenarios = []
+        state.batch = replace(state.batch, finished=True)
         state.running_scenario = state.rate = None
-        waiting, state.deferred_run = state.deferred_run, None
+        waiting = state.deferred_run
+        state.deferred_run = None
         if waiting is not None and event.phase is Phase.IDLE:
             queue_scenarios(state, waiting.names)  # their turn has come
 

@@ -48,7 +48,8 @@ MAX_SCRAPE_AGE_S = 15.0
 def sparkline(values: Sequence[float | None], width: int) -> str:
     """Return the last ``width`` values (seconds) as blocks, ``·`` for None, on a log scale so that a spike does not
     flatten the rest. The scale ends at the largest value, but not below 10 ms, so that noise stays flat."""
-    shown, floor = list(values)[-width:] if width > 0 else [], 0.5e-3
+    shown = list(values)[-width:] if width > 0 else []
+    floor = 0.5e-3
     top = max([floor * 20, *filter(None, shown)])
     scale = (len(_SPARKLINE_GLYPHS) - 1) / math.log(top / floor)
     blocks = []
@@ -130,7 +131,8 @@ class NodeCard(Lines):
             return self._full_card_lines(frame, view, width, height, look)
         color = f"bold {look.state(view.state)}"
         if self.card_style is CardStyle.CHIP:
-            glyph, word = STATE_GLYPHS[view.state], _state_text(view, frame)
+            glyph = STATE_GLYPHS[view.state]
+            word = _state_text(view, frame)
             if (crash := frame.state.crashed_nodes.get(self.node)) is not None and crash.word:
                 word = clean(crash.word, 40)
             name = name_of(self.node, frame.state.names)
@@ -144,7 +146,8 @@ class NodeCard(Lines):
         self, frame: Frame, view: NodeView, width: int, height: int, look: ThemeStyles
     ) -> Sequence[Content]:
         first = fit_line(width, _status_parts(frame, view, look), gap=" · ")
-        latency, cpu = _ping_text(view), _cpu_text(frame, self.node)
+        latency = _ping_text(view)
+        cpu = _cpu_text(frame, self.node)
         if cpu and width - len(latency) - len(cpu) - 5 >= MIN_SPARKLINE_WIDTH:
             latency = f"{latency} · {cpu}"
         spark = sparkline(frame.history.last_minute_polls(self.node), max(0, width - len(latency) - 2))
@@ -339,7 +342,8 @@ def _mean_and_peak_part(name: str, durations: Durations, rank: int, look: ThemeS
     if durations.mean_ms is None:
         return Part("")
     label, sign = ("max ", "≤") if durations.p99_ms is None else ("", "p99")
-    mean, slowest = f"{name} {_format_ms(durations.mean_ms)} ms", f"{sign} {_format_ms(durations.peak_ms)}"
+    mean = f"{name} {_format_ms(durations.mean_ms)} ms"
+    slowest = f"{sign} {_format_ms(durations.peak_ms)}"
     slow = durations.slowest_over_ms >= SLOW_MS
     short = f"{name} {slowest} ms" if slow else mean
     return Part(f"{mean}, {label}{slowest}", look.warn if slow else look.text, rank, short, 5)

@@ -13,13 +13,13 @@ from confman_tui.results.formatting import name_list
 from confman_tui.session.events import ConfigurationChanged, Phase
 from confman_tui.settings.options.demo import timeout_range_text, timing_text
 from confman_tui.settings.options.run_parameters import NextRuns
+from confman_tui.settings.tiers import DEFAULT_TIER
 from confman_tui.settings.values import KB
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.node_names import name_of
-from confman_tui.tui.start_options import USUAL_TIER
 from confman_tui.tui.state.frame import Frame, ReplayPosition
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.ui_state import UiState
@@ -99,7 +99,8 @@ def _load_is_refused(state: UiState) -> bool:
 
 
 def leader_badge(summary: WatchSummary, frame: Frame, look: ThemeStyles) -> Part:
-    view, state = summary.view, frame.state
+    view = summary.view
+    state = frame.state
     if view is None:
         return Part(" ○ polling the nodes ", look.badge(look.dim), 0)
     if view.majority_refuses:
@@ -177,7 +178,8 @@ def no_leader_reason(view: ClusterView, state: UiState) -> str:
 
 def _phase_progress_parts(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     """Return a progress bar with its counts or, if the total is unknown, the time that the phase has taken."""
-    state, parts = frame.state, []
+    state = frame.state
+    parts = []
     progress = state.progress
     if progress is not None and progress.total > 0:
         unit = _PROGRESS_UNITS.get(progress.activity, "")
@@ -389,7 +391,7 @@ def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
         parts.append(Part(timing, look.dim, 7, timeout and f"timeout {timeout} ms", 9))
     if state.watch_summary is not None:
         return parts
-    if state.verbose or config.tier != USUAL_TIER or config.payload_bytes != KB:
+    if state.verbose or config.tier != DEFAULT_TIER or config.payload_bytes != KB:
         parts.append(_data_part(config, look))
     if changed := _chosen_parameter_texts(config):
         parts.append(Part(f"next runs: {', '.join(changed)}", look.warn, 4))

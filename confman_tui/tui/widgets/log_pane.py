@@ -116,7 +116,8 @@ class EventLogPane(Lines, can_focus=True):
         self.redraw()
 
     def _select_entry(self, index: int) -> None:
-        self.cursor, self._selected_rows_hidden_above = index, 0
+        self.cursor = index
+        self._selected_rows_hidden_above = 0
         self._clamp_cursor()
         self.redraw()
 
@@ -253,7 +254,8 @@ def entry_lines(
     indent = len(clock) + 3
     texts = wrap(entry.text, width - indent, _UNLIMITED_ROWS if pane_height else max_rows) or [""]
     if pane_height and len(texts) > pane_height:
-        indent, texts = 2, [texts[0], *wrap(entry.text[len(texts[0]) :].strip(), width - 2, _UNLIMITED_ROWS)]
+        indent = 2
+        texts = [texts[0], *wrap(entry.text[len(texts[0]) :].strip(), width - 2, _UNLIMITED_ROWS)]
     color = look.level(entry.level)
     rows = [Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {color}"), (texts[0], color))]
     rows.extend(Content.assemble(" " * indent, (text, color)) for text in texts[1:])

@@ -223,7 +223,8 @@ class ScenarioTable(FrameLines, can_focus=True):
         )
 
     def _visible_lines(self, lines: list[Content], height: int) -> list[Content]:
-        rows, room = len(lines) - 1, max(height - 1, 1)
+        rows = len(lines) - 1
+        room = max(height - 1, 1)
         self._first_visible = max(0, self.cursor - room + 1, min(self._first_visible, self.cursor, rows - room))
         title = "scenarios · latency in ms"
         title += f" · {self._first_visible + 1}–{self._first_visible + room} of {rows} ↑ ↓" if rows > room else ""

@@ -71,7 +71,8 @@ class ChartWidget(DirectCellsWidget):
 
     def _recolour_borders(self) -> None:
         if self._titles is not None:
-            titles, self._titles = self._titles, None
+            titles = self._titles
+            self._titles = None
             self.set_border_titles(*titles)
 
     @property
@@ -103,9 +104,11 @@ class ChartWidget(DirectCellsWidget):
             self._paint(shown, None)
 
     def _on_series_drawn(self, shown: _Shown, series: Rows) -> None:
-        self._series, self._waits_since = (shown.picture.spec, series), time.monotonic()
+        self._series = (shown.picture.spec, series)
+        self._waits_since = time.monotonic()
         if self._latest is not None and self._latest.picture.spec == shown.picture.spec:
-            shown, self._requested = self._latest, None
+            shown = self._latest
+            self._requested = None
         if shown.size == self.size and self.is_attached:
             self._paint(shown, series)
 
@@ -176,7 +179,8 @@ class ChartWidget(DirectCellsWidget):
         titles = (tuple(title), tuple(subtitle))
         if titles == self._titles:
             return
-        before, self._titles = self._titles, titles
+        before = self._titles
+        self._titles = titles
         self._suppress_refresh = True
         try:
             self.border_title = self._border_content(title)

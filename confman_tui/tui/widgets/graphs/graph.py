@@ -60,7 +60,8 @@ class LiveHistogram(ResultGraph):
 
     def show_latest_run(self, state: UiState) -> None:
         """Show the current or last run; redraw only after a new one-second sample or the end of a run."""
-        row, ended = state.running_row, state.last_ended_row
+        row = state.running_row
+        ended = state.last_ended_row
         last = ended.result if ended else None
         stamp = (row and row.last_sample and row.last_sample.end, last and last.outcome.ended)
         if not self.is_drawable or stamp == self._last_drawn_inputs:
