@@ -1,10 +1,12 @@
 """Whatever is found, and wherever in the tree of results, every view of a command says what its exit code says."""
 
 import json
+import os
 import re
 from dataclasses import replace
 from itertools import count
 from pathlib import Path
+from unittest.mock import patch
 from xml.etree import ElementTree
 
 import pytest
@@ -125,7 +127,8 @@ def written_reports():
 
 
 def runs_output(*words, **flags):
-    return run_runs(resolve("runs", {"output-dir": str(RESULTS), **flags}, {}, arguments=words).settings)[0]
+    with patch.dict(os.environ, COLUMNS="500"):  # a narrow list leaves the reasons out
+        return run_runs(resolve("runs", {"output-dir": str(RESULTS), **flags}, {}, arguments=words).settings)[0]
 
 
 async def run_and_compare_views(parent):

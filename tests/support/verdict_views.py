@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 from pathlib import Path
+from unittest.mock import patch
 from xml.etree import ElementTree
 
 from confman_tui.presentation.commands.report_files import HTML, JUNIT, MARKDOWN, report_text
@@ -23,7 +25,8 @@ def said_by_all(output_dir: Path, run: str = LATEST) -> tuple[str, int]:
     document = held.document(kind)
     reason = next(iter(document["reasons"]), None)
     whole = document["state"] if reason is None else f"{document['state']}: {reason['word']}"
-    listed = run_runs(resolve("runs", {"output-dir": str(output_dir)}, {}, arguments=("list",)).settings)[0]
+    with patch.dict(os.environ, COLUMNS="500"):  # a narrow list leaves the reasons out
+        listed = run_runs(resolve("runs", {"output-dir": str(output_dir)}, {}, arguments=("list",)).settings)[0]
     [row] = [entry for entry in re.split(r"\n(?! )", listed) if entry.split()[0] == held.id]
     as_json = run_runs(
         resolve("runs", {"output-dir": str(output_dir), "json": True}, {}, arguments=("list",)).settings

@@ -39,7 +39,7 @@ _ANOMALY_TEXTS = {
 }
 
 
-class Explanation(NamedTuple):
+class ViolationCause(NamedTuple):
     anomaly: Anomaly
     witness: Operation | None = None
     """The operation that contradicts the value."""
@@ -50,7 +50,7 @@ def anomaly_text(anomaly: Anomaly, *, is_cas: bool = False) -> str:
     return f"{'a compare-and-swap matched' if is_cas else 'a read returned'} {_ANOMALY_TEXTS[anomaly]}"
 
 
-def explain_violation(culprit: Operation, operations: Sequence[Operation]) -> Explanation:
+def explain_violation(culprit: Operation, operations: Sequence[Operation]) -> ViolationCause:
     """Find out what is wrong with the value seen by ``culprit``, the first operation that no order explains."""
     others = _others_on_same_key(culprit, operations)
     seen = _seen_value(culprit)
@@ -59,26 +59,26 @@ def explain_violation(culprit: Operation, operations: Sequence[Operation]) -> Ex
     if sources or seen == NO_VALUE:
         return _explain_replaced_value(culprit, sources, others)
     if failed := [write for write in writes if write.start <= culprit.end]:
-        return Explanation(Anomaly.WRITE_FAILED, failed[-1])
-    return Explanation(Anomaly.NOT_YET_WRITTEN, writes[0]) if writes else Explanation(Anomaly.NEVER_WRITTEN)
+        return ViolationCause(Anomaly.WRITE_FAILED, failed[-1])
+    return ViolationCause(Anomaly.NOT_YET_WRITTEN, writes[0]) if writes else ViolationCause(Anomaly.NEVER_WRITTEN)
 
 
 def _explain_replaced_value(
     culprit: Operation, sources: Sequence[Operation], others: Sequence[Operation]
-) -> Explanation:
+) -> ViolationCause:
     """Look for an operation that shows another value after the last of ``sources``, and before ``culprit``."""
     seen = _seen_value(culprit)
     written_by = _applied_by(sources, others)
     earlier = [other for other in others if other.ok and other.end < culprit.start and other.value != seen]
     for write in reversed(earlier):
         if write.kind is not Kind.REGISTER_READ and write.start > written_by:
-            return Explanation(Anomaly.OVERWRITTEN, write)
+            return ViolationCause(Anomaly.OVERWRITTEN, write)
     first_sent = {write.value: write.start for write in reversed(others) if write.kind is not Kind.REGISTER_READ}
     first_sent[NO_VALUE] = -inf
     for read in reversed(earlier):
         if read.kind is Kind.REGISTER_READ and max(read.start, first_sent.get(read.value, -inf)) > written_by:
-            return Explanation(Anomaly.OLDER_THAN_READ_BEFORE, read)
-    return Explanation(Anomaly.NO_ORDER)
+            return ViolationCause(Anomaly.OLDER_THAN_READ_BEFORE, read)
+    return ViolationCause(Anomaly.NO_ORDER)
 
 
 def _applied_by(sources: Sequence[Operation], others: Sequence[Operation]) -> float:

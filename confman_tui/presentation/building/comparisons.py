@@ -130,11 +130,11 @@ def _runs_table(comparisons: Sequence[RunComparison]) -> Table:
     sides = [pair for comparison in comparisons for pair in (("old", comparison.old), ("new", comparison.new))]
     runs = {run.id: (word, run.metrics) for word, side in sides for run in side.manifests}
     rows = [
-        (id, word, label_of(manifest.state), ", ".join(map(label_of, manifest.reasons)))
-        for id, (word, manifest) in runs.items()
+        (id, word, label_of(metrics.state), ", ".join(map(label_of, metrics.reasons)))
+        for id, (word, metrics) in runs.items()
     ]
     by_state = {state.value: tone for state, tone in TONE_BY_STATE.items() if tone != "good"}
-    tones = [by_state.get(manifest.state, "plain") for _, manifest in runs.values()]
+    tones = [by_state.get(metrics.state, "plain") for _, metrics in runs.values()]
     return Table(
         "Runs", ("run", "side", "verdict", "cause"), rows, (), 4, tones, ("side",), long_columns=("cause", "verdict")
     )

@@ -262,15 +262,15 @@ def _estimate_prior(metrics: Sequence[_CentredMetric], contrasts: Sequence[_Cont
 
 
 def _log_minus_digamma(x: float) -> float:
-    """Approximate log(x) - ψ(x) by the first two terms of its series."""
+    """Approximate log(x) - digamma(x) by the first two terms of its series."""
     return 0.5 / x + 1 / (12 * x * x)
 
 
 def _trigamma(x: float) -> float:
-    """Approximate ψ′(x) by the first three terms of its series."""
+    """Approximate trigamma(x) by the first three terms of its series."""
     return 1 / x + 0.5 / x**2 + 1 / (6 * x**3)
 
 
 def _inverse_trigamma(y: float) -> float:
-    """Solve ψ′(x) = y for x, with the first two terms of the series."""
+    """Solve trigamma(x) = y for x, with the first two terms of the series."""
     return (1 + math.sqrt(1 + 2 * y)) / (2 * y)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from operator import itemgetter
 
-from rich.cells import cell_len
+from confman_tui.core.text.cell_width import cell_width
 
 Cell = tuple[str, str]
 """A glyph and its colour role. The role ``a on b`` has the colour of ``b`` as its background."""
@@ -19,9 +19,9 @@ RULE: Cell = ("─", "rule")
 
 def text_cells(text: str, role: str) -> Cells:
     """Return a cell for each column of the terminal: a wide character is followed by a cell without a glyph."""
-    if cell_len(text) == len(text):
+    if cell_width(text) == len(text):
         return [(character, role) for character in text]
-    return [(glyph, role) for character in text for glyph in (character, "")[: cell_len(character)]]
+    return [(glyph, role) for character in text for glyph in (character, "")[: cell_width(character)]]
 
 
 def write_text(row: Cells, start: int, text: str, role: str) -> None:
@@ -40,12 +40,12 @@ def write_label(row: Cells, columns: range, texts: Sequence[str], role: str) -> 
 
 def with_whole_wide_glyphs(row: Cells) -> Cells:
     """Return the row with a blank for each half of a wide character whose other half was drawn over."""
-    if cell_len("".join(map(itemgetter(0), row))) == len(row) and all(map(itemgetter(0), row)):
+    if cell_width("".join(map(itemgetter(0), row))) == len(row) and all(map(itemgetter(0), row)):
         return row
     mended = row.copy()
     for column, (glyph, role) in enumerate(row):
-        lost_left = not glyph and (column == 0 or cell_len(row[column - 1][0]) < 2)
-        lost_right = cell_len(glyph) == 2 and (column + 1 == len(row) or bool(row[column + 1][0]))
+        lost_left = not glyph and (column == 0 or cell_width(row[column - 1][0]) < 2)
+        lost_right = cell_width(glyph) == 2 and (column + 1 == len(row) or bool(row[column + 1][0]))
         if lost_left or lost_right:
             mended[column] = (" ", role)
     return mended
