@@ -30,8 +30,8 @@ FENCED = re.compile(r"^ *```\w*\n(.*?)^ *```$", flags=re.DOTALL | re.MULTILINE)
 def shell_lines():
     """The command lines of this program in the blocks that may be copied."""
     blocks = (block.replace("\\\n", "") for text in PAGES.values() for block in FENCED.findall(text))
-    lines = {line.strip() for block in blocks for line in block.splitlines()}
-    return sorted(line for line in lines if line.startswith("confman-tui"))
+    lines = {line.strip().removeprefix("$ ") for block in blocks for line in block.splitlines()}
+    return sorted(line for line in lines if line.startswith("confman-tui "))
 
 
 def test_every_key_is_named():
@@ -51,6 +51,16 @@ def test_the_readme_links_to_the_manuals_index_and_to_every_page_outside_it():
     linked = set(re.findall(r"\]\(([^)#]+)", README))
     outside = {page for page in PAGES if not page.startswith("confman_tui/")} - {"README.md"}
     assert {"confman_tui/docs/index.md", *outside} <= linked
+
+
+@pytest.mark.parametrize("topic", re.findall(r"^\| \[([\w-]+)]", MANUAL["index"].partition("## Reference")[0], re.M))
+def test_a_guide_or_concept_begins_with_a_question_a_command_and_its_output(topic):
+    before, example = MANUAL[topic].split("```")[:2]
+    assert "?" in before.split("\n\n")[1]
+    assert "\n## " not in before
+    language, command, *output = example.splitlines()
+    assert (language, command[:2]) == ("console", "$ ")
+    assert output
 
 
 def test_every_page_of_the_manual_is_in_its_index():
@@ -82,7 +92,7 @@ def test_every_flag_named_exists(page):
     foreign = {"--linters", "--hypothesis-profile", "--snapshot-update", "--host", "--quick", "--warm", "--rounds"}
     foreign |= {"--name", "--grace-period", "--enable-grpc-gateway", "--listen-client-http-urls"}  # etcd, kubectl
     foreign |= {"--force-new-cluster", "--max-concurrent-streams"}
-    if page.endswith("locustfiles.md"):
+    if page.endswith(("locustfiles.md", "cases.md")):
         foreign |= {"--stop-timeout", "--config-users", "--spawn-rate", "--run-time", "--reset-stats", "--processes"}
         foreign |= {"--master", "--worker", "--csv", "--html", "--print-stats", "--logfile", "--exit-code-on-error"}
         foreign |= {"--list", "--show-task-ratio", "--show-task-ratio-json"}

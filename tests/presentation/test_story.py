@@ -155,3 +155,10 @@ def test_the_legend_has_each_of_nine_leaders_in_its_own_colour():
 def test_a_run_that_ends_with_its_schedule_says_so():
     started = ScenarioStarted("write-10u", START, 10, None, 100, 1024, ends_with="schedule")
     assert "until its fault schedule ends" in log_line_of(started, str, (), START).text
+
+
+def test_a_claim_that_our_fault_took_with_other_writes_is_not_blamed_on_a_restore():
+    run = killed()
+    with_losses = replace(run, verification=replace(run.verification, lost=3))
+    assert "restored" in advice_on(Reason("claim lost"), replace(with_losses, faults=()))
+    assert "lost writes" in advice_on(Reason("claim lost"), with_losses)

@@ -9,6 +9,8 @@ import pytest
 
 from confman_tui.cli import main
 from confman_tui.settings.local_cluster.launch_file import load_launch
+from confman_tui.storage.runs.loader import open_run
+from confman_tui.storage.runs.run_store import RunStore
 
 STORED = Path(__file__).parent.parent / "data" / "stored"
 
@@ -121,6 +123,19 @@ def test_a_power_cut_an_isolation_a_watch_and_an_experiment_of_0_6_0(tmp_path, s
         assert "durability passed: 0 lost" in said("check", run, *where)
 
 
+def test_the_rounds_of_a_saved_power_cut_are_read(tmp_path, said):
+    where = ("--output-dir", str(shutil.copytree(STORED / "results-7", tmp_path / "results")))
+    assert "1 of 1 rounds checked" in said("runs", "show", "drill", *where)
+
+
+@pytest.mark.parametrize("folder", sorted(STORED.glob("results-*/runs")), ids=lambda folder: folder.parent.name)
+def test_no_file_of_a_saved_run_is_left_out(tmp_path, folder):
+    store = RunStore(shutil.copytree(folder.parent, tmp_path / "results"))
+    problems = {run.name: open_run(store.find(run.name)).problems for run in folder.iterdir()}
+    assert problems
+    assert {name: found for name, found in problems.items() if found} == {}
+
+
 def test_a_launch_file_of_0_6_0(tmp_path, monkeypatch):
     for program in ("etcd", "curl"):
         (tmp_path / program).touch(0o755)
@@ -128,6 +143,23 @@ def test_a_launch_file_of_0_6_0(tmp_path, monkeypatch):
     spec = load_launch(str(STORED / "launch-2.toml"))
     assert (spec.system, spec.ports, spec.warmup_s) == ("etcd", ("peer",), 2)
     assert spec.after_start
+
+
+def test_a_hunt_failed_repeats_and_a_schedule_of_events_of_0_7_0(tmp_path, said):
+    where = ("--output-dir", str(shutil.copytree(STORED / "results-8", tmp_path / "results")))
+    listed = json.loads(said("runs", "--json", *where))
+    assert "problems" not in listed
+    assert {run["kind"] for run in listed["runs"]} == {"scenario", "watch", "hunt", "step"}
+    for run, shown in (
+        ("write-1u", "1.23 ± 0.06 s"),
+        ("53.03-cas-2u", "--check-values all"),
+        ("hunt", "kill all after 100 writes"),
+    ):
+        assert shown in said("report", run, "--format", "markdown", *where)
+    assert "551 writes lost" in said("runs", "show", "hunt", *where)
+    assert "never without a leader" in said("runs", "show", "watch", *where)
+    assert "durability passed: 0 lost" in said("check", "write-1u", *where)
+    assert main(["check", "trial", *where]) == 5
 
 
 def test_settings_of_0_2_0_may_bind_keys_that_later_versions_use(tmp_path, said):

@@ -66,7 +66,11 @@ class Violations:
         if not (periods := self._periods()):
             return Evidence()
         causes = _possible_causes(history, min(periods[0].start, history.started))
-        notes = [_period_note(period, causes, history) for period in periods[:_MAX_PERIODS]]
+        notes = []
+        already_listed: list[Bar] = []
+        for period in periods[:_MAX_PERIODS]:
+            notes.append(_period_note(period, causes, history, already_listed))
+            already_listed = _causes_since(period, causes)
         if more := periods[_MAX_PERIODS:]:
             notes.append(f"{sum(period.count for period in more):,} more in {len(more):,} later periods.")
         suspects = _causes_since(periods[0], causes)
@@ -121,7 +125,10 @@ def _period_bar(period: _ViolationPeriod, causes: Sequence[Bar], history: RunHis
     return Bar("seeded keys", start, max(start, history.ended), period.label, violation=True)
 
 
-def _period_note(period: _ViolationPeriod, causes: Sequence[Bar], history: RunHistory) -> str:
+def _period_note(
+    period: _ViolationPeriod, causes: Sequence[Bar], history: RunHistory, already_listed: list[Bar]
+) -> str:
+    """``already_listed``: the causes of the note before, which are not repeated."""
     suspects = _causes_since(period, causes)
     texts = _cause_texts(suspects, history)
     listed = ", ".join(texts[:_MAX_FAULTS_IN_PERIOD_NOTE])
@@ -134,7 +141,7 @@ def _period_note(period: _ViolationPeriod, causes: Sequence[Bar], history: RunHi
     when = period_text(history, period.start, period.end)
     nearest = _nearest_cause(period, causes, history)
     note = f"{period.label}: {how} by {full_name(period.node)} {when}; {_time_from_cause_text(period, nearest)}"
-    return f"{note}." if suspects in ([], [nearest]) else f"{note}; until the read-back: {listed}."
+    return f"{note}." if suspects in ([], [nearest], already_listed) else f"{note}; until the read-back: {listed}."
 
 
 def _cause_texts(causes: Sequence[Bar], history: RunHistory) -> list[str]:
@@ -145,11 +152,12 @@ def _cause_texts(causes: Sequence[Bar], history: RunHistory) -> list[str]:
             groups[-1].append(cause)
         else:
             groups.append([cause])
-    return [
-        f"{group[0].label} of {' and '.join(full_name(cause.lane) for cause in group)} "
-        f"at {group[0].start - history.started:.2f} s"
-        for group in groups
-    ]
+    return [f"{group[0].label} of {_nodes_text(group)} at {group[0].start - history.started:.2f} s" for group in groups]
+
+
+def _nodes_text(causes: Sequence[Bar]) -> str:
+    *others, last = (full_name(cause.lane) for cause in causes)
+    return f"{', '.join(others)} and {last}" if others else last
 
 
 def _time_from_cause_text(period: _ViolationPeriod, cause: Bar | None) -> str:

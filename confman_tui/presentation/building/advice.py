@@ -197,6 +197,12 @@ def _on_unchecked_rounds(finding: Finding, runs: Runs) -> str:
     return f"{_SEE_THE_ROUNDS}; too few writes need a higher --rate" if any(run.rate for run in runs) else ""
 
 
+def _on_lost_claim(finding: Finding, runs: Runs) -> str:
+    had_fault = any(not fault.not_done for run in runs for fault in run.faults)
+    has_losses = any(run.verification is not None and run.verification.lost for run in runs)
+    return "see to the lost writes first: the claim was written like them" if had_fault and has_losses else ""
+
+
 def _on_no_rate(finding: Finding, runs: Runs) -> str:
     return "" if finding.exit_code == EXIT_THRESHOLD else _SEARCH_AGAIN
 
@@ -215,6 +221,7 @@ _FITTED_ADVICE: dict[str, Callable[[Finding, Runs], str]] = {
     "no round checked": _on_unchecked_rounds,
     "rounds not checked": _on_unchecked_rounds,
     "no rate sustained": _on_no_rate,
+    "claim lost": _on_lost_claim,
 }
 """For the kinds whose advice depends on the result. Each function returns "" where the general advice fits."""
 

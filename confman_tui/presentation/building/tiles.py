@@ -17,7 +17,7 @@ from confman_tui.presentation.page import Tile, Tone
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.disruptions import Outage, downtime_events
 from confman_tui.results.findings import findings_of
-from confman_tui.results.formatting import counted, milliseconds
+from confman_tui.results.formatting import counted, milliseconds, name_list
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
 from confman_tui.results.model import DrillEnded, DrillRound, ScenarioResult
@@ -251,4 +251,4 @@ def split_acknowledged(v: Verification, results: Sequence[ScenarioResult]) -> tu
 def acknowledged_text(v: Verification, results: Sequence[ScenarioResult]) -> str:
     """Return a text such as ``1,005 acknowledged writes and 113 probe writes``."""
     load, own = split_acknowledged(v, results)
-    return " and ".join(counted(count, f"{kind} write") for kind, count in {"acknowledged": load, **own}.items())
+    return name_list(counted(count, f"{kind} write") for kind, count in {"acknowledged": load, **own}.items())

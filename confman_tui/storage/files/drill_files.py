@@ -17,6 +17,7 @@ from confman_tui.results.statistics.drill_rounds import (
     restart_progress,
     round_metrics,
 )
+from confman_tui.settings.faults.kinds import POWER_CUT, FaultKind
 from confman_tui.storage.files.election_files import (
     election_document,
     election_fields,
@@ -142,7 +143,7 @@ def read_drill(path: Path, load: ScenarioResult | None = None) -> DrillEnded:
             **document,
             "rounds": [_round_fields(row, bool(document.get("rolling_restart"))) for row in document["rounds"]],
             "verification": verification_fields(verdict) if verdict is not None else None,
-            "reasons": [{**one, "code": one["exit_code"]} for one in document["reasons"]],
+            "reasons": [{**reason, "code": reason["exit_code"]} for reason in document["reasons"]],
         }
         drill = from_json({**fields, "own_findings": document.get("own_findings") or (), "load": None}, DrillEnded)
     except INVALID_DOCUMENT_ERRORS as error:
@@ -159,8 +160,14 @@ def _round_fields(row: Mapping[str, Any], is_rolling_restart: bool) -> dict[str,
     election_gap = rounded((election or {}).get("without_writes_s"))
     has_own_downtime = gap is not None and (is_rolling_restart or gap > (election_gap or 0.0))
     if row["fault"] is not None:
-        at = from_iso(row["fault_at"])
-        fault = {"kind": row["fault"], "node": row["node"], "at": at, "by": row["fault_by"] or ""}
+        is_power_cut = row["fault"] == POWER_CUT
+        fault = {
+            "kind": FaultKind.KILL if is_power_cut else row["fault"],
+            "power_cut": is_power_cut,
+            "node": row["node"],
+            "at": from_iso(row["fault_at"]),
+            "by": row["fault_by"] or "",
+        }
     return {
         **row,
         **{name: from_iso(row[name]) for name in ("began", "ended") if row.get(name)},

@@ -35,6 +35,13 @@ def test_each_period_names_the_nearest_fault_before_a_lost_leadership():
     assert [(bar.start, bar.end) for bar in evidence.bars if not bar.violation] == [(112.0, 115.0), (150.0, 200.0)]
 
 
+def test_periods_with_the_same_faults_list_them_once():
+    faults = [Fault(FaultKind.KILL, node, 150.0) for node in (A, B, "http://c:1")]
+    first, second = evidence_of([110.0, 140.0], faults=faults).notes
+    assert first.endswith("until the read-back: kill of a:1, b:1 and c:1 at 50.00 s.")
+    assert "read-back" not in second
+
+
 def test_a_fault_that_was_over_before_the_run_is_not_blamed():
     earlier = [Fault(FaultKind.KILL, A, 90.0), Fault(FaultKind.RESTART, A, 95.0)]
     (note,) = evidence_of([110.0], faults=earlier, leaders_lost=[(111.0, B)]).notes
