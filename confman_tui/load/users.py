@@ -250,7 +250,8 @@ class ConfmanUser(FastHttpUser):
                 shared.report_trouble(ended, f"a request failed: {failure}")
         if write is not None and shared.observer is not None:
             shared.observer.ended(write.as_operation(ended, sender.node, failure, due, self.number))
-        if (value_check := shared.value_check) is not None:
+        value_check = shared.value_check
+        if value_check is not None and (failure is not None or value_check.samples_successes):
             value_check.on_response(
                 sender.prepared, sender.response.content, failure, sender.node, ended - took_s, ended
             )

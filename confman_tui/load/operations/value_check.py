@@ -37,10 +37,11 @@ class ValueCheck:
         self._size_weights = plan.workload.size_weights(plan.payload_bytes)
         self._workload_sizes = seeded_sizes(keys.count, self._size_weights) if keys is not None else []
         self._tier_value_bytes = plan.seeded_bytes
-        self._compares_tier_in_full = compared_seeded_bytes(plan) >= plan.seeded_bytes
         self._tier_reads: dict[int, tuple[Read, tuple[str, str]]] = {}
         if keys is None and plan.seeded_bytes and OperationKind.GET in plan.workload.mix:
             self._tier_reads = {id(read): (read, key) for read, key in zip(tier_reads, plan.keys, strict=True)}
+        self.samples_successes = not (self._tier_reads and compared_seeded_bytes(plan) >= plan.seeded_bytes)
+        """False if each read compares its whole value by itself, so that only failures need a look."""
 
     def on_response(
         self,
@@ -53,7 +54,7 @@ class ValueCheck:
     ) -> None:
         """Check the values in a response, if it is in the sample. One that its request found wrong always is."""
         if failure is None:
-            if ended < self._next_sample_at or (self._tier_reads and self._compares_tier_in_full):
+            if ended < self._next_sample_at or not self.samples_successes:
                 return
         elif failure.text != CAUSE_TEXT[Cause.WRONG_ANSWER]:  # with a detail, the body was not looked at
             return
