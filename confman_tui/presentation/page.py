@@ -123,6 +123,8 @@ class Remark:
     """How many of the evidence's notes a brief page keeps."""
     consequences: tuple[str, ...] = ()
     """The short forms of the verdict's reasons that follow from this one."""
+    is_prominent: bool = False
+    """Whether a dialog shows it below the tiles even if it has passed, as the evidence that nothing was lost."""
 
     @property
     def glyph(self) -> str:

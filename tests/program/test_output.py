@@ -108,6 +108,7 @@ def test_warnings_and_lost_tasks_are_none(url, tmp_path):
 _LIMITED = """
 import os, resource, sys
 resource.setrlimit(resource.RLIMIT_FSIZE, (6200, 6200))
+os.environ["PYTHONDONTWRITEBYTECODE"] = "1"  # Python would keep a truncated .pyc, and fail on it ever after
 os.execv(sys.argv[1], sys.argv[1:])
 """
 """Starts a program whose files can't grow beyond 6,200 bytes: to it, the disk is full then."""

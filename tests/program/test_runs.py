@@ -74,6 +74,7 @@ def test_the_files_of_a_killed_run_stay_readable_and_are_marked(tmp_path):
 _LIMITED = """
 import os, resource, sys
 resource.setrlimit(resource.RLIMIT_FSIZE, (6200, 6200))
+os.environ["PYTHONDONTWRITEBYTECODE"] = "1"  # Python would keep a truncated .pyc, and fail on it ever after
 os.execv(sys.argv[1], sys.argv[1:])
 """
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from confman_tui.checks.client_stall import CHECK as STALL
+from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, FAILURES_OF_NODES, Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import StatementKind
@@ -111,6 +112,7 @@ def _finding_remark(finding: Finding, status: Status, runs: Sequence[ScenarioRes
         finding.check,
         evidence=finding.evidence,
         brief_evidence_lines=lines if finding.status is FindingStatus.FAILED else 0,
+        is_prominent=finding.check == DURABILITY,
     )
 
 
