@@ -144,7 +144,7 @@ def assert_all_agree(page):
             unwrapped(shown)[: None if exact else len(one)] for shown, one in zip(said.warnings, warnings, strict=True)
         ] == warnings
     for renderer, (line, said) in single_lines(page, LOOK).items():
-        assert re.match(rf"{re.escape(verdict)}($|: | · | smallest| a comp| also| A:)", line), renderer
+        assert re.match(rf"{re.escape(verdict)}($|: |; throughput| · | smallest| a comp| also| A:)", line), renderer
         for tile in page.head.tiles:
             value = {"none": "no write downtime", "not measured": ""}.get(tile.value, tile.value)
             assert value in line.replace("at least ", "≥ "), (renderer, tile)

@@ -1,6 +1,7 @@
 """``confman-tui ab`` as a whole, on the demo cluster and on launch files."""
 
 import json
+import re
 import signal
 import time
 
@@ -35,7 +36,7 @@ def test_an_experiment_from_python_is_one_saved_run_with_a_new_cluster_for_each_
     assert (len(throughput["old_values"]), len(throughput["new_values"])) == (3, 3)
     assert (throughput["p"], result.json["answer"]) == (None, "too few pairs to say, after 3 pairs")
     assert result.log[0].startswith("3 pairs of write-stress-10u, with 1 s of warm-up on each new cluster: about ")
-    assert result.summary.startswith(result.json["answer"])
+    assert re.match(r"too few pairs to say: .*, after 3 pairs\n", result.summary)
     store = RunStore(tmp_path)
     experiment = store.find("latest")
     assert (experiment.id, experiment.manifest.label, experiment.manifest.metrics.lost) == (

@@ -20,7 +20,7 @@ def test_p_gives_the_terminal_to_the_replay_and_takes_it_back(tmp_path):
     try:
         screen.wait_shows("help")
         screen.press("h")
-        screen.wait_shows("keys at start")  # of the run under the cursor: it was read
+        screen.wait_shows("keys at")  # of the run under the cursor: it was read
         screen.press("\r")
         screen.wait_shows("p replay")
         screen.press("p")

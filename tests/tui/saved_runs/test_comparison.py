@@ -86,7 +86,7 @@ async def test_labels_pool_their_runs_and_then_there_is_a_verdict(tmp_path):
         text = whole_text(board)
         assert "old: before, 4 runs" in text
         assert "new: after, 4 runs" in text
-        assert "worse: throughput -33.5 %" in text
+        assert "overall: worse · throughput -33.5 %" in text
         await board.press("o")
         await until((tmp_path / "report.html").exists, "the report written")
         page = (tmp_path / "report.html").read_text(encoding="utf-8")
