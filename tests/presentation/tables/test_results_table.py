@@ -129,7 +129,7 @@ def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately():
     assert "warm-up" not in table
     outcome = result_samples.outcome(writes_ok=1700)
     table = unwrapped(in_pipe(result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)))
-    assert "1,700 acknowledged writes and 7 probe writes and 35 warm-up writes" in table
+    assert "1,700 acknowledged writes, 7 probe writes and 35 warm-up writes" in table
     page = scenarios_page([result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)])
     assert any(("acknowledged", "1,700 + 35 warm-up") in one.table.rows for one in page.sections)
 
