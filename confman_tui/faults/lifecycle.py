@@ -130,6 +130,8 @@ class FaultCycle:
     """Whether a run's verdict has counted that the fault was cut short."""
     _still_responded: bool = False
     """Whether the node still responded when the fault should already have been visible."""
+    _was_refused: bool = False
+    """Whether the node refused a connection. Unlike silence, that shows that its process had ended."""
     _down_at: float | None = None
     _recovery_wait_started_at: float = 0.0
     """The time from which the recovery's time limit counts; it is reset at each stage of the recovery."""
@@ -229,6 +231,7 @@ class FaultCycle:
         back = False
         if node.state in NO_RESPONSE_STATES:
             self._down_at = self._down_at or view.at
+            self._was_refused |= node.state is NodeState.REFUSED
         elif self._down_at is not None:
             self._down_at = None
             back = not self.fault.kind.affects_links
@@ -299,7 +302,11 @@ class FaultCycle:
         ):
             return False
         margin_s = 0.0 if self.confirmed_by == "polls" else _CONFIRMING_SILENCE_S
-        return (view.node(self.node).last_answer or 0.0) > self.effect_at + margin_s
+        down_from = self.effect_at + margin_s
+        if not self._was_refused and self.fault.command is not None:
+            # A silence that ended while the command ran may have been a busy node's, with the fault still to come.
+            down_from = max(down_from, self.finished_at + _SIGNAL_DELAY_S)
+        return (view.node(self.node).last_answer or 0.0) > down_from
 
     def _observe_undo(self, view: ClusterView, responds_again: bool) -> Iterator[FaultTransition]:
         command = None if self.undo is None else self.undo.command

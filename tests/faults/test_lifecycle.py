@@ -91,3 +91,32 @@ def test_a_late_or_refused_poll_does_not_confirm_a_cut_link(kind, node, peer, st
     log.record(Fault(kind, node, 100.0, command=FaultCommand("cut", 100.1), peer=peer))
     log.observe(with_node(view_of(NODES, NODES, 102.0), C, state, 102.0 - for_s))
     assert log.cycles[0].confirmed_by == ("polls" if confirmed else "")
+
+
+def answering_while_the_command_ran(kind, state):
+    """A fault whose node was in that state, and answered again, before its slow command finished at 104 s."""
+    log = FaultLog(view_of(NODES, NODES, 100.0))
+    command = FaultCommand("slow")
+    log.record(Fault(kind, C, 100.0, command=command))
+    log.observe(with_node(view_of(NODES, NODES, 102.0), C, state, 100.5))
+    command.returned = 104.0
+    log.observe(replace(view_of(NODES, NODES, 103.9), at=104.05))
+    return log, log.cycles[0]
+
+
+@pytest.mark.parametrize(("kind", "effect"), [(FaultKind.PAUSE, NodeState.SILENT), (FaultKind.KILL, NodeState.REFUSED)])
+def test_a_node_that_was_only_busy_before_its_slow_fault_is_still_brought_back(kind, effect):
+    log, cycle = answering_while_the_command_ran(kind, NodeState.SILENT)
+    log.observe(with_node(view_of(NODES, NODES, 106.0), C, effect, 104.1))
+    assert (cycle.returned_early_at, cycle.needs_undo) == (None, True)
+
+
+def test_a_node_that_answers_after_its_slow_pause_has_returned_early():
+    log, cycle = answering_while_the_command_ran(FaultKind.PAUSE, NodeState.SILENT)
+    log.observe(view_of(NODES, NODES, 104.5))
+    assert cycle.returned_early_at == 104.5
+
+
+def test_a_node_that_was_restarted_during_its_slow_kill_has_returned_early():
+    _, cycle = answering_while_the_command_ran(FaultKind.KILL, NodeState.REFUSED)
+    assert (cycle.returned_early_at, cycle.needs_undo) == (104.05, False)
