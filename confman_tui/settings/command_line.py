@@ -143,8 +143,17 @@ def _with_words(command: str, flags: Flags, words: Sequence[str], locust_words: 
 
 def _require_command_takes(command: str, flag: str, takers: frozenset[str]) -> None:
     if command not in takers:
-        owners = " and ".join(_command_display_name(owner) for owner in (BENCH, *SUBCOMMANDS) if owner in takers)
+        owners = _owners_text([owner for owner in (BENCH, *SUBCOMMANDS) if owner in takers])
         raise UsageError(f"{flag} can't be used with {_command_display_name(command)}; it belongs to {owners}")
+
+
+def _owners_text(commands: Sequence[str]) -> str:
+    """Name one or two commands in full. Of more, the program's name is said once."""
+    if len(commands) <= 2:
+        return " and ".join(map(_command_display_name, commands))
+    *others, last = (command for command in commands if command != BENCH)
+    listed = f"commands {', '.join(others)} and {last}"
+    return f"{PROGRAM} and its {listed}" if BENCH in commands else f"the {listed}"
 
 
 def _note_ignored_spawn_rate(command: str, value: str) -> None:

@@ -95,7 +95,7 @@ def test_a_flag_with_a_usual_value_may_stand_alone():
         (["demo", "--users", "3"], "--users can't be used with confman-tui demo"),
         (
             ["clean", "--demo"],
-            "--demo can't be used with confman-tui clean; it belongs to confman-tui and confman-tui drill",
+            "--demo can't be used with confman-tui clean; it belongs to confman-tui and its commands drill, ",
         ),
     ],
 )
