@@ -157,6 +157,8 @@ def test_repeats_show_their_median_and_the_failures_of_all_runs():
         row = next(line for line in text.splitlines() if line.startswith("write-10u  ")).split()
         assert (row[1], row[2], row[5], row[8]) == ("13,507", "7", "200.0", "3.00")
     assert tiles(merged)["failed"] == ("7", "warn")
+    assert "indented rows" not in in_pipe(merged)
+    assert "indented rows: the last run" in in_pipe(as_repeats(result(), result()))
 
 
 @pytest.mark.parametrize(

@@ -21,7 +21,8 @@ _COLUMN_TITLES = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms",
 _OPTIONAL_COLUMNS = ("keys", "p95 ms", "max ms", "requests", "p50 ms")
 _COLUMN_LEGEND = "req/s and latency: successful requests only; keys: in the cluster when the scenario started"
 _OPEN_LOOP_LEGEND = "at a fixed rate, latency counts from the scheduled time; uncorrected: from the time of sending"
-_REPEATS_LEGEND = "req/s and latency: medians of the runs; requests, failed: their sum; indented rows: the last run"
+_REPEATS_LEGEND = "req/s and latency: medians of the runs; requests, failed: their sum"
+_REPEATS_BREAKDOWN_LEGEND = f"{_REPEATS_LEGEND}; indented rows: the last run"
 
 
 def scenarios_table(results: Sequence[ScenarioResult], labels: Sequence[str], *, with_legend: bool = True) -> Table:
@@ -33,7 +34,8 @@ def scenarios_table(results: Sequence[ScenarioResult], labels: Sequence[str], *,
     ]
     legends = []
     if any(len(result.repeats) > 1 for result in results):
-        legends.append(_REPEATS_LEGEND)
+        has_breakdown = len(rows) > len(results)
+        legends.append(_REPEATS_BREAKDOWN_LEGEND if has_breakdown else _REPEATS_LEGEND)
     if any(result.outcome.uncorrected is not None for result in results):
         legends.append(_OPEN_LOOP_LEGEND)
     if with_legend:
@@ -102,8 +104,8 @@ def measurement_notes(results: Sequence[ScenarioResult], name_of: NodeNamer) -> 
 def peak_throughput_lines(results: Sequence[ScenarioResult]) -> list[str]:
     """Describe the peak read and write throughput, and their ratio for runs with equal users and payload. Only runs
     without think time or a fixed rate count, since either caps throughput on any cluster."""
-    built_in = [one for one in results if one.catalogue_name in builtin_names()]
-    unpaced = [one for one in built_in if one.rate is None and not by_name(one.catalogue_name).wait_s[1]]
+    built_in = [result for result in results if result.catalogue_name in builtin_names()]
+    unpaced = [result for result in built_in if result.rate is None and not by_name(result.catalogue_name).wait_s[1]]
     lines = []
     for kind in ("read", "write"):
         best = max(unpaced, key=lambda result: _successful_rps(result, kind), default=None)
