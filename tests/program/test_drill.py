@@ -157,6 +157,7 @@ def test_a_drill_needs_three_nodes(tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.alone
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize("fault", ["kill", "pause", "isolate"])
 def test_five_rounds_with_confmans_own_timeouts(fault, tmp_path):

@@ -13,6 +13,7 @@ from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.launches import CRASH_CAUSE, confman_build
+from tests.support.pages import unwrapped
 from tests.support.program import StartedProgram, run
 from tests.support.terminal import SCREEN_DEMO, TerminalProgram
 from tests.support.waiting import wait_for
@@ -161,7 +162,7 @@ def test_a_signal_leaves_the_finished_pairs_and_nothing_else(tmp_path, number, c
         program.process.send_signal(number)
         assert program.wait_end() == code
         wait_for(lambda: not program.family(), lambda: f"processes left: {program.family()}")
-        assert "after 1 of 8 pairs" in run(["runs", "show", "latest"], tmp_path).stdout
+        assert "after 1 of 8 pairs" in unwrapped(run(["runs", "show", "latest"], tmp_path).stdout)
     finally:
         program.process.kill()
         program.process.wait()
