@@ -301,7 +301,7 @@ def run_hunt(plan: HuntPlan, make_demo: MakeDemo, printer: Printer | None = None
 
     output.print_line(plan.announcement)
     runner = HuntRunner(plan, make_demo, print_progress)
-    return _run_until_signal(runner, output, "the best so far", lambda result: finish_hunt(plan, result, output))
+    return _run_until_signal(runner, output, "the result so far", lambda result: finish_hunt(plan, result, output))
 
 
 def _run_until_signal(

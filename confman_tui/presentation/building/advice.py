@@ -9,7 +9,7 @@ from typing import Any
 
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.reads.finding import MAX_CHECKED_READS
-from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_THRESHOLD
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_THRESHOLD, FAILURES_OF_NODES, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.history.statement import StatementKind
 from confman_tui.load.run_model import Cause
@@ -95,7 +95,7 @@ _ADVICE = {
     "late check cut short": "let the program end by itself, with every node up",
     "not comparable": "run both sides with the same settings",
     "no trial counted": "see why with `confman-tui runs show`, and a trial's ID",
-    "patterns not tried": "remove the cause, or try them alone with --pattern",
+    "patterns not tried": "hunt again without that cause; --pattern tries only these",
     "verdict": _RUN_STATUS,
 }
 _ADVICE_BY_PROMISE: dict[object, str] = {
@@ -127,6 +127,25 @@ def kind_and_advice(finding: Finding, runs: Runs = ()) -> tuple[str, str]:
     if advice == _RUN_STATUS and any(map(ran_own_cluster, runs)):
         advice = "read the nodes' logs in the run's folder"  # `status` can't reach a cluster that has ended
     return kind, advice
+
+
+def advice_for_run(finding: Finding, run: ScenarioResult | None) -> str:
+    """Return advice that is better than that on the finding's kind; empty if there is none."""
+    if run is None:
+        return ""
+    is_of_nodes = finding.exit_code in FAILURES_OF_NODES or finding.word == Reason.NODE_CRASHED
+    if is_of_nodes and _has_failed_without_fsync(run):
+        return "add --demo-fsync: without it, the demo cluster does not survive --lose-unsynced"
+    if finding.word == Reason.STOPPED_EARLY and run.caveat:
+        return "remove the cause that the note names, or run for less time"
+    if finding.word == Reason.THRESHOLD_FAILED and run.run_id:
+        return f"look at the graphs of `{report_command(run)}`"
+    return ""
+
+
+def _has_failed_without_fsync(run: ScenarioResult) -> bool:
+    statements = (statement for finding in run.findings for statement in finding.statements)
+    return any(statement.kind == StatementKind.DEMO_WITHOUT_FSYNC for statement in statements)
 
 
 def _has_lasting_fault(run: ScenarioResult) -> bool:

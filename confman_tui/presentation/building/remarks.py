@@ -9,10 +9,9 @@ from typing import Any
 
 from confman_tui.checks.client_stall import CHECK as STALL
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
-from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, FAILURES_OF_NODES, Reason
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import StatementKind
-from confman_tui.presentation.building.advice import kind_and_advice, report_command
+from confman_tui.presentation.building.advice import advice_for_run, kind_and_advice
 from confman_tui.presentation.building.checks import shown_finding
 from confman_tui.presentation.page import STATUS_MARKS, Remark, Status
 from confman_tui.presentation.tables import result_notes
@@ -126,28 +125,9 @@ def _reason_remark(
     return replace(
         remark,
         where=", ".join(filter(None, (reason.part if with_part else "", repeats))),
-        advice=_advice_for_run(reason, run) or remark.advice,
+        advice=advice_for_run(reason.finding, run) or remark.advice,
         consequences=tuple(dict.fromkeys(label_of(consequence.word) for consequence in consequences)),
     )
-
-
-def _advice_for_run(reason: VerdictReason, run: ScenarioResult | None) -> str:
-    """Return advice that is better than that on the reason's kind; empty if there is none."""
-    if run is None:
-        return ""
-    is_of_nodes = reason.code in FAILURES_OF_NODES or reason.word == Reason.NODE_CRASHED
-    if is_of_nodes and _has_failed_without_fsync(run):
-        return "add --demo-fsync: without it, the demo cluster does not survive --lose-unsynced"
-    if reason.word == Reason.STOPPED_EARLY and run.caveat:
-        return "remove the cause that the note names, or run for less time"
-    if reason.word == Reason.THRESHOLD_FAILED and run.run_id:
-        return f"look at the graphs of `{report_command(run)}`"
-    return ""
-
-
-def _has_failed_without_fsync(run: ScenarioResult) -> bool:
-    statements = (statement for finding in run.findings for statement in finding.statements)
-    return any(statement.kind == StatementKind.DEMO_WITHOUT_FSYNC for statement in statements)
 
 
 def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Remark]:

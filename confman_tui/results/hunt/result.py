@@ -14,6 +14,8 @@ from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 
 NO_TRIAL_COUNTED = Reason("no trial counted")
 PATTERNS_NOT_TRIED = Reason("patterns not tried")
+HUNT_WAS_STOPPED = "the hunt was stopped"
+"""Why the running trial does not count, and why the patterns after it were not tried."""
 
 
 @dataclass(frozen=True)
@@ -90,7 +92,7 @@ class HuntResult:
         names_by_reason: dict[str, list[str]] = {}
         for name in self.patterns_without_trial:
             reasons = [trial.why_not_counted for trial in hunt.trials if trial.pattern == name]
-            unbegun = "the hunt was stopped" if hunt.was_stopped else "the hunt ended first"
+            unbegun = HUNT_WAS_STOPPED if hunt.was_stopped else "the hunt ended first"
             names_by_reason.setdefault(reasons[-1] if reasons else unbegun, []).append(name)
         for left_out in hunt.left_out:
             if not left_out.is_by_request:

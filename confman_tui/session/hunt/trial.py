@@ -13,10 +13,11 @@ from confman_tui.faults.unsynced_report import CHECK as UNSYNCED_DATA
 from confman_tui.faults.unsynced_report import POWER_CUT_KEPT_UNSYNCED
 from confman_tui.history.finding import Finding
 from confman_tui.history.statement import StatementKind
-from confman_tui.presentation.building.advice import kind_and_advice
+from confman_tui.presentation.building.advice import advice_for_run, kind_and_advice
 from confman_tui.presentation.building.checks import shown_finding
 from confman_tui.results.formatting import name_list
 from confman_tui.results.hunt.model import Happening, HuntTrial, Violation, ViolationKind
+from confman_tui.results.hunt.result import HUNT_WAS_STOPPED
 from confman_tui.results.hunt.violations import MIN_ACKNOWLEDGED_WRITES, obstacle_in, violations_in
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.shown_names import NodeNames
@@ -62,14 +63,14 @@ def _violation(kind: ViolationKind, finding: Finding, run: ScenarioResult | None
     runs = [] if run is None else [run]
     shown = shown_finding(finding, runs, names)
     _, advice = kind_and_advice(finding, runs)
-    return Violation(kind, replace(shown, statements=()), advice)
+    return Violation(kind, replace(shown, statements=()), advice_for_run(finding, run) or advice)
 
 
 def _why_not_counted(trial: HuntTrial, fresh: FreshRun, run: ScenarioResult | None, names: NodeNames) -> str:
     if (error := fresh.start_error or fresh.error) is not None:
         return str(error)
     if run is None or not fresh.finished:
-        return "it was stopped"
+        return HUNT_WAS_STOPPED
     if (obstacle := obstacle_in(run, needs_every_fault=trial.pattern != RANDOM)) is not None:
         first = replace(obstacle, statements=obstacle.statements[:1])
         return finding_text(first, names)

@@ -48,7 +48,7 @@ class LiveHunt(ResultDialog):
 
     @property
     def border_keys(self) -> str:
-        return "↑ ↓ scroll · s stop and show the best so far"
+        return "↑ ↓ scroll · s stop and show the result so far"
 
     def compose(self) -> ComposeResult:
         with Box(f"{PROGRAM} {HUNT}", self.border_keys, wide=True, id="hunt-text"):

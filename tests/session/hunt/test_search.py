@@ -10,6 +10,7 @@ from confman_tui.results.hunt.result import HuntResult
 from confman_tui.session.hunt import plan
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.runs.run_store import RunStore
+from confman_tui.wording.finding_text import finding_text
 from tests.support.hunts import simulated_runner
 from tests.support.simulation.cluster import SimulatedCluster
 
@@ -147,3 +148,18 @@ async def test_a_cluster_that_does_not_start_is_an_error_and_leaves_no_run():
         with pytest.raises(ClusterError, match="no such file"):
             await simulated_runner("", cluster).run()
     assert RunStore(Path("results")).runs() == ()
+
+
+async def test_a_stopped_hunt_names_its_untried_patterns_together():
+    def stop_second_trial(progress):
+        if progress.trial.number == 2 and progress.load.seconds and progress.activity == "running":
+            runner.stop(interrupted=False)
+
+    patterns = "--pattern graceful-stops --pattern power-cuts --pattern restarted-leader"
+    async with SimulatedCluster() as cluster:
+        runner = simulated_runner(patterns, cluster, stop_second_trial)
+        result = await runner.run()
+    [untried] = result.verdict.reasons
+    assert len(result.hunt.trials) == 2
+    untried_names = ", ".join(result.hunt.planned_patterns[1:])
+    assert finding_text(untried.finding) == f"not tried: {untried_names}, since the hunt was stopped"
