@@ -247,6 +247,11 @@ def watch_of(cluster: Any) -> Callable[[float, bool], None]:
     return each_second
 
 
+def fail_for(finding: Any) -> None:
+    """A run whose files could not be saved has needed less memory than a real one."""
+    raise AssertionError(finding)
+
+
 async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, Any]:
     """Run through the hour; what it needed, in MB."""
     from confman_tui.checks.durability.verification import verify
@@ -268,7 +273,7 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
         cluster = ClusterConnection(settings, IdentifiedCluster(NODES), None, engine, printer, asyncio.Event(), clock)
         monitor = cluster.monitor
         plan = run_plan(kind, seconds)
-        run = ScenarioRun(plan, settings, 100, engine, cluster, printer, clock)
+        run = ScenarioRun(plan, settings, 100, engine, cluster, printer, clock, report_finding=fail_for)
         cluster.incidents.availability = run.availability
         monitor.start_recording()
         engine.each_second = watch_of(cluster)

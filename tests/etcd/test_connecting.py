@@ -165,7 +165,8 @@ def test_the_quota_goes_by_the_file_and_is_checked_before_the_first_write(tmp_pa
 @pytest.mark.slow
 def test_a_capacity_search_leaves_half_of_the_quota(tmp_path):
     with etcd({"quota-backend-bytes": 8 * MB}) as (url, call):
-        done = run(["capacity", "--nodes", url, "--step", "1", "--threshold", "write.p(99)<1s", "--json"], tmp_path)
+        words = ["capacity", "--nodes", url, "--step", "1", "--threshold", "write.p(99)<1s", "--json"]
+        done = run(words, tmp_path, timeout_s=280.0)  # a slower machine takes more steps to fill the quota
         assert int(call("maintenance/status")["dbSize"]) < 4 * MB
     assert done.returncode == 0, done.stderr
     found = json.loads(done.stdout)["series"][0]["capacity"]

@@ -169,9 +169,11 @@ def test_a_signal_leaves_the_finished_pairs_and_nothing_else(tmp_path, number, c
 
 
 @pytest.mark.slow
+@pytest.mark.timeout(960)
 def test_drill_rounds_find_a_longer_election_timeout(tmp_path):
     words = ["ab", "--demo", "--vary", "demo-election-timeout=150-300,1500-1600", "--fault", "kill", "--pairs", "6"]
-    done = run([*words, "--warmup", "1", "--fail-on", "worse", "--json"], tmp_path, timeout_s=290.0)
+    # It announces five minutes: the limit only ends a hang.
+    done = run([*words, "--warmup", "1", "--fail-on", "worse", "--json"], tmp_path, timeout_s=900.0)
     assert done.returncode == 8, done.stderr
     assert "without_writes_s" in json.loads(done.stdout)["comparisons"][0]["worse"]
 
