@@ -139,8 +139,11 @@ def test_it_ends_in_order_in_every_phase(phase, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("phase", PHASES)
+@pytest.mark.parametrize(
+    "phase", [pytest.param(phase, marks=pytest.mark.alone) if phase == "election" else phase for phase in PHASES]
+)
 def test_it_ends_in_order_in_every_phase_by_every_other_ending(phase, tmp_path):
+    """A run has 3.5 s to save its summary. In an election, waiting for the writes in flight takes 1.4 s of that."""
     end_in_each(phase, [ending for ending in ENDINGS if ending not in PHASES[phase]], tmp_path)
 
 
