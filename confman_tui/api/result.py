@@ -201,7 +201,8 @@ class Result:
 
 def run_metrics(scenario: dict[str, Any]) -> RunMetrics:
     latencies_us = (scenario[f"{name}_us"] for name in ("p50", "p90", "p95", "p99", "p999", "max"))
-    election_fields = ("old_leader", "new_leader", "cause", "without_writes_s", "uncertainty_s", "client_stall_s")
+    downtime_fields = ("without_writes_s", "write_uncertainty_s")
+    election_fields = ("old_leader", "new_leader", "cause", *downtime_fields, "client_stall_s")
     finding_fields = ("check", "status", "summary", "metrics")
     return RunMetrics(
         scenario["name"],

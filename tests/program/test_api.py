@@ -120,6 +120,7 @@ def test_a_drill_and_a_capacity_search_share_one_demo_cluster(tmp_path):
         search = cluster.capacity(step="1s", max_rate=20, threshold="write.p(99)<2s")
     assert drill.passed, drill.summary
     assert drill.elections[0].write_downtime_s == drill.json["rounds"][0]["without_writes_s"]
+    assert drill.elections[0].uncertainty_s == drill.json["rounds"][0]["uncertainty_s"]
     assert search.runs
     assert search.capacity == search.json["capacity_rps"]
     assert not running(started)
