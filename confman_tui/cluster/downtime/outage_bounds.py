@@ -3,9 +3,9 @@
 Writes became impossible between the last acknowledgement before the period (A) and the first attempt after A, plus the
 longest usual wait for an acknowledgement. They became possible again before the first acknowledgement after
 the period (B), and after the last moment at which B's node is known to have accepted no write. Such a moment is the
-start of a failed write to that node, or a poll that showed that it does not lead; or, if B's write or one acknowledged
-with it was held up, 100 ms or twice the usual wait before B. Failures at other nodes prove nothing about this one,
-since users keep trying a dead leader.
+start of a failed write to that node, or a poll that showed that neither it nor the next leader led; or, if B's write or
+one acknowledged with it was held up, 100 ms or twice the usual wait before B. Failures at other nodes prove nothing
+about this one, since users keep trying a dead leader.
 
 The lower bound runs from the outage's latest possible start to its earliest possible end. The upper bound is A to B
 plus 10 ms at each edge, which is the most that another client would see if it writes every 10 ms.

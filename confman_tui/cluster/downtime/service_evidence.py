@@ -81,8 +81,24 @@ class ServiceEvidence:
         found = [at for at in sent if since <= at <= until]
         # Followers of etcd and Consul forward writes, so not leading means nothing while another node leads.
         if not self._had_stable_leader(since - _MAX_POLL_INTERVAL_S, until + _MAX_POLL_INTERVAL_S):
-            found += [at for at, leads in _polls_between(self._polls[node], since, until) if not leads]
+            leaderless_until = self._last_poll_before_takeover(node, since, until)
+            polls = _polls_between(self._polls[node], since, until)
+            found += [min(at, leaderless_until) for at, leads in polls if not leads]
         return max(found, default=None)
+
+    def _last_poll_before_takeover(self, node: str, since: float, until: float) -> float:
+        """Return when the next leader was last seen not to lead yet; ``until`` if it is ``node``, or is not known."""
+        last_led = {leader: at for at, leader in self._leaders_between(since, until + _MAX_POLL_INTERVAL_S)}
+        takeovers = {}
+        for leader, led_at in last_led.items():
+            not_led = [at for at, leads in _polls_between(self._polls[leader], since, until) if not leads]
+            if not_led and not_led[-1] < led_at:
+                takeovers[leader] = not_led[-1]
+        return until if node in takeovers else min(takeovers.values(), default=until)
+
+    def _leaders_between(self, since: float, until: float) -> list[tuple[float, str]]:
+        first = bisect_left(self._leaders, (since,))
+        return self._leaders[first : bisect_right(self._leaders, until, key=itemgetter(0))]
 
     def longest_failure_s(self, node: str, since: float, until: float) -> float:
         """Return how long a write that was sent to the node in this period waited at most before it failed."""

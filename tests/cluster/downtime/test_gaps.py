@@ -412,6 +412,17 @@ def test_writes_that_one_outage_held_up_do_not_hide_the_next():
     assert [round(window.seconds) for window in replay(writes)[1]] == [7, 1]
 
 
+@pytest.mark.parametrize("old_leader_leads", [False, True], ids=["killed", "isolated"])
+def test_a_follower_is_evidence_of_downtime_only_until_another_node_is_elected(old_leader_leads):
+    evidence = WriteStream().evidence
+    for at in (1.1, 1.3, 1.5, 1.7, 1.9):
+        evidence.record_poll(at, at + 0.01, "old", leads=old_leader_leads)
+        evidence.record_poll(at, at + 0.01, "new", leads=at > 1.5)
+        evidence.record_poll(at, at + 0.01, "follower", leads=False)
+    assert evidence.last_unwritable_at("follower", 1.0, 2.0) == 1.5
+    assert evidence.last_unwritable_at("new", 1.0, 2.0) == 1.5
+
+
 def test_a_follower_that_forwards_writes_is_no_evidence_of_downtime():
     evidence = WriteStream().evidence
     for tenth in range(20):
