@@ -13,6 +13,8 @@ from confman_tui.core import errors
 from confman_tui.core.errors import Reason
 from confman_tui.faults.control import UnsyncedLoss
 from confman_tui.history.statement import StatementKind
+from confman_tui.presentation.building.advice import advice_for_run
+from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.saving.node_data import NodeDataKeeper
@@ -97,6 +99,9 @@ async def test_only_a_demo_without_fsync_is_excused(flag):
         ended = await run_command(f"{POWER_CUT} --lose-unsynced {flag}", cluster)
     assert ended.exit_code == errors.EXIT_DATA_LOSS
     assert (StatementKind.DEMO_WITHOUT_FSYNC in kinds_of(ended.result, "unsynced data")) == (not flag)
+    (run,) = runs_in(ended.result)
+    advice = [advice_for_run(reason.finding, run) for reason in verdict_of(ended.result).reasons]
+    assert any("--demo-fsync" in text for text in advice) == (not flag)
 
 
 async def test_runs_that_differ_in_the_flag_are_not_comparable(capsys):
