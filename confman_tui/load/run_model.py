@@ -421,6 +421,12 @@ class RunOutcome(AllPercentiles):
     """The cause of each of the ``error_texts``."""
     reset_ignored: bool = False
     """Whether a locustfile reset Locust's statistics during the run, which these totals don't follow."""
+    left_out_s: float | None = None
+    """How long the warm-up lasted: less than planned if the run was stopped in it. None if saved before 0.7.0."""
+
+    def first_request_at(self, planned_warmup_s: float) -> float:
+        """Return the time at which the load began, including any warm-up."""
+        return self.started - (planned_warmup_s if self.left_out_s is None else self.left_out_s)
 
     @property
     def rps(self) -> float:

@@ -254,6 +254,7 @@ class RunTotals:
             stalled_users=len(self._stalled),
             operations=sums.by_operation(),
             named={name: self._named.operation_outcome(kind, name) for name, kind in sorted(self._named.latencies)},
+            left_out_s=round(started - self._started, 6),
         )
 
     def _opening_metrics(self, ended: float, *, is_warmup: bool) -> OpeningSeconds | None:

@@ -68,7 +68,8 @@ class Sample:
 
 def latest_run_sample(result: ScenarioResult) -> Sample:
     outcome = result.outcome
-    elections = [one for one in result.elections if outcome.started - result.warmup_s <= one.origin <= outcome.ended]
+    began = outcome.first_request_at(result.warmup_s)
+    elections = [election for election in result.elections if began <= election.origin <= outcome.ended]
     compared = table.values_in(result, lambda metric: metric.min_change is not None)
     values = _without_vague_percentiles(compared, outcome.reads_ok + outcome.writes_ok) | _election_medians(elections)
     return Sample(values, outcome.started, _none_if_negative(result.entries_before), not outcome.stopped_early)

@@ -66,7 +66,7 @@ def _outage_statement(outage: Outage) -> Statement:
 
 
 def _is_in_run(outage: Outage, run: ScenarioResult) -> bool:
-    return outage.start < run.outcome.ended and run.outcome.started - run.warmup_s < outage.latest_end
+    return outage.start < run.outcome.ended and run.outcome.first_request_at(run.warmup_s) < outage.latest_end
 
 
 def _election_statement(election: Election, new_leader: str) -> Statement:

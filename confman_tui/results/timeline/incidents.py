@@ -38,14 +38,14 @@ _MAX_EFFECT_DELAY_S = 60.0
 def first_request_at(run: ScenarioResult) -> float:
     """Return the zero of every time that is shown of a run: its first request, including any warm-up. ``--faults``
     counts from there too. Of repeats, return that of the last one."""
-    return run.outcome.started - run.warmup_s
+    return run.outcome.first_request_at(run.warmup_s)
 
 
 def time_in_run_text(result: ScenarioResult, at: float) -> str:
     """Format an epoch time as ``3.00 s`` since the first request or, as each repeat has its own, ``run 2, 3.00 s``."""
     if len(result.repeats) < 2:
         return _seconds_text(at - first_request_at(result))
-    zeros = [repeat.started - result.warmup_s for repeat in result.repeats]
+    zeros = [*(repeat.started - result.warmup_s for repeat in result.repeats[:-1]), first_request_at(result)]
     index = max(bisect_right(zeros, at + _SIMULTANEOUS_S) - 1, 0)
     return f"run {result.repeats[index].number}, {_seconds_text(at - zeros[index])}"
 

@@ -57,7 +57,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
         session.report_phase(Phase.VERIFYING, run.streams.kinds_text)
         await run.streams.finish(session.stop_verifying, session.settings.wait_s)
     cluster.monitor.drain_writes()
-    log, started = cluster.monitor.stop_recording(), outcome.started - run.plan.warmup_s
+    log, started = cluster.monitor.stop_recording(), outcome.first_request_at(run.plan.warmup_s)
     _note_what_was_written(cluster.dataset, run.plan, outcome, log)
     await wait_for_recovery(session)
     history = _history_of(run, cluster, log, outcome)
@@ -113,7 +113,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
 
 
 def _history_of(run: ScenarioRun, cluster: ClusterConnection, log: OperationLog, outcome: RunOutcome) -> RunHistory:
-    started = outcome.started - run.plan.warmup_s
+    started = outcome.first_request_at(run.plan.warmup_s)
     return RunHistory(
         log,
         tuple(cluster.incidents.faults),

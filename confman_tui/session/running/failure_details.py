@@ -104,7 +104,7 @@ def _faults_of(run: ScenarioRun) -> str | None:
 def _steps_from_keys(run: ScenarioRun) -> Iterator[FaultStep]:
     if run.outcome is None or run.plan.duration_s is None:
         return
-    began = run.outcome.started - run.plan.warmup_s
+    began = run.outcome.first_request_at(run.plan.warmup_s)
     ends_s = run.plan.warmup_s + run.plan.duration_s
     last_power_cut_at = None
     for cycle in run.faults.cycles:

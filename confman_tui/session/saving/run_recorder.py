@@ -170,7 +170,7 @@ class ScenarioRun:
     async def record_downtime(self, stop: asyncio.Event) -> None:
         """Compute `outages` after the load, once the writes that hang in them have ended or ``stop`` is set."""
         assert self.outcome is not None
-        began = self.outcome.started - self.plan.warmup_s
+        began = self.outcome.first_request_at(self.plan.warmup_s)
         windows = await self._monitor.final_downtime(began, stop)
         self.outages = self.timeline.outages_of(windows, began, self.outcome.ended, self.outcome.ended)
 
@@ -309,7 +309,7 @@ class ScenarioRun:
         outcome = self.outcome
         if planned_stop and not aborted:
             outcome = replace(outcome, stopped_early=False)
-        began = outcome.started - self.plan.warmup_s
+        began = outcome.first_request_at(self.plan.warmup_s)
         trend = self._trend_unless_disturbed(outcome)
         saved = saved_parameters_of(self.plan)
         result = ScenarioResult(
@@ -382,7 +382,7 @@ class ScenarioRun:
         return tuple(sorted(known.values(), key=lambda recovery: recovery.at))
 
     def _node_metrics(self, outcome: RunOutcome) -> tuple[NodeMetrics, ...]:
-        began = outcome.started - self.plan.warmup_s
+        began = outcome.first_request_at(self.plan.warmup_s)
         ended = outcome.ended
         found = {node: self._monitor.metrics.activity_in_run(node, began, ended) for node in self._monitor.nodes}
         return tuple(NodeMetrics(node, activity) for node, activity in found.items() if activity is not None)

@@ -67,7 +67,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "troubles": to_json([saved_reason_of(finding) for finding in troubles_of(result)]),
         "longest_failure_s": rounded(result.longest_failure_s, 3),
         **copied_fields(outcome, "reads_ok", "writes_ok", "per_node", "error_texts", "error_causes", "stopped_early"),
-        **copied_fields(outcome, "redirected", "redirect_p50_us", "redirect_max_us"),
+        **copied_fields(outcome, "redirected", "redirect_p50_us", "redirect_max_us", "left_out_s"),
         "payload_bytes": result.payload_bytes or None,
         **_request_breakdown_document(result),
         **_open_loop_document(result),

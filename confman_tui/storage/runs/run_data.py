@@ -73,7 +73,7 @@ def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
     result, timeline = opened.result, opened.per_second_timeline()
     events = opened.run_timeline() if timeline.rows or manifest.kind == "watch" else RunTimeline()
     if result is not None and events.roles.nodes and "outages" not in (run.document("summary.json") or {}):
-        began = result.outcome.started - result.warmup_s
+        began = result.outcome.first_request_at(result.warmup_s)
         result = replace(result, outages=events.outages(began, result.outcome.ended))
     if result is not None and not result.node_names:
         result = replace(result, node_names=events.node_names.by_url)

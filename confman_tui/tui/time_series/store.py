@@ -160,9 +160,10 @@ class History:
         if self._scenarios and self._scenarios[-1].end is None:
             span = self._scenarios.pop()
             ended = event.result.outcome.ended
-            # it was stopped during its warm-up, so it never began
             if ended > span.start:
                 self._scenarios.append(ScenarioSpan(span.name, span.start, ended))
+            elif self._scenarios and self._scenarios[-1].end == span.start and self._scenarios[-1].name == WARMUP:
+                self._scenarios.append(ScenarioSpan(WARMUP, self._scenarios.pop().start, ended))  # stopped in it
 
     def last_minute_polls(self, node: str) -> tuple[float | None, ...]:
         """Return the slowest poll, in seconds, of each of the last 60 seconds; None where a poll got no response."""

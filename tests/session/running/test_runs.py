@@ -17,7 +17,7 @@ from confman_tui.presentation.graphs.chart_data import time_chart_data
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.timeline.incidents import incidents_of
+from confman_tui.results.timeline.incidents import incidents_of, time_in_run_text
 from confman_tui.results.timeline.run_timeline import IncidentKind, outage_text
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import (
@@ -288,6 +288,20 @@ async def test_a_run_that_is_interrupted_in_its_warm_up_has_no_metrics_and_leave
         (result,) = await run_scenarios_in_turn(session, ["mixed-10u"])
     assert (result.outcome.requests, result.outcome.stopped_early, result.warmup_s) == (0, True, 60)
     assert cluster.nodes[0].entries == {}
+
+
+async def test_a_run_stopped_in_its_warm_up_counts_from_its_first_request_and_has_no_earlier_downtime():
+    line = "--warmup 60 --duration 5 --faults 'kill leader @1s for 1s'"
+    async with SimulatedCluster(outage_s=0.8) as cluster, open_session(line, cluster) as (session, recorded):
+        for _ in range(2):
+            session.begin_activity()
+            last = len(recorded.of(SampleRecorded)) + 6
+            recorded.when(lambda event, last=last: len(recorded.of(SampleRecorded)) == last, session.stop)
+            (result,) = await run_scenarios_in_turn(session, ["write-10u"])
+    assert result.outcome.requests == 0
+    for run in (result, load_run_data(RunStore(RESULTS).find(LATEST)).result):
+        (outage,) = run.outages
+        assert time_in_run_text(run, outage.fault.at) == "1.00 s"
 
 
 async def test_an_aborting_threshold_ends_a_run_and_its_repeats_but_no_other_scenario():

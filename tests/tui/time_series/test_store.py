@@ -238,3 +238,4 @@ def test_a_warm_up_is_named_apart_from_its_run():
     history.apply(events.ScenarioStarted("read-1u", T0 + 30, 1, 15.0, 100, 1024, warmup_s=9.0))
     history.apply(events.ScenarioEnded(screen_story.result("read-1u", 1, T0 + 33, T0 + 33)))
     assert [span.name for span in history.scenarios(T0, T0 + 60)] == ["warm-up", "read-10u", "warm-up"]
+    assert history.scenarios(T0, T0 + 60)[-1].end == T0 + 33, "a stop ends the warm-up"
