@@ -114,13 +114,16 @@ def _agree_with_the_timeline(outcome, path):
     with path.open(newline="") as stream:
         rows = list(csv.DictReader(stream))
     assert sum(int(row["ok"]) for row in rows) == outcome["requests"]
-    assert max(int(row["max_us"]) for row in rows) == outcome["max_us"]
+    # the last sample may cover only the moment after the last response
+    measured = [row for row in rows if int(row["ok"])]
+    assert [row for row in rows if row["max_us"]] == measured
+    assert max(int(row["max_us"]) for row in measured) == outcome["max_us"]
     # the run's percentile lies between those of its seconds
     for name in ("p50_us", "p95_us", "p99_us"):
-        seconds = [int(row[name]) for row in rows]
+        seconds = [int(row[name]) for row in measured]
         assert min(seconds) * 0.999 <= outcome[name] <= max(seconds) * 1.001
     if outcome["uncorrected"] is not None:
-        assert max(int(row["uncorrected_max_us"]) for row in rows) == outcome["uncorrected"]["max_us"]
+        assert max(int(row["uncorrected_max_us"]) for row in measured) == outcome["uncorrected"]["max_us"]
         assert rows[-1]["not_started"] == str(outcome["not_started"])
 
 
