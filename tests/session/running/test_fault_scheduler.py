@@ -116,6 +116,27 @@ def test_a_node_that_is_down_by_itself_counts_against_the_quorum():
     assert ":6300 is down" in finding_text(finding)
 
 
+def silent_for(seconds):
+    """A cluster whose polls all time out for this long, from just before the second second of a run."""
+    host = SimulatedHost()
+    host.later(1.8, lambda: host.down.update(dict.fromkeys(NODES, FaultKind.PAUSE)))
+    host.later(1.8 + seconds, host.down.clear)
+    return host
+
+
+@pytest.mark.parametrize("target", ["leader", "follower"])
+def test_a_step_waits_for_its_target_if_every_poll_times_out_for_a_moment(target):
+    finding, (fault, _) = conducted(f"pause {target} @1s for 2s", silent_for(0.7))
+    assert finding.status is FindingStatus.PASSED
+    assert 1.5 <= fault.offset_s < 2.0
+
+
+def test_a_step_is_skipped_if_the_cluster_stays_silent():
+    host = silent_for(5.0)
+    finding, _ = conducted("pause leader @1s for 2s", host)
+    assert (finding.exit_code, host.faults) == (11, [])
+
+
 def test_a_step_waits_for_the_previous_node_to_recover():
     host = SimulatedHost(return_s=3.0)
     finding, (first, _, second, _) = conducted("kill node:2 @1s for 1s; kill node:3 @2s for 1s", host)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from math import inf
 
+from confman_tui.cluster.states import NodeState
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.quorum import unavailable_endpoints
 from confman_tui.session.running.schedule.progress import ScheduleProgress
@@ -34,15 +35,17 @@ class QuorumGuard:
         view = self._log.view
         nodes = self.nodes_of(step)
         recovering = self._nodes_on_their_way_back(step, number)
+        is_just_due = now - max(due, self._last_recovery_at()) < _MISSING_NODE_WAIT_S
         if not nodes:
-            may_come = recovering or (LEADER in (step.target, step.peer) and self._can_elect())
+            may_be_elected = LEADER in (step.target, step.peer) and self._can_elect()
+            may_come = recovering or may_be_elected or (is_just_due and self._has_unexplained_silence())
             return target_not_up_text(step, view) if may_come else ""
         if step.target in (MAJORITY, ALL) and recovering:
             return "a node is still recovering from an earlier fault" if self._guards_quorum else ""
         has_earlier_fault = self._guards_quorum and self._log.awaiting_undo(nodes[0])
         if nodes[0] in recovering and (nodes[0] not in view.responding or has_earlier_fault):
             return f"{nodes[0]} is still recovering from an earlier fault"
-        if recovering or now - max(due, self._last_recovery_at()) < _MISSING_NODE_WAIT_S:
+        if recovering or is_just_due:
             return self.unintended_risk(step, number, kind, nodes[0])
         return ""
 
@@ -77,6 +80,11 @@ class QuorumGuard:
     def _can_elect(self) -> bool:
         view = self._log.view
         return view.membership.spare_votes(set(view.responding) - unavailable_endpoints(self._log).keys()) >= 0
+
+    def _has_unexplained_silence(self) -> bool:
+        """Return whether a node is unresponsive without an injected fault."""
+        faulted = {cycle.node for cycle in self._log.unrecovered()}
+        return any(node.state is NodeState.SILENT and node.node not in faulted for node in self._log.view.nodes)
 
     def _last_recovery_at(self) -> float:
         """Return when a node last recovered. The evidence that it works, which a quorum needs, comes a moment later."""
