@@ -4,8 +4,9 @@ Writes became impossible between the last acknowledgement before the period (A) 
 longest usual wait for an acknowledgement. They became possible again before the first acknowledgement after
 the period (B), and after the last moment at which B's node is known to have accepted no write. Such a moment is the
 start of a failed write to that node, or a poll that showed that neither it nor the next leader led; or, if B's write or
-one acknowledged with it was held up, 100 ms or twice the usual wait before B. Failures at other nodes prove nothing
-about this one, since users keep trying a dead leader.
+one acknowledged with it was held up, 100 ms or twice the usual wait before B. After an election just before B, that
+wait proves nothing: a first write may be slow by itself, above all on a busy machine. Nor do failures at other nodes,
+since users keep trying a dead leader.
 
 The lower bound runs from the outage's latest possible start to its earliest possible end. The upper bound is A to B
 plus 10 ms at each edge, which is the most that another client would see if it writes every 10 ms.
@@ -18,7 +19,7 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.downtime.service_evidence import ServiceEvidence
 from confman_tui.cluster.downtime.slots import Ack, AttemptSummary
-from confman_tui.cluster.downtime.usual_gap import UsualLatency
+from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S, UsualLatency
 from confman_tui.cluster.downtime.write_record import WriteRecord
 
 EDGE_MARGIN_S = 0.01
@@ -106,7 +107,8 @@ def estimate_downtime(
     released = record.acks.between(acked_at, acked_at + SLOW_WRITE_S)
     waited_s = max(slot.longest_latency_s - (slot.last_at - acked_at) for slot in released)
     if max(waited_s, acked_at - sent_at) > slow_s:
-        earliest_end = max(earliest_end, acked_at - slow_s)
+        before_election = record.evidence.last_poll_before_election(acked_at - MIN_WINDOW_S, acked_at)
+        earliest_end = max(earliest_end, min(acked_at - slow_s, before_election))
     if usual.has_enough_samples:
         is_unusual = not beginning.cold or acked_at - beginning.earliest + 2 * EDGE_MARGIN_S >= SLOW_FIRST_WRITE_S
     else:  # the very first write has nothing to be compared with

@@ -96,6 +96,19 @@ class ServiceEvidence:
                 takeovers[leader] = not_led[-1]
         return until if node in takeovers else min(takeovers.values(), default=until)
 
+    def last_poll_before_election(self, since: float, until: float) -> float:
+        """Return when a node that was elected in about this period was last seen not to lead yet. Infinite if none
+        was, or if its polls are too far apart to tell when."""
+        if not self.leader_changed_during(since - _MAX_POLL_INTERVAL_S, until):
+            return inf
+        found = []
+        for polls in self._polls.values():
+            around = _polls_between(polls, since, until, before=1, after=1)
+            for (at, led), (next_at, leads) in pairwise(around):
+                if leads and not led and next_at - at <= _MAX_POLL_INTERVAL_S:
+                    found.append(at)
+        return min(found, default=inf)
+
     def _leaders_between(self, since: float, until: float) -> list[tuple[float, str]]:
         first = bisect_left(self._leaders, (since,))
         return self._leaders[first : bisect_right(self._leaders, until, key=itemgetter(0))]

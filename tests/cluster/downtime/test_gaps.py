@@ -233,6 +233,40 @@ def test_a_write_that_was_kept_waiting_shows_when_its_node_took_writes_again():
     assert window.seconds + window.uncertainty_s == pytest.approx(11.0 - 9.985 + 0.02, abs=1e-3)
 
 
+def earliest_end(*, sent, acknowledged, next_leader="b", poll_every_s=0.05):
+    """Of a gap in which ``a`` is lost at 10 s, and the next leader is there at 11.02 s."""
+    stream = WriteStream()
+    for write in [*steady(EPOCH, EPOCH + 10, 0.02), *failing(EPOCH + 10, EPOCH + 10.9, 0.05)]:
+        stream.started(write.start)
+        if write.ack is None:
+            stream.failed(write.start, write.start, "a")
+        else:
+            stream.acknowledged(write.ack, write.start, None, "a")
+    for turn in range(round(4 / poll_every_s)):
+        at = 9 + turn * poll_every_s
+        for node in "abc":
+            leads = node == "a" if at < 10 else node == next_leader and at > 11.02
+            stream.evidence.record_poll(EPOCH + at, EPOCH + at + 0.002, node, leads)
+    stream.started(EPOCH + sent)
+    stream.acknowledged(EPOCH + acknowledged, EPOCH + sent, None, "c" if next_leader == "b" else "a")
+    [window] = stream.drain(EPOCH + 14).closed
+    return round(window.end_bounds[0] - EPOCH, 3)
+
+
+@pytest.mark.parametrize("sent", [10.5, 11.1], ids=["before the election", "after it"])
+def test_a_slow_first_write_does_not_move_the_end_past_the_election(sent):
+    assert earliest_end(sent=sent, acknowledged=11.3) == 11.0
+
+
+def test_a_write_that_the_new_leader_holds_up_for_long_is_proof_of_downtime():
+    assert earliest_end(sent=11.1, acknowledged=12.0) == 11.9
+
+
+def test_a_write_that_was_held_up_is_the_better_proof_without_an_election_or_frequent_polls():
+    assert earliest_end(sent=10.5, acknowledged=11.3, next_leader="a") == 11.2
+    assert earliest_end(sent=10.5, acknowledged=11.3, poll_every_s=0.8) == 11.2
+
+
 def test_without_earlier_writes_it_starts_at_the_last_poll_of_a_healthy_leader():
     def window(goes_on):
         stream = WriteStream()
