@@ -215,7 +215,7 @@ class UiState:
         row = self.row(self.last_result.catalogue_name)
         began = first_request_at(self.last_result)
         if row is not None and row.start_event is not None:
-            began = max(began, row.start_event.at)  # before 0.7.0, a stop in the warm-up was not timed
+            began = max(began, row.start_event.at)  # a replayed run may lack `left_out_s`
         return began, self.last_result.outcome.ended
 
     @property

@@ -198,15 +198,21 @@ def test_another_clients_measurement_lies_within_the_interval(seed):
     assert window.uncertainty_s <= (0.03 + 0.052 + 4 * outage.wait + 0.02) / 2 + 1e-6
 
 
+def stream_with_lost_leader(failing_until, every_s):
+    """Steady writes to ``a``, which fail from 10 s on."""
+    stream = WriteStream()
+    for write in [*steady(EPOCH, EPOCH + 10, 0.02), *failing(EPOCH + 10, failing_until, every_s)]:
+        stream.started(write.start)
+        if write.ack is None:
+            stream.failed(write.start, write.start, "a")
+        else:
+            stream.acknowledged(write.ack, write.start, None, "a")
+    return stream
+
+
 def test_attempts_at_a_dead_node_prove_nothing_about_the_next_leader():
     def window(denied):
-        stream = WriteStream()
-        for write in [*steady(EPOCH, EPOCH + 10, 0.02), *failing(EPOCH + 10, EPOCH + 12, 0.02)]:
-            stream.started(write.start)
-            if write.ack is None:
-                stream.failed(write.start, write.start, "a")
-            else:
-                stream.acknowledged(write.ack, write.start, None, "a")
+        stream = stream_with_lost_leader(EPOCH + 12, 0.02)
         if denied is not None:
             stream.evidence.record_poll(denied, denied + 0.002, "b", leads=False)
         stream.started(EPOCH + 12)
@@ -235,13 +241,7 @@ def test_a_write_that_was_kept_waiting_shows_when_its_node_took_writes_again():
 
 def earliest_end(*, sent, acknowledged, next_leader="b", poll_every_s=0.05):
     """Of a gap in which ``a`` is lost at 10 s, and the next leader is there at 11.02 s."""
-    stream = WriteStream()
-    for write in [*steady(EPOCH, EPOCH + 10, 0.02), *failing(EPOCH + 10, EPOCH + 10.9, 0.05)]:
-        stream.started(write.start)
-        if write.ack is None:
-            stream.failed(write.start, write.start, "a")
-        else:
-            stream.acknowledged(write.ack, write.start, None, "a")
+    stream = stream_with_lost_leader(EPOCH + 10.9, 0.05)
     for turn in range(round(4 / poll_every_s)):
         at = 9 + turn * poll_every_s
         for node in "abc":
