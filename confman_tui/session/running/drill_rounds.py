@@ -248,17 +248,25 @@ class _RoundRunner:
             lambda: resumed() or host.current_election() is not None, self._impaired_link_election_wait_s
         ):
             return False
-        if not await self._wait_for(lambda: resumed() or self._has_ended_early(cycle), plan.recovery_limit_s):
-            self.unrecovered_rounds += (
-                not (host.stopping or self._writes_are_refused())
-                and (host.writes.last_ack or 0.0) < host.now() - ROLLING_RESTART_DOWN_S
-            )
-            return False
-        if self._has_ended_early(cycle):
+        if not await self._wait_for_writes(cycle, resumed):
             return False
         if host.election_of(cycle.fault) is not None:
             await self._wait_for(lambda: election_has("recover90_s"), plan.throughput_limit_s)
-        return True
+        if host.ongoing_downtime is None or plan.power_cut:
+            return True
+        # Writes have stopped again. An undo might end this downtime, which would then look shorter than it is.
+        return await self._wait_for_writes(cycle, lambda: host.ongoing_downtime is None)
+
+    async def _wait_for_writes(self, cycle: FaultCycle, have_resumed: Callable[[], bool]) -> bool:
+        """Return whether writes resume within the limit, and before the fault ends early."""
+        host = self._host
+        if await self._wait_for(lambda: have_resumed() or self._has_ended_early(cycle), self._plan.recovery_limit_s):
+            return not self._has_ended_early(cycle)
+        self.unrecovered_rounds += (
+            not (host.stopping or self._writes_are_refused())
+            and (host.writes.last_ack or 0.0) < host.now() - ROLLING_RESTART_DOWN_S
+        )
+        return False
 
     async def _why_writes_are_down_again(self) -> str:
         """Wait for one more acknowledged write, so that an outage that has begun again ends within the round. Return

@@ -118,6 +118,39 @@ async def test_a_round_that_is_stopped_during_a_second_outage_is_not_within_the_
     assert "could not be checked in 1 of 1" in drill_sentence(ended)
 
 
+class StopsWritesAfterElection(SimulatedHost):
+    """The new leader takes a few writes, and then none for ``second_outage_s``, or until the old leader is back."""
+
+    def __init__(self, second_outage_s):
+        super().__init__(outage_s=1.0)
+        self.second_outage_s = second_outage_s
+
+    def lose_leader(self, outage_s):
+        super().lose_leader(outage_s)
+        self.later(outage_s + 0.3, self._stop_writes)
+
+    def _stop_writes(self):
+        self.writes_fail_until = self.clock + self.second_outage_s
+
+    def answer_again(self, node):
+        super().answer_again(node)
+        self.writes_fail_until = 0.0
+
+
+async def test_a_downtime_that_only_our_undo_ends_fails_the_drill_despite_earlier_writes():
+    host = await warmed(StopsWritesAfterElection(1e6))
+    ended = await run_rounds(host, PLAN)
+    assert (verdict_of(ended).exit_code, downtimes(ended.rounds), len(host.faults)) == (4, [], 1)
+    assert "the fault was cut short" in ended.rounds[0].reason
+
+
+async def test_a_fault_lasts_until_a_second_outage_has_ended_by_itself():
+    host = await warmed(StopsWritesAfterElection(13.0))
+    ended = await run_rounds(host, PLAN)
+    assert verdict_of(ended).exit_code == 0, drill_sentence(ended)
+    assert downtimes(ended.rounds) == pytest.approx([13.0] * 3, abs=0.1)
+
+
 @pytest.mark.parametrize(
     ("outage_s", "code", "words"), [(4.0, 4, "exceeded between two"), (1.5, 0, "within the limit")]
 )
