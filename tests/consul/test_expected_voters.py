@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.consul import STEADY, consul_cluster
+from tests.support.consul import STEADY, stoppable_consul_cluster
 from tests.support.health import status_of
 from tests.support.waiting import wait_for
 
@@ -10,7 +10,7 @@ pytestmark = pytest.mark.consul
 
 
 def test_two_voters_of_an_expected_three_are_degraded(tmp_path):
-    with consul_cluster(config={**STEADY, "leave_on_terminate": True}) as cluster:
+    with stoppable_consul_cluster({**STEADY, "leave_on_terminate": True}) as cluster:
         gone, follower = cluster.followers()
         gone.stop()
         peers = f"{cluster.leader().url}/v1/status/peers"

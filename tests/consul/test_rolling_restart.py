@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.consul import consul_cluster
+from tests.support.consul import stoppable_consul_cluster
 from tests.support.fault_runs import ROLLING, assert_halts, assert_rolled, document_of
 from tests.support.services import services
 
@@ -13,7 +13,7 @@ pytestmark = [pytest.mark.consul, pytest.mark.timeout(280)]
 @pytest.mark.parametrize("leave", [False, True])
 def test_each_server_votes_again_before_the_next_one_stops(tmp_path, leave):
     with (
-        consul_cluster(config={"leave_on_terminate": leave, "rejoin_after_leave": True}) as cluster,
+        stoppable_consul_cluster({"leave_on_terminate": leave, "rejoin_after_leave": True}) as cluster,
         services(tmp_path / "services", cluster.servers) as service,
     ):
         for server in cluster.servers:  # the first one knows no peers of its own
@@ -28,5 +28,5 @@ def test_each_server_votes_again_before_the_next_one_stops(tmp_path, leave):
 
 
 def test_it_halts_when_a_server_does_not_return(tmp_path):
-    with consul_cluster() as cluster, services(tmp_path / "services", cluster.servers) as service:
+    with stoppable_consul_cluster() as cluster, services(tmp_path / "services", cluster.servers) as service:
         assert_halts(cluster, service, tmp_path)

@@ -80,6 +80,19 @@ class Agent:
         self.kill()
         self.start()
 
+    def would_lose_a_signal(self) -> bool:
+        """On a busy machine, Consul 1.7 can leave its start-up's signal handler running, which swallows a SIGTERM.
+        It takes signals in turns with the real handler, and answers a SIGHUP with an error."""
+        log_start = len(self.log.read_text())
+
+        def new_log() -> str:
+            return self.log.read_text()[log_start:]
+
+        for count in (1, 2):
+            self.process.send_signal(signal.SIGHUP)
+            wait_for(lambda count=count: new_log().count("signal=hangup") >= count, new_log)
+        return "cannot reload before agent started" in new_log()
+
 
 class ConsulCluster:
     """Servers n1, n2, … and client agents c1, c2, …"""
@@ -174,3 +187,14 @@ def consul_cluster(
         finally:
             for agent in cluster.servers + cluster.clients:
                 agent.kill()
+
+
+@contextmanager
+def stoppable_consul_cluster(config: dict[str, Any] | None = None) -> Iterator[ConsulCluster]:
+    """Three servers that all react to their first SIGTERM."""
+    with consul_cluster(config=config) as cluster:
+        for server in cluster.servers:
+            while server.would_lose_a_signal():
+                server.restart()
+                cluster.wait_ready()
+        yield cluster
