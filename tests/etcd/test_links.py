@@ -3,6 +3,7 @@
 import asyncio
 import base64
 import contextlib
+import csv
 import http.client
 import itertools
 import json
@@ -17,6 +18,7 @@ import pytest
 
 from confman_tui import api
 from confman_tui.launch.etcd import EtcdCluster
+from tests.support.needed_programs import is_etcd_3_4
 from tests.support.waiting import DEADLINE_S, wait_for
 
 pytestmark = pytest.mark.etcd
@@ -149,7 +151,12 @@ def test_twenty_kills_on_a_busy_machine_agree_with_an_independent_writer(tmp_pat
 @pytest.mark.alone
 def test_ten_isolation_rounds_agree_with_an_independent_writer(tmp_path):
     result, acknowledged = drill_beside_an_independent_writer(fault="isolate", rounds=10, output_dir=tmp_path)
-    elections = [one for one in result.elections if one.new_leader != one.old_leader]  # not a stall of one leader
+    rows = csv.DictReader((tmp_path / "small-drill_elections.csv").read_text().splitlines())
+    elections = [
+        election
+        for election, row in zip(result.elections, rows, strict=True)
+        if row["term_after"] != row["term_before"]  # not a stall of one leader
+    ]
     steps = [(end - start, new > old) for (start, old), (end, new) in itertools.pairwise(acknowledged)]
     gaps = [seconds for seconds, elected in steps if elected]
     print("longest gap within a term:", max(seconds for seconds, elected in steps if not elected))
@@ -157,7 +164,9 @@ def test_ten_isolation_rounds_agree_with_an_independent_writer(tmp_path):
         print(f"{election.cause}: {election.write_downtime_s} ± {election.uncertainty_s} s, independent {gap:.3f} s")
     assert result.passed, result.summary
     assert result.json["verification"]["acknowledged"] > result.json["verification"]["lost"] == 0
-    assert [election.cause for election in elections] == ["injected"] * 10
+    assert [election.cause for election in elections].count("injected") == 10
+    # Without pre-votes, which 3.4 has off, a healed member's higher term forces another election.
+    assert len(elections) == 10 or is_etcd_3_4()
     # The gap includes a wait for the next write at each end, and every third write goes to the old leader.
     overshoot_s = 3 * statistics.median(seconds for seconds, _ in steps)
     for election, gap in zip(elections, gaps, strict=True):

@@ -19,10 +19,14 @@ def need(program):
         missing(f"no {program} on the PATH")
 
 
-def skip_on_etcd_3_4(lacks):
+def is_etcd_3_4():
     """Debian's and Ubuntu's etcd is 3.4, which the program supports too."""
-    __tracebackhide__ = True  # so that pytest's summary names the test
     need("etcd")
     version = subprocess.run(["etcd", "--version"], capture_output=True, text=True, check=True).stdout
-    if re.search(r"etcd Version: 3\.4\.", version):
+    return bool(re.search(r"etcd Version: 3\.4\.", version))
+
+
+def skip_on_etcd_3_4(lacks):
+    __tracebackhide__ = True  # so that pytest's summary names the test
+    if is_etcd_3_4():
         pytest.skip(f"needs etcd 3.5 or newer: 3.4 {lacks}")
