@@ -26,11 +26,11 @@ class ColumnLayout:
         """The first of ``rows`` is the heading."""
         self._width = width
         self._left_aligned = left_aligned
-        self._long = long
+        self._long = [index for index in long if index not in optional]
         columns = [[cell_width(cell) for cell in column] for column in zip(*rows, strict=True)]
         self._widths = {index: max(column) for index, column in enumerate(columns)}
         required = [index for index in self._widths if index not in optional]
-        for index in long:
+        for index in self._long:
             room = max(columns[index][0], self._widths[index] - self._excess(required))
             self._widths[index] = max(size for size in columns[index] if size <= room)
         for index in (*optional, *reversed(required[1:])):

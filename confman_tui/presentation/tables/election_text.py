@@ -15,6 +15,7 @@ from confman_tui.results.timeline.run_timeline import NodeNamer, election_cause_
 
 CHARTED_PHASES = tuple((field, name) for field, name in PHASE_NAMES.items() if field not in ("detected_s", "agree_s"))
 """The (`Election` field, display name) of each phase that is drawn in an election's bar chart."""
+_TIME_FORMAT = "%a %H:%M:%S"
 
 
 def term_change_text(election: Election, separator: str = " to ") -> str:
@@ -46,11 +47,20 @@ def short_cause(election: Election, name_of: NodeNamer = node_display_name) -> s
     return f"{name_of(election.old_leader)} {'gone' if election.cause is ElectionCause.NODE_GONE else 'lost'}"
 
 
+def _cause_note(election: Election, name_of: NodeNames) -> str:
+    """Return the evidence for an election's cause. The term finds its row if a narrow table has dropped the time."""
+    parts = [clock_time(election.origin, _TIME_FORMAT)]
+    if election.term_after is not None:
+        parts.append(f"term {term_change_text(election, ' → ')}")
+    parts.append(name_of.resolve(election_cause_text(election)))
+    return ", ".join(parts)
+
+
 def elections_table(elections: Sequence[Election], name_of: NodeNames) -> Table:
     fields = {label: field for field, label in PHASE_NAMES.items() if field != "detected_s"}
     rows = [
         (
-            *(clock_time(one.origin, "%a %H:%M:%S"), short_cause(one, name_of)),
+            *(clock_time(one.origin, _TIME_FORMAT), short_cause(one, name_of)),
             *(name_of(one.new_leader) + (" again" if one.stalled else ""), term_change_text(one, " → ")),
             *(two_decimals(getattr(one, field)) for field in fields.values()),
             UNKNOWN_TEXT
@@ -66,11 +76,7 @@ def elections_table(elections: Sequence[Election], name_of: NodeNames) -> Table:
     ]
     if any(election.writes_from_poll for election in elections):
         notes.append("Without writes in flight, write downtime counts from the last healthy poll.")
-    notes += [
-        f"{row[0]}, {name_of.resolve(election_cause_text(one))}"
-        for row, one in zip(rows, elections, strict=True)
-        if one.evidence and not one.fault
-    ]
+    notes += [_cause_note(election, name_of) for election in elections if election.evidence and not election.fault]
     heading = ("at", "cause", "new leader", "term", *fields, "write downtime", "client stall", "writes missed")
     spare = ("writes missed", "leader named", "agreed", "at", "leader lost", "90 % rate", "write ok", "term")
     return Table("Elections", heading, rows, notes, texts=4, optional_columns=spare) if rows else NO_TABLE

@@ -5,13 +5,16 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from rich.cells import cell_len
 
+from confman_tui.cluster.elections import ElectionCause
 from confman_tui.core.text.cell_width import cell_width, wrapped
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.renderers.plain_text import render_text
+from confman_tui.presentation.tables.election_text import elections_table
 from confman_tui.presentation.tables.results_table import scenarios_table
 from confman_tui.presentation.tables.table import Table
 from confman_tui.presentation.tables.terminal import Terminal
-from tests.support.result_samples import NODES, read_by_node, result
+from confman_tui.results.shown_names import NodeNames
+from tests.support.result_samples import NODES, election, read_by_node, result
 
 NAMES = st.text("abcxyz-0189éノード東京한", min_size=1, max_size=19)
 WIDTHS = st.integers(40, 120)
@@ -48,6 +51,20 @@ def test_the_least_important_column_goes_first():
         (False, True),
         (False, False),
     ]
+
+
+def test_an_optional_first_column_is_dropped_like_any_other():
+    table = Table("", ("at", "cause", "term"), [("Wed 12:00:07", "kill n1", "3")], texts=2, optional_columns=("at",))
+    assert lines_of(table, 20) == ["cause    term", "kill n1     3"]
+
+
+def test_the_note_on_an_election_names_its_row_when_the_time_is_dropped():
+    late = election(fault=None, cause=ElectionCause.SPURIOUS, evidence="it answered all 12 polls")
+    table = elections_table([late], NodeNames({NODES[0]: "n1", NODES[1]: "n2"}))
+    heading, row = lines_of(table, 80)
+    assert heading.startswith("cause")
+    assert "6 → 7" in row
+    assert "term 6 → 7, spurious: it answered all 12 polls" in table.notes[-1]
 
 
 def test_a_cell_that_fits_no_row_has_a_line_of_its_own():
