@@ -56,6 +56,12 @@ def transport_for(protocol: str, tls: ssl.SSLContext) -> LightTransport:
     return GrpcTransport(tls)
 
 
+def _pooled_transport(tls: ssl.SSLContext, max_idle_connections: int) -> httpx.AsyncBaseTransport:
+    from confman_tui.clients.pooled_transport import PooledTransport  # only now: polls do without httpcore and anyio
+
+    return PooledTransport(tls, max_idle_connections)
+
+
 class RequestSender:
     """Sends a `ClusterClient`'s requests, following redirects and logging in. Bound to one event loop. ``light``
     selects our own HTTP transport. Each ``limit`` is a response's max bytes. Raises httpx.HTTPError, TimeoutError,
@@ -92,10 +98,7 @@ class RequestSender:
         self._light_transport = transport_for(access.protocol, tls)
         self._http = httpx.AsyncClient(
             timeout=httpx.Timeout(timeout_s, connect=connect_s, pool=None),
-            # the semaphore bounds the number of connections
-            limits=httpx.Limits(max_connections=None, max_keepalive_connections=concurrency, keepalive_expiry=30.0),
-            verify=tls,
-            transport=self._light_transport if light or self._grpc else None,
+            transport=self._light_transport if light or self._grpc else _pooled_transport(tls, concurrency),
             follow_redirects=False,
             trust_env=False,
         )
@@ -190,7 +193,7 @@ class RequestSender:
         """Open an endless response and an iterator over its lines, each of at most ``limit`` bytes. It uses a new
         connection without a read deadline."""
         tls = self._tls
-        transport = transport_for(GRPC, tls) if self._grpc else httpx.AsyncHTTPTransport(verify=tls, trust_env=False)
+        transport = transport_for(GRPC, tls) if self._grpc else _pooled_transport(tls, max_idle_connections=1)
         async with transport:
             async with asyncio.timeout(self._connect_s + self._timeout_s):
                 opened = await self._open(self.new_policy(node), request, bounds.MAX_ERROR_BYTES, transport)
