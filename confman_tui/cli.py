@@ -13,7 +13,7 @@ from confman_tui.core import errors
 from confman_tui.core.importing import collector_paused
 from confman_tui.core.machine.local_limits import check_can_start_threads, exit_reason_of
 from confman_tui.core.paths import config_file, ensure_home
-from confman_tui.core.secret import remember
+from confman_tui.core.secret import hide_in_message, remember
 from confman_tui.core.streams import check_terminal_supports_tui, open_missing_streams, try_print, write_result
 from confman_tui.core.text.secret_forms import secrets_in_command
 from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, resolve, themes
@@ -97,7 +97,7 @@ def main(argv: Sequence[str] | None = None) -> int:
             return reason.code
         import traceback  # slow to import and rarely needed
 
-        traceback.print_exc()
+        sys.stderr.write(hide_in_message(traceback.format_exc()))
         print("confman-tui: internal error; please report the text above", file=sys.stderr)
         return errors.EXIT_CRASH
 

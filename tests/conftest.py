@@ -121,6 +121,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 @pytest.fixture(autouse=True)
 def no_secrets_of_earlier_tests(monkeypatch):
     monkeypatch.setattr(secret, "_known", secret._KnownSecrets())
+    monkeypatch.setattr(secret, "_known_or_suspect", secret._KnownSecrets())
 
 
 @pytest.fixture

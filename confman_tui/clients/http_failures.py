@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import socket
 import ssl
+from collections.abc import Callable
 
 import httpx
 
@@ -21,9 +22,9 @@ class ClosedEarlyError(httpx.RemoteProtocolError):
     """The server closed the connection before its response was complete."""
 
 
-def printable_line(text: str, limit: int = _MAX_LINE_CHARS) -> str:
+def printable_line(text: str, limit: int = _MAX_LINE_CHARS, hide_known: Callable[[str], str] = hide) -> str:
     """Shorten untrusted text to one line without secrets or control characters."""
-    head = hide(text[: 4 * limit])
+    head = hide_known(text[: 4 * limit])
     clean = " ".join("".join(char if char.isprintable() else " " for char in head).split())
     return clean if len(clean) <= limit and len(text) <= 4 * limit else clean[: limit - 1] + "…"
 

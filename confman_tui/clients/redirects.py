@@ -12,6 +12,7 @@ from types import MappingProxyType
 from typing import Final
 
 from confman_tui.clients.addresses import normalise
+from confman_tui.core.secret import hide_in_message
 
 FOLLOWED_STATUSES: Final = frozenset((307, 308))
 """Redirects that keep method and body (RFC 9110, 15.4.8 and 15.4.9), which a client may follow with a write."""
@@ -59,7 +60,7 @@ def format_location(location: str) -> str:
         node = normalise(f"{scheme}://{authority}")
         if node is not None:
             return _truncate(node)
-    stripped = re.split(r"[?#]", text.rpartition("@")[2], maxsplit=1)[0]
+    stripped = hide_in_message(re.split(r"[?#]", text.rpartition("@")[2], maxsplit=1)[0])
     return (
         _truncate("".join(char for char in stripped if char.isascii() and char.isprintable()).strip())
         or "unreadable text"

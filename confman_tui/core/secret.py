@@ -1,7 +1,18 @@
 """The secrets that this process knows, and how they are kept out of what it shows and saves.
 
-Text of others, such as a node's log or a command's output, goes through `hide` before it is cut to length. Everything
-goes through `hide_in_output` where it leaves the program. `confman_tui.core.text.secret_forms` finds the secrets."""
+A *suspect* is a value that may be a secret only because of an inherited variable's name. ``SERVICE_TOKEN`` holds a
+credential, but ``SONAR_PROJECT_KEY`` holds the name of the working folder, and nothing tells them apart. So a suspect
+is hidden where another program's text enters this one, and never in this program's own labels, endpoints and paths.
+
+A secret that is a plain word or number, such as the password ``failed``, must not change a result either.
+
+    function            for                                            hides suspects   hides plain words
+    `hide`              other programs' text, and the user's commands  yes              yes
+    `hide_in_message`   an error message that code still classifies    yes              no
+    `hide_in_own_text`  a label, an endpoint or a path                 no               yes
+    `hide_in_output`    everything, where it leaves the program        no               no
+
+Hide a text before cutting it to length. `confman_tui.core.text.secret_forms` finds the secrets."""
 
 from __future__ import annotations
 
@@ -65,6 +76,20 @@ class _KnownSecrets:
         short = "|".join(re.escape(text) for text in longest_first if len(text) < _MIN_CHARS_WITHIN_WORDS)
         self.short = re.compile(rf"(?<![^\W_])(?:{short})(?![^\W_])") if short else None
 
+    def with_values(self, values: Iterable[str | None]) -> _KnownSecrets:
+        new = {str(value) for value in values if value} - self.values
+        return _KnownSecrets(self.values | new) if new else self
+
+    def replace_all(self, text: str, replacement: str) -> str:
+        for secret in self.long:
+            text = text.replace(secret, replacement)
+        return text if self.short is None else self.short.sub(replacement, text)
+
+    def replace_distinct(self, text: str) -> str:
+        for secret in self.distinct:
+            text = text.replace(secret, HIDDEN)
+        return text
+
 
 def _spellings_of(value: str) -> set[str]:
     """Return a secret as it is, and as JSON, Python, HTML and URLs write it."""
@@ -74,32 +99,43 @@ def _spellings_of(value: str) -> set[str]:
 
 
 _known = _KnownSecrets()
+_known_or_suspect = _KnownSecrets()
 
 
 def remember(values: Iterable[str | None]) -> None:
-    """Hide these secrets from now on."""
+    """Hide these secrets everywhere from now on, even those that were only suspects."""
     global _known
-    new = {str(value) for value in values if value} - _known.values
-    if new:
-        _known = _KnownSecrets(_known.values | new)
+    _known = _known.with_values(values)
+    remember_suspects(_known.values)
+
+
+def remember_suspects(values: Iterable[str]) -> None:
+    """Hide these values in other programs' text and in commands from now on."""
+    global _known_or_suspect
+    _known_or_suspect = _known_or_suspect.with_values(values)
 
 
 def known_secrets() -> tuple[Secret, ...]:
-    """Return what `remember` got, for another process."""
-    return tuple(map(Secret, _known.values))
+    """Return what `hide` replaces, for a process that reads other programs' text."""
+    return tuple(map(Secret, _known_or_suspect.values))
 
 
 def hide(text: str, replacement: str = HIDDEN) -> str:
-    """Replace every known secret in a text that this program did not write."""
-    known = _known
-    for secret in known.long:
-        text = text.replace(secret, replacement)
-    return text if known.short is None else known.short.sub(replacement, text)
+    """Replace every secret and suspect in a text that this program did not write."""
+    return _known_or_suspect.replace_all(text, replacement)
+
+
+def hide_in_message(text: str) -> str:
+    """Replace the secrets and suspects in an error message, except plain words: with the password ``leader``, a
+    server's "no leader" must keep its meaning."""
+    return _known_or_suspect.replace_distinct(text)
+
+
+def hide_in_own_text(text: str, replacement: str = HIDDEN) -> str:
+    """Replace every secret, but no suspect, in a label, an endpoint or a path."""
+    return _known.replace_all(text, replacement)
 
 
 def hide_in_output(text: str) -> str:
-    """Replace the known secrets, except those that may also be a word, number or field of this program's own: a
-    password such as ``failed`` must not change a result."""
-    for secret in _known.distinct:
-        text = text.replace(secret, HIDDEN)
-    return text
+    """Replace the secrets, except those that may also be a word, number or field of this program's own."""
+    return _known.replace_distinct(text)

@@ -20,6 +20,7 @@ from confman_tui.clients.tls import why_files_unusable
 from confman_tui.cluster.polling import MAX_HANDSHAKE_ROUND_TRIPS, Poller
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.secret import hide_in_own_text
 
 INTERVAL_S: Final = 5.0
 RETRY_INTERVAL_S: Final = 2.0
@@ -106,7 +107,9 @@ class ConnectionChecker:
             attempt = sending.result() if sending.done() else _Attempt(f"no response in {self._timeout_s:g} s")
         finally:
             await cancel_and_wait([sending])
-        return _Attempt(own_problem=printable_line(unusable_files, 200)) if unusable_files else attempt
+        return (
+            _Attempt(own_problem=printable_line(unusable_files, 200, hide_in_own_text)) if unusable_files else attempt
+        )
 
     async def _send(self, node: str) -> _Attempt:
         transport = transport_for(self._protocol, self._tls)

@@ -28,7 +28,9 @@ from confman_tui.core import event_loop as loops
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
+from confman_tui.core.secret import hide_in_message
 from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.core.text.secret_forms import remember_inherited
 from confman_tui.observer.connection_checks import ConnectionChecker
 from confman_tui.observer.follower_checks import FollowerChecker
 from confman_tui.observer.member_checks import MemberChecker
@@ -339,6 +341,7 @@ async def serve(options: ObserverOptions, output_fd: int) -> None:
 
 def main() -> None:
     end_with_program()
+    remember_inherited(os.environ)
     sink = reserve_stdout_for_messages()
     crash_sink = os.dup(sink)
     try:
@@ -346,7 +349,7 @@ def main() -> None:
     except EOFError:
         pass  # the program has ended before it sent its first message
     except Exception as error:
-        send(crash_sink, ObserverCrashed(f"{type(error).__name__}: {error}"))
+        send(crash_sink, ObserverCrashed(hide_in_message(f"{type(error).__name__}: {error}")))
         os._exit(EXIT_CRASHED)
     # Abandon whatever still runs, such as a write to a silent node: its result is no longer needed.
     os._exit(0)

@@ -18,6 +18,7 @@ from confman_tui.core.child_process.inside import STDIN, end_with_program, reser
 from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.text.secret_forms import remember_inherited
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import WATCH_KINDS, StreamSample
 from confman_tui.observer.stream_messages import Finish, StreamOptions, StreamReport, UseMembers
@@ -133,6 +134,7 @@ class _StreamRunner:
 
 def main() -> None:
     end_with_program()
+    remember_inherited(os.environ)
     sink = reserve_stdout_for_messages()
     try:
         event_loop.run(_StreamRunner(receive(STDIN, StreamOptions), sink).run())

@@ -13,6 +13,7 @@ from confman_tui.settings.faults.injection import (
 )
 from confman_tui.settings.faults.kinds import ROLLING_RESTART, FaultKind
 from confman_tui.settings.setting import DRILL
+from confman_tui.settings.setting_secrets import shown_error
 from confman_tui.settings.sources.origins import SettingsDraft
 
 
@@ -47,7 +48,8 @@ def _check_link_commands(draft: SettingsDraft) -> None:
         try:
             check_link_command(kind, command, spec.fault_placeholders if spec is not None else ())
         except ValueError as error:
-            raise UsageError(f"{draft.source_label(f'{kind}-cmd')}: {error}") from None
+            name = f"{kind}-cmd"
+            raise UsageError(f"{draft.source_label(name)}: {shown_error(name, error)}") from None
 
 
 def _require_undo_commands(methods: FaultInjectionMethods) -> None:

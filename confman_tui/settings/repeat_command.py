@@ -8,7 +8,6 @@ from dataclasses import replace
 from typing import Any
 
 from confman_tui.core.secret import hide_in_output
-from confman_tui.core.text.secret_forms import shown_variable
 from confman_tui.settings import scenarios
 from confman_tui.settings.consistency import FLAGS_THAT_WRITE_DATA
 from confman_tui.settings.faults.injection import COMMAND_FLAGS, LINK_COMMAND_KINDS, FaultInjectionMethods
@@ -17,7 +16,7 @@ from confman_tui.settings.local_cluster.demo_timing import default_heartbeat_ms
 from confman_tui.settings.options import BY_NAME, SETTINGS, Settings
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.setting import BENCH, CAPACITY, DRILL, PROGRAM, SWEEP, Setting
-from confman_tui.settings.setting_secrets import shown_setting
+from confman_tui.settings.setting_secrets import shown_assignment, shown_setting
 from confman_tui.systems import ETCD
 
 _OUTPUT_GROUPS = ("results", "dashboard")
@@ -145,7 +144,7 @@ def _flag_and_value(flag: str, text: str) -> list[str]:
 def _item_text(setting: Setting, item: Any) -> str:
     if isinstance(item, tuple):
         name, value = item
-        return f"{name}={shown_variable(name, value)}"
+        return shown_assignment(setting.name, name, value)
     return shown_setting(setting.name, _text_of(setting, item))
 
 

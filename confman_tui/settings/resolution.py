@@ -13,7 +13,7 @@ from confman_tui.settings import values
 from confman_tui.settings.consistency import make_consistent
 from confman_tui.settings.options import BY_NAME, SETTINGS, Settings
 from confman_tui.settings.setting import BENCH, CLEAN, Setting
-from confman_tui.settings.setting_secrets import remember_secrets, shown_setting
+from confman_tui.settings.setting_secrets import remember_secrets, shown_error, shown_setting
 from confman_tui.settings.sources import settings_file
 from confman_tui.settings.sources.origins import Origin, Rank, SettingsDraft
 from confman_tui.settings.sources.precedence import Flags, origins_of
@@ -84,7 +84,7 @@ def resolve(
         try:
             draft.values[setting.field] = _parse_value(setting, origin.text)
         except ValueError as error:
-            raise UsageError(f"{draft.source_label(setting.name)}: {error}") from None
+            raise UsageError(f"{draft.source_label(setting.name)}: {shown_error(setting.name, error)}") from None
     make_consistent(draft)
     clean_tier = draft.values["tier"] if command == CLEAN and draft.given_as_flag("tier") else None
     draft.values["overridden"] = frozenset(

@@ -10,7 +10,7 @@ from enum import StrEnum
 from typing import Any, NamedTuple, Protocol, TypeVar, runtime_checkable
 
 from confman_tui.core.protocol_names import protocol_line
-from confman_tui.core.secret import Secret
+from confman_tui.core.secret import Secret, hide_in_message
 from confman_tui.systems.vitals import HealthLimits, HealthSeries, Vitals
 
 T_co = TypeVar("T_co", covariant=True)
@@ -456,8 +456,13 @@ def holds_value(read: Read, body: bytes | None, expected: KnownValue | None) -> 
 
 def described(code: int, body: bytes) -> str:
     """Describe an unexpected response, for the message of a `StatusError`."""
-    text = line(" ".join(body[:1024].decode("utf-8", "replace").split()), 80)
+    text = message_line(" ".join(body[:1024].decode("utf-8", "replace").split()), 80)
     return f"answers {code} with {text!r}" if text else f"answers {code}, empty"
+
+
+def message_line(text: object, max_chars: int = 60) -> str:
+    """Reduce a server's or plug-in's message to a `line` without secrets. Names and addresses take `line` itself."""
+    return line(hide_in_message(text), max_chars) if isinstance(text, str) else ""
 
 
 def line(text: object, most: int = 60) -> str:

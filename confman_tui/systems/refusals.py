@@ -13,7 +13,7 @@ from confman_tui.systems.interface import (
     StatusReader,
     System,
     described,
-    line,
+    message_line,
 )
 
 _MEANING_BY_STATUS: Final = {401: Meaning.LOGIN, 403: Meaning.FORBIDDEN, 429: Meaning.THROTTLED}
@@ -34,7 +34,7 @@ def outcome_of(system: System, status: int, body: bytes | None) -> ResponseOutco
     """Classify a response as the system does, and also recognize the refusals of a proxy in front of it."""
     outcome = system.outcome(status, body)
     if outcome.meaning in _UNRECOGNIZED and status in _MEANING_BY_STATUS:
-        text = outcome.text or line(" ".join((body or b"")[:200].decode("utf-8", "replace").split()), 100)
+        text = outcome.text or message_line(" ".join((body or b"")[:1024].decode("utf-8", "replace").split()), 100)
         return ResponseOutcome(_MEANING_BY_STATUS[status], outcome.not_done, text)
     return outcome
 

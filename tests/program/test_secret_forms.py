@@ -1,6 +1,5 @@
 """Each form of a secret is given to launched nodes, which log them all, and no output of the program has any."""
 
-import gzip
 import json
 import shlex
 
@@ -8,6 +7,7 @@ import pytest
 
 from tests.support.launches import MANUAL_FILES, PATH_WITH_PYTHON, write_manual_files
 from tests.support.program import run
+from tests.support.saved_texts import saved_texts
 
 pytestmark = pytest.mark.heavy
 
@@ -52,14 +52,6 @@ def run_launched(folder, line):
     return done.returncode, done.stdout + done.stderr
 
 
-def saved_texts(folder):
-    files = [path for path in (folder / "results").rglob("*") if path.is_file()]
-    contents = {
-        path: gzip.decompress(path.read_bytes()) if path.suffix == ".gz" else path.read_bytes() for path in files
-    }
-    return {path: content.decode(errors="replace") for path, content in contents.items()}
-
-
 def leaks(texts):
     return [(name, line[:300]) for name, text in texts.items() for line in text.splitlines() if PLANTED in line]
 
@@ -67,7 +59,7 @@ def leaks(texts):
 def test_a_run_its_files_and_its_reports(tmp_path):
     line = f"--headless --launch mykv.toml --scenario write-1u --duration 3 --label {PLANTED}-flag --verbose {REPORTS}"
     _, printed = run_launched(tmp_path, line)
-    saved = saved_texts(tmp_path)
+    saved = saved_texts(tmp_path / "results")
     by_name = {path.name: text for path, text in saved.items()}
     assert {"run.json", "nodes.log", "events.ndjson.gz", "step-summary.md"} <= by_name.keys(), printed
     assert "arguments: --password (hidden) --api-key=(hidden)" in by_name["nodes.log"]
@@ -78,14 +70,21 @@ def test_a_run_its_files_and_its_reports(tmp_path):
 def test_a_crash_and_its_kept_logs(tmp_path):
     code, printed = run_launched(tmp_path, "status --launch mykv.toml --launch-env CRASH=1")
     assert (code, "can't log in with (hidden)" in printed) == (3, True), printed
-    assert leaks({**saved_texts(tmp_path), "printed": printed}) == []
+    assert leaks({**saved_texts(tmp_path / "results"), "printed": printed}) == []
+
+
+def test_an_error_of_a_locustfile_keeps_its_path_and_hides_an_inherited_value(tmp_path):
+    path = tmp_path / "raft-store.py"
+    path.write_text("import os\nraise ValueError(os.environ['SERVICE_TOKEN'])\n")
+    done = run(["--demo", "--headless", "-f", str(path)], tmp_path, SONAR_PROJECT_KEY="raft-store", **INHERITED)
+    assert f"{path}:2: ValueError: (hidden)" in done.stderr
 
 
 @pytest.mark.slow
 def test_an_experiment(tmp_path):
     vary = f"--vary QUEUE_URL=amqp://a:{PLANTED}-one@q,amqp://a:{PLANTED}-two@q"
     _, printed = run_launched(tmp_path, f"ab mykv.toml {vary} --pairs 3 --users 1 --duration 1 --warmup 0 {REPORTS}")
-    saved = saved_texts(tmp_path)
+    saved = saved_texts(tmp_path / "results")
     assert any(path.name == "experiment.json" for path in saved), printed
     assert leaks({**saved, "printed": printed}) == []
 

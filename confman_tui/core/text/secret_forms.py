@@ -5,11 +5,12 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 from urllib.parse import unquote
 
-from confman_tui.core.secret import HIDDEN, hide
+from confman_tui.core.environment import SECRET_VARIABLES
+from confman_tui.core.secret import HIDDEN, hide, remember, remember_suspects
 
 _PASSWORD = r"passw|passphrase|pass(?![a-z])(?<!bypass)|(?<=[_.-])pwd$"
 _PASSWORD_NAME = re.compile(rf"(?i){_PASSWORD}")
@@ -51,6 +52,9 @@ _MIN_TOKEN_AS_USER_CHARS = 16
 _MIN_PASSWORD_CHARS = 4
 _MIN_SECRET_CHARS = 6
 """Shorter values are switches or numbers more often than credentials, and would be hidden in every line."""
+
+_Hide = Callable[[str, str], str]
+"""`hide`, or `hide_in_own_text` for an endpoint or a path."""
 
 
 class _Span(NamedTuple):
@@ -147,34 +151,46 @@ def secrets_in_command(words: Sequence[str]) -> set[str]:
     return {value for word, spans in found for span in spans for value in _values_at(word, span)}
 
 
+def _secrets_by_name(name: str, text: str) -> set[str]:
+    return {value for span in _span_of_value(name, text, 0, len(text)) for value in _values_at(text, span)}
+
+
 def secrets_in_variables(variables: Mapping[str, str]) -> set[str]:
     found = set[str]()
     for name, text in variables.items():
-        found |= secrets_in_text(text)
-        found.update(value for span in _span_of_value(name, text, 0, len(text)) for value in _values_at(text, span))
+        found |= secrets_in_text(text) | _secrets_by_name(name, text)
     return found
 
 
-def _without(text: str, spans: list[_Span], replacement: str) -> str:
+def remember_inherited(variables: Mapping[str, str]) -> None:
+    """Remember the secrets in inherited variables. A value that only its variable's name points to is a suspect, unless
+    the variable is known to hold a credential. Each process that reads other programs' text calls this."""
+    credentials = {name: text for name, text in variables.items() if name in SECRET_VARIABLES}
+    remember(secrets_in_variables(credentials))
+    remember(secret for text in variables.values() for secret in secrets_in_text(text))
+    remember_suspects(value for name, text in variables.items() for value in _secrets_by_name(name, text))
+
+
+def _without(text: str, spans: list[_Span], replacement: str, hide_known: _Hide = hide) -> str:
     parts = []
     position = 0
     for span in sorted(spans):
         if span.start >= position:
-            parts += [hide(text[position : span.start], replacement), replacement]
+            parts += [hide_known(text[position : span.start], replacement), replacement]
         position = max(position, span.end)
-    return "".join((*parts, hide(text[position:], replacement)))
+    return "".join((*parts, hide_known(text[position:], replacement)))
 
 
-def shown_text(text: str) -> str:
+def shown_text(text: str, hide_known: _Hide = hide) -> str:
     """Return a command or a list of variables without the secrets in it, however short."""
-    text = hide(text)
-    return _without(text, list(_spans_in_text(text)), HIDDEN)
+    text = hide_known(text, HIDDEN)
+    return _without(text, list(_spans_in_text(text)), HIDDEN, hide_known)
 
 
-def shown_variable(name: str, value: str) -> str:
+def shown_variable(name: str, value: str, hide_known: _Hide = hide) -> str:
     """Return a variable's value as it may be shown and saved."""
     spans = [*_span_of_value(name, value, 0, len(value)), *_spans_in_text(value)]
-    return _without(value, spans, HIDDEN)
+    return _without(value, spans, HIDDEN, hide_known)
 
 
 def redact_secrets(words: Sequence[str]) -> list[str]:

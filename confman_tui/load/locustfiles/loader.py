@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from confman_tui.core.environment import stop_exporting_secrets
+from confman_tui.core.secret import hide
 from confman_tui.load.locustfiles.protocol import LoadLocustfile
 
 _LIBRARY_PATH_PREFIXES = (os.path.dirname(os.__file__), os.path.dirname(__file__), "<frozen")  # noqa: PTH120
@@ -44,7 +45,7 @@ def import_error_text(error: BaseException, path: str) -> str:
     if isinstance(error, SyntaxError) and error.filename:
         places, text = [*places, (error.filename, error.lineno)], error.msg
     user_places = [f"{file}:{line}" for file, line in places if file == path or not is_library_file(file)]
-    return f"{user_places[-1] if user_places else path}: {type(error).__name__}: {text}"
+    return f"{user_places[-1] if user_places else path}: {type(error).__name__}: {hide(text)}"
 
 
 def digest(path: str, options: Mapping[str, str] | None = None) -> str:

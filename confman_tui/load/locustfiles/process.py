@@ -21,12 +21,12 @@ from confman_tui.core.child_process.start import child_environment, start
 from confman_tui.core.environment import user_environment
 from confman_tui.core.errors import UsageError
 from confman_tui.core.secret import hide, remember
-from confman_tui.core.text.secret_forms import secrets_in_variables
+from confman_tui.core.text.secret_forms import remember_inherited
 from confman_tui.load.locustfiles import protocol
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.workers.clock_offset import clock_anchor
 from confman_tui.load.workers.plan import WorkerError
-from confman_tui.load.workers.protocol.messages import sanitize_text
+from confman_tui.load.workers.protocol.messages import sanitize_own_text, sanitize_text
 from confman_tui.settings import Settings
 from confman_tui.settings.tiers import TIERS, namespaces_of
 from confman_tui.workloads.data.key_registry import write_registry
@@ -51,7 +51,8 @@ class WorkerProcess:
         self._plan = plan
         self._output = bytearray()
         variables = user_environment()
-        remember([plan.api_key, *secrets_in_variables(variables)])
+        remember([plan.api_key])
+        remember_inherited(variables)
         ours, theirs = socket.socketpair()
         self._pipe, sink = os.pipe()
         try:
@@ -94,7 +95,7 @@ class WorkerProcess:
         if loaded is None:
             raise UsageError(f"{path} ended its worker while loading: {self.describe_exit()}")
         if loaded.error:
-            raise UsageError(sanitize_text(loaded.error, 600))
+            raise UsageError(sanitize_own_text(loaded.error, 600))
         remember(loaded.secrets)
         return replace_fields(loaded, secrets=())
 

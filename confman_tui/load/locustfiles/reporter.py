@@ -22,7 +22,7 @@ from confman_tui.load.locustfiles.protocol import (
 from confman_tui.load.locustfiles.task_errors import TaskErrorCounter
 from confman_tui.load.metrics.cpu_wait import WorkerCpu
 from confman_tui.load.metrics.stalls import STALL_THRESHOLD_S, oldest_s
-from confman_tui.load.workers.protocol.messages import TroubleSeen, sanitize_text
+from confman_tui.load.workers.protocol.messages import TroubleSeen, sanitize_own_text
 
 
 class Reporter:
@@ -63,7 +63,7 @@ class Reporter:
         meter.recorder.mark_reads(at)
         if meter.outage_text or oldest_s(meter.in_flight, at) > STALL_THRESHOLD_S:
             trouble, meter.outage_text = meter.outage_text or "a request is stalled", ""
-            self._send(TroubleSeen(0, sanitize_text(trouble)))
+            self._send(TroubleSeen(0, sanitize_own_text(trouble)))
         if self._stopped_at is None and self._runner.state not in (STATE_CLEANUP, STATE_STOPPED):
             self._users = len(self._runner.user_greenlets)
         if at < self._next_report_at:

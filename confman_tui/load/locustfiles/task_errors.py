@@ -16,6 +16,7 @@ from locust.exception import StopTest, StopUser
 
 from confman_tui.load.locustfiles.loader import is_library_file
 from confman_tui.load.run_model import TaskError
+from confman_tui.load.workers.protocol.messages import sanitize_own_text
 
 MAX_TRACEBACKS, MAX_FRAMES = 10, 10
 """Limits on distinct tracebacks, and on the stack frames of one traceback."""
@@ -71,5 +72,10 @@ class TaskErrorCounter:
         frames = traceback.extract_tb(exception.__traceback__)
         first = next((place for place, frame in enumerate(frames) if not is_library_file(frame.filename)), 0)
         shown = frames[first:] if len(frames) - first <= MAX_FRAMES else [frames[first], *frames[1 - MAX_FRAMES :]]
-        lines = (self._sanitize(f"{one.filename}:{one.lineno} in {one.name}: {one.line}", 300) for one in shown)
+        lines = (
+            sanitize_own_text(
+                f"{frame.filename}:{frame.lineno} in {frame.name}: {self._sanitize(frame.line, 300)}", 300
+            )
+            for frame in shown
+        )
         return TaskError(0, self._sanitize(f"{type(exception).__name__}: {exception}", 200), tuple(lines))

@@ -23,8 +23,8 @@ from locust.runners import STATE_CLEANUP, STATE_INIT
 from confman_tui.core.child_process.inside import EXIT_ORPHANED
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
-from confman_tui.core.secret import hide, remember
-from confman_tui.core.text.secret_forms import secrets_in_command, secrets_in_variables
+from confman_tui.core.secret import hide, hide_in_own_text, remember
+from confman_tui.core.text.secret_forms import remember_inherited, secrets_in_command
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.locustfiles import listeners, loader, protocol
 from confman_tui.load.locustfiles.links import MasterLinks, WorkerLink
@@ -109,20 +109,21 @@ class LocustfileWorker:
         return self._to_master
 
     def _remember_secrets(self) -> None:
-        remember(secrets_in_variables(os.environ) | secrets_in_command(self._job.arguments))
+        remember_inherited(os.environ)
+        remember(secrets_in_command(self._job.arguments))
         remember([self._job.plan.api_key, *self._options.secrets])
 
     def _refuse(self, error: BaseException, path: str) -> None:
+        self._remember_secrets()
         if isinstance(error, UsageError):
             text = str(error)
         elif not isinstance(error, SystemExit):
             text = loader.import_error_text(error, path)
         elif self._logged_error:
-            text = f"Locust can't run {path}: {self._logged_error}"
+            text = f"Locust can't run {path}: {hide(self._logged_error)}"
         else:
             raise error  # the main process quotes the last line of the output
-        self._remember_secrets()
-        self._send(LocustfileLoaded(error=hide(text).encode(errors="replace").decode()))
+        self._send(LocustfileLoaded(error=hide_in_own_text(text).encode(errors="replace").decode()))
 
     def _note_logged_error(self, record: logging.LogRecord) -> bool:
         if record.levelno >= logging.ERROR:

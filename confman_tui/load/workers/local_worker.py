@@ -12,11 +12,13 @@ from pathlib import Path
 
 from confman_tui.core.child_process.inside import EXIT_ORPHANED, STDIN, end_with_program
 from confman_tui.core.child_process.pipes import receive
+from confman_tui.core.text.secret_forms import remember_inherited
 from confman_tui.load.workers.plan import NoMasterError, WorkerConfig
 
 
 def main() -> int:
     (log,) = end_with_program()
+    remember_inherited(os.environ)
     try:
         options = receive(STDIN, WorkerConfig)
     except EOFError:

@@ -133,13 +133,13 @@ class LocustWorker(WorkerRunner):
         self.last_message_at = now()
 
     def _on_refused(self, msg: Any, **_: Any) -> None:
-        self.refusal = messages.sanitize_text(msg.data)
+        self.refusal = messages.sanitize_own_text(msg.data)
 
     def _on_master_busy(self, msg: Any, **_: Any) -> None:
         first, self._last_wait_message_at = not self._last_wait_message_at, now()
         if first:
             self.print_status(
-                f"{messages.sanitize_text(msg.data or 'the master is busy')}; this worker joins after that"
+                f"{messages.sanitize_own_text(msg.data or 'the master is busy')}; this worker joins after that"
             )
 
     # -- messages
@@ -177,7 +177,7 @@ class LocustWorker(WorkerRunner):
             return False
         if self.run is not None:
             self.run.abort()
-        which = messages.sanitize_text(unlisted[0], 80)
+        which = messages.sanitize_own_text(unlisted[0], 80)
         why = UsageError(f"the master sends to {which}, which this worker's --nodes do not name")
         self._refuse_run(run_number, f"its --nodes do not name {which}, which the run sends to", why)
         return True
@@ -222,10 +222,10 @@ class LocustWorker(WorkerRunner):
             try:
                 why = first_certificate_error(nodes, self.options.tls)
             except UsageError as error:
-                self._refuse_run(prepared.run, messages.sanitize_text(str(error)), error)
+                self._refuse_run(prepared.run, messages.sanitize_own_text(str(error)), error)
                 return
             if why:
-                self._refuse_run(prepared.run, messages.sanitize_text(why), ClusterError(why))
+                self._refuse_run(prepared.run, messages.sanitize_own_text(why), ClusterError(why))
                 return
         while not self.offset.is_settled:
             gevent.sleep(0.01)

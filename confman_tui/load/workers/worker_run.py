@@ -31,6 +31,7 @@ from confman_tui.load.workers.protocol.messages import (
     TroubleSeen,
     WorkerDrained,
     WriteBatch,
+    sanitize_own_text,
     sanitize_text,
 )
 
@@ -106,7 +107,7 @@ class WorkerRun(Run):
 
     def trouble(self, description: str) -> None:
         """Report a failed or stalled request to the master."""
-        self._worker.send(TroubleSeen(self.number, sanitize_text(description)))
+        self._worker.send(TroubleSeen(self.number, sanitize_own_text(description)))
 
     # -- the run
 

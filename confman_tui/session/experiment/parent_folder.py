@@ -6,7 +6,7 @@ import contextlib
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from confman_tui.core.secret import hide
+from confman_tui.core.secret import hide_in_own_text
 from confman_tui.results.manifest import ClusterInfo, Manifest, ManifestMetrics, RunKind
 from confman_tui.settings import Settings
 from confman_tui.storage.files.output_folder import ResultsError
@@ -27,7 +27,7 @@ class ParentFolder:
             kind=kind,
             started=started,
             scenario=name,
-            label=hide(settings.label or ""),
+            label=hide_in_own_text(settings.label or ""),
             versions=here.versions,
             machine=here.machine,
             cluster=_common_cluster([]),

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
-from confman_tui.core.secret import hide
+from confman_tui.core.secret import hide_in_own_text
 from confman_tui.core.text.secret_forms import shown_variable
 from confman_tui.results.comparison.experiment_model import SIDES, Experiment, MeasuredLoad, SideName
 from confman_tui.results.comparison.experiment_text import differences_text
@@ -92,8 +92,8 @@ def plan_experiment(resolved: ResolvedSettings, flags: Flags, environ: Mapping[s
     differences = differences_between(a, b, varied)
     sources = {one.launch_spec and one.launch_spec.source for one in (first, second)}
     experiment = Experiment(
-        a=hide(variants[0][0]),
-        b=hide(variants[1][0]),
+        a=hide_in_own_text(variants[0][0]),
+        b=hide_in_own_text(variants[1][0]),
         fingerprints=tuple(fingerprints_of(a, b, differences)),
         differences=tuple(differences),
         same_spec=settings.vary is None and len(sources) == 1,
@@ -156,7 +156,7 @@ def _variants(settings: Settings, flags: Flags) -> list[tuple[str, Flags]]:
         raise UsageError(f"--vary: variables need a SPEC; with --demo, vary one of {', '.join(VARIABLE_FLAGS)}")
     return [
         (
-            f"{title} with {name}={shown_variable(name, value)}",
+            f"{title} with {name}={value if name in VARIABLE_FLAGS else shown_variable(name, value)}",
             {**base, **({name: value} if name in VARIABLE_FLAGS else {"launch-env": [f"{name}={value}"]})},
         )
         for value in variation.values

@@ -11,7 +11,7 @@ from confman_tui.checks.reads.finding import read_promise
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.core.machine.unsynced import why_unsynced_data_is_unknown
-from confman_tui.core.secret import hide
+from confman_tui.core.secret import hide_in_own_text
 from confman_tui.results.hunt.model import Hunt, LeftOut, TrialSetup
 from confman_tui.session.hunt.setups import random_schedules, setup_of
 from confman_tui.settings import Rank, ResolvedSettings, Settings, resolve
@@ -126,7 +126,7 @@ def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
             raise UsageError(f"--pattern {refused[0]} is one of those that are left out, since {group.why}")
     check_reads, allowed_staleness = _read_check_of(settings, system)
     hunt = Hunt(
-        tested=hide(settings.local_cluster_text),
+        tested=hide_in_own_text(settings.local_cluster_text),
         seed=settings.seed or 0,
         started=now(),
         planned_patterns=tuple(pattern.name for pattern in possible if not wanted or pattern.name in wanted),

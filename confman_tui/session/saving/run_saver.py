@@ -13,7 +13,7 @@ import msgspec
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import threadsafe
-from confman_tui.core.secret import hide
+from confman_tui.core.secret import hide_in_own_text
 from confman_tui.history.finding import Finding
 from confman_tui.load.run_model import RunPlan
 from confman_tui.results.manifest import (
@@ -259,7 +259,7 @@ def manifest_for(
         started=started,
         scenario=name,
         tier=settings.tier,
-        label=hide(settings.label or ""),
+        label=hide_in_own_text(settings.label or ""),
         payload_bytes=settings.payload_bytes,
         workers=settings.workers + settings.expect_workers,
         request_timeout_s=settings.request_timeout_s,

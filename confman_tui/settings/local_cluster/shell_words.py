@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
+from confman_tui.core.secret import hide
 from confman_tui.settings.values import quote_input
 from confman_tui.systems.launch import SHELLS
 
@@ -91,7 +92,7 @@ def _checked_word(word: str, *, is_script: bool) -> str:
             "or single quotes for the text itself"
         )
     if _WINDOWS_PATH.search(bare):
-        raise ValueError(f"{quote_input(word)} seems to be a Windows path; write it with /")
+        raise ValueError(f"{quote_input(hide(word))} seems to be a Windows path; write it with /")
     text = _unquoted(word.replace("\\\n", " "), _ESCAPE_IN_SCRIPT if is_script else _ESCAPE_IN_ARGUMENT)
     return str(Path.home()) + text[1:] if bare.startswith("~/") else text
 

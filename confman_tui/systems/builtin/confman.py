@@ -29,7 +29,7 @@ from confman_tui.systems.interface import (
     described,
     holds_value,
     json_object_or_empty,
-    line,
+    message_line,
 )
 from confman_tui.systems.json_list import JsonListing
 from confman_tui.systems.vitals import HealthSeries
@@ -114,13 +114,15 @@ class Confman:
             raise StatusError(described(code, body), foreign=True)
         role, leader, term = cluster["role"], cluster.get("leader"), cluster["term"]
         if role not in ("leader", "follower"):
-            raise StatusError(f"role {line(json.dumps(role), 40)} is neither leader nor follower", foreign=False)
+            raise StatusError(
+                f"role {message_line(json.dumps(role), 40)} is neither leader nor follower", foreign=False
+            )
         # bool is a subclass of int, but not a valid term
         if type(term) is not int or not 0 <= term <= _MAX_TERM:
-            shown = line(json.dumps(term), 40)
+            shown = message_line(json.dumps(term), 40)
             raise StatusError(f"term {shown} is not an integer from 0 to 2^63-1", foreign=False)
         if not isinstance(leader, str | None):
-            raise StatusError(f"leader {line(json.dumps(leader))} is not a node address", foreign=False)
+            raise StatusError(f"leader {message_line(json.dumps(leader))} is not a node address", foreign=False)
         return Status(role == "leader", code == 200, term, leader)
 
     def status_reader(self) -> StatusReader:
@@ -339,4 +341,4 @@ def _parse_entry(body: bytes | None, namespace: str, key: str) -> dict[str, Any]
 def _problem_title(body: bytes | None) -> str:
     if not body or len(body) > _MAX_ERROR_BYTES or not body.lstrip().startswith(b"{"):
         return ""
-    return line(json_object_or_empty(body).get("title"))
+    return message_line(json_object_or_empty(body).get("title"))

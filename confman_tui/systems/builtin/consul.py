@@ -35,6 +35,7 @@ from confman_tui.systems.interface import (
     described,
     holds_value,
     line,
+    message_line,
 )
 from confman_tui.systems.json_list import JsonListing
 from confman_tui.systems.members import MemberList, RaftMember
@@ -186,7 +187,7 @@ class Consul:
                 raise StatusError(f"refuses to tell its status: {reason}", foreign=False) from None
             raise StatusError(described(code, body), foreign=True) from None
         if not (isinstance(term, str) and term.isascii() and term.isdigit() and len(term) < 20):
-            raise StatusError(f"term {line(json.dumps(term), 40)} is not an integer", foreign=False)
+            raise StatusError(f"term {message_line(json.dumps(term), 40)} is not an integer", foreign=False)
         known = isinstance(leader, str) and leader != ""
         leads = state == "Leader" and known
         return Status(
@@ -231,7 +232,7 @@ class Consul:
         return datetime.fromisoformat(expiry).timestamp() if expiry else None
 
     def outcome(self, code: int, body: bytes | None) -> ResponseOutcome:
-        whole = line((body or b"")[:_MAX_ACL_ERROR_CHARS].decode("utf-8", "replace"), _MAX_ACL_ERROR_CHARS)
+        whole = message_line((body or b"")[:_MAX_ACL_ERROR_CHARS].decode("utf-8", "replace"), _MAX_ACL_ERROR_CHARS)
         text = whole if "Permission denied" in whole else line(whole, 100)
         if code == 404 and not text:
             return ResponseOutcome(Meaning.MISSING, False)

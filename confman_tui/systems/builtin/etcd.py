@@ -38,6 +38,7 @@ from confman_tui.systems.interface import (
     holds_value,
     json_object_or_empty,
     line,
+    message_line,
 )
 from confman_tui.systems.json_list import ListParser
 from confman_tui.systems.members import MemberList, RaftMember
@@ -226,7 +227,7 @@ class Etcd:
         response = json_object_or_empty(body)
         text = _error_message(response)
         if not text and code == 400 and body:
-            text = line(body[:200].decode("utf-8", "replace"), 100)
+            text = message_line(body[:1024].decode("utf-8", "replace"), 100)
         for part, meaning, not_done in _ERROR_MEANINGS:
             if part in text:
                 return ResponseOutcome(meaning, not_done, f"NOSPACE, {text}" if meaning is Meaning.FULL else text)
@@ -461,7 +462,7 @@ def _error_message(response: dict[str, Any]) -> str:
     """Return an error's message. etcd 3.4 puts it in the field ``error``, and streaming calls nest it in that field."""
     if isinstance(response.get("error"), dict):
         response = response["error"]
-    return line(response.get("message") or response.get("error"), 100).removeprefix("etcdserver: ")
+    return message_line(response.get("message") or response.get("error"), 100).removeprefix("etcdserver: ")
 
 
 def _hex_id(number: object) -> str:

@@ -10,7 +10,7 @@ from typing import Final, NoReturn
 
 from confman_tui import plugin as public
 from confman_tui.core.errors import ClusterError
-from confman_tui.core.secret import hide_in_output
+from confman_tui.core.secret import hide_in_message
 from confman_tui.systems.cas import Swap, Versioned
 from confman_tui.systems.interface import (
     UNKNOWN_CLIENT,
@@ -28,6 +28,7 @@ from confman_tui.systems.interface import (
     StatusError,
     described,
     line,
+    message_line,
 )
 from confman_tui.systems.members import MAX_MEMBERS, LeaderContact, MemberCount, MemberList, RaftMember
 from confman_tui.systems.plugins.guard import PluginCallError, PluginGuard, Step, checked_headers
@@ -194,7 +195,7 @@ class PluginSystem:
             return ResponseOutcome(Meaning.PLUGIN_ERROR, False, str(error))
         if outcome.meaning is Meaning.DONE:
             return outcome
-        text = hide_in_output((body or b"")[:1024].decode("utf-8", "replace"))
+        text = hide_in_message((body or b"")[:1024].decode("utf-8", "replace"))
         return outcome._replace(text=line(" ".join(text[:200].split()), 100))
 
     def encoded(self, value: bytes) -> bytes:
@@ -343,7 +344,9 @@ def reports_contacts(system: object) -> bool:
 
 
 def leader_contacts(found: Sequence[public.FollowerContact]) -> tuple[LeaderContact, ...]:
-    return tuple(LeaderContact(line(contact.url, 200), line(contact.problem, 200)) for contact in found[:MAX_MEMBERS])
+    return tuple(
+        LeaderContact(line(contact.url, 200), message_line(contact.problem, 200)) for contact in found[:MAX_MEMBERS]
+    )
 
 
 def _printable_id(value: str | int | None) -> str | None:
@@ -362,6 +365,6 @@ def _convert_status(reported: public.NodeStatus) -> Status:
     version = line(reported.version)
     vitals = Vitals(version, unsigned(reported.commit_index), unsigned(reported.applied_index))
     term = unsigned(reported.term)
-    detail = line(reported.not_ready)
+    detail = message_line(reported.not_ready)
     identity = tuple(filter(None, [line(reported.cluster_id)]))
     return Status(leads, leader is not None, term, leader, own, version, identity, vitals=vitals, detail=detail)

@@ -12,7 +12,7 @@ from urllib.parse import quote
 
 from confman_tui import plugin as public
 from confman_tui.core.errors import EXIT_USAGE, ClusterError
-from confman_tui.systems.interface import JSON_HEADERS, HttpRequest, line
+from confman_tui.systems.interface import JSON_HEADERS, HttpRequest, message_line
 
 _T = TypeVar("_T")
 NO_HEADERS: Final[dict[str, str]] = {}
@@ -101,11 +101,11 @@ class PluginGuard:
         for secret in filter(None, arguments if method in _METHODS_WITH_SECRETS else ()):
             text = text.replace(str(secret), "***")
         if isinstance(error, public.PluginError):
-            return PluginCallError(line(text, 200), intended=True)
+            return PluginCallError(message_line(text, 200), intended=True)
         file, number = _innermost_place(error) or self._definition_of(method)
         # The place comes first, because tables cut long texts.
         return PluginCallError(
-            f"{Path(file).name}, line {number}, in {method}: {type(error).__name__}: {line(text, 120)}"
+            f"{Path(file).name}, line {number}, in {method}: {type(error).__name__}: {message_line(text, 120)}"
         )
 
     def _definition_of(self, method: str) -> tuple[str, int]:
@@ -132,9 +132,11 @@ def _innermost_place(error: BaseException) -> tuple[str, int] | None:
 def failure_text(error: BaseException) -> str:
     """Describe an exception from loading a plug-in in one line, with the innermost place in the plug-in's own code."""
     if isinstance(error, public.PluginError | PluginCallError):
-        return line(str(error), 200)
+        return message_line(str(error), 200)
     place = _innermost_place(error)
-    return f"{type(error).__name__}: {line(str(error), 120)}" + (f" ({place[0]}, line {place[1]})" if place else "")
+    return f"{type(error).__name__}: {message_line(str(error), 120)}" + (
+        f" ({place[0]}, line {place[1]})" if place else ""
+    )
 
 
 def request_of(request: object) -> HttpRequest:

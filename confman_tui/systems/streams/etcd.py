@@ -7,7 +7,7 @@ from base64 import b64decode
 
 from confman_tui.systems.base64_value import base64_of
 from confman_tui.systems.builtin.etcd import REQUIRE_LEADER_HEADERS
-from confman_tui.systems.interface import HttpRequest, line
+from confman_tui.systems.interface import HttpRequest, message_line
 from confman_tui.systems.streams.interface import (
     Call,
     CallResponse,
@@ -45,10 +45,10 @@ class EtcdStreams:
     def changes(self, response: CallResponse) -> Changes:
         message = response.json()
         if "error" in message:
-            return Changes(error=line(message["error"]["message"], 100) or "the watch failed")
+            return Changes(error=message_line(message["error"]["message"], 100) or "the watch failed")
         result = message["result"]
         if result.get("canceled"):
-            reason = line(result.get("cancel_reason"), 100) or "the watch was cancelled"
+            reason = message_line(result.get("cancel_reason"), 100) or "the watch was cancelled"
             return Changes(compacted=whole(result.get("compact_revision", 0)), error=reason)
         pairs = [event["kv"] for event in result.get("events", ())]
         return Changes([(whole(kv["mod_revision"]), written_number(b64decode(kv.get("value", "")))) for kv in pairs])

@@ -15,7 +15,7 @@ from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests
 from confman_tui.clients.responses import NodeResponse, error_of
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.settings.tiers import PROBE_NAMESPACE
-from confman_tui.systems.interface import Entry, Meaning, line
+from confman_tui.systems.interface import Entry, Meaning, message_line
 
 _T = TypeVar("_T")
 _RETRY_DELAYS_S = (0.3, 1.0)
@@ -71,7 +71,7 @@ async def _attempts() -> AsyncIterator[None]:
 
 
 def _shown(value: str | None) -> str:
-    return "no value" if value is None else f"'{line(value, 100)}'"
+    return "no value" if value is None else f"'{message_line(value, 100)}'"
 
 
 class _RoundTrip:
@@ -134,7 +134,7 @@ class _RoundTrip:
             if (self._key in keys) == listed:
                 return
         expected = f"a list {'with' if listed else 'without'} {PROBE_NAMESPACE}/{self._key}"
-        raise _MismatchError(step, expected, line(str(sorted(keys)), 100) + _NEVER_APPLIED_TEXT)
+        raise _MismatchError(step, expected, message_line(str(sorted(keys)), 100) + _NEVER_APPLIED_TEXT)
 
     async def _check_swap(self) -> None:
         revision, value = await self._revision(), self._new_value()
@@ -166,5 +166,5 @@ class _RoundTrip:
         in_outage = meaning is Meaning.NOT_REPLICATED and expected is Meaning.DONE
         if in_outage or meaning is Meaning.PLUGIN_ERROR or response.refusal is not None:
             raise error_of(response, self._node, self._system)
-        got = f"status {response.status} with {_shown(response.body[:100].decode('utf-8', 'replace'))}"
+        got = f"status {response.status} with {_shown(response.body[:1024].decode('utf-8', 'replace'))}"
         raise _MismatchError(step, "Outcome.OK" if expected is Meaning.DONE else "Outcome.CONFLICT", got)

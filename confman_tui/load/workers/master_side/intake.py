@@ -11,7 +11,13 @@ from confman_tui.core.clock import now
 from confman_tui.load.workers.master_side.worker_record import MasterInterface, WorkerRecord
 from confman_tui.load.workers.protocol import messages
 from confman_tui.load.workers.protocol.envelope import Hello
-from confman_tui.load.workers.protocol.messages import ClockRequest, ClockResponse, MessageKind, sanitize_text
+from confman_tui.load.workers.protocol.messages import (
+    ClockRequest,
+    ClockResponse,
+    MessageKind,
+    sanitize_own_text,
+    sanitize_text,
+)
 from confman_tui.load.workers.protocol.plausibility import Implausible
 
 _MAX_REPORTED_WORKERS = 20
@@ -154,7 +160,7 @@ class Intake:
         self._master.send_locust_message(client_id, MessageKind.REFUSED, sentence)
         if client_id not in self._wrong_version_ids and len(self._wrong_version_ids) < _MAX_REPORTED_WORKERS:
             self._wrong_version_ids.add(client_id)
-            who = sanitize_text(hello.get("name") or "a worker", 60)
+            who = sanitize_own_text(hello.get("name") or "a worker", 60)
             self._master.report_problem(
                 f"{who} was refused: it runs confman-tui {their_version}, and this is {our_version}"
             )

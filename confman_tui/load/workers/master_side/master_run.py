@@ -37,7 +37,7 @@ from confman_tui.load.workers.protocol.messages import (
     UseTargets,
     WorkerDrained,
     WritesReported,
-    sanitize_text,
+    sanitize_own_text,
 )
 from confman_tui.load.workers.protocol.plausibility import WorkerReportChecker
 
@@ -121,7 +121,7 @@ class DistributedRun(BaseRun):
                 if self._emitter is not None and oldest_s > self._emitter.totals.stall_threshold_s:
                     self._report_trouble("a request is stalled")
             case TroubleSeen(what=what):
-                self._report_trouble(sanitize_text(what, 80))
+                self._report_trouble(sanitize_own_text(what, 80))
             case PlanTaken():
                 worker.prepared = True
             case WorkerDrained() if worker.drained is None:
@@ -131,7 +131,7 @@ class DistributedRun(BaseRun):
                     self._emitter.emit_complete()
             case RunBroken(error=error, defect=defect):
                 # this affects one worker only: the others may be all right
-                sentence = f"{worker.name}: {sanitize_text(error)}"
+                sentence = f"{worker.name}: {sanitize_own_text(error)}"
                 self._first_worker_bug = self._first_worker_bug or (sentence if defect else "")
                 self._master.drop_worker(worker, sentence)
 
@@ -141,7 +141,7 @@ class DistributedRun(BaseRun):
         if checker is not None:
             checker.check_locust_stats(report, now() - self._emitter.started if self._emitter is not None else 0.0)
             for error in report["errors"].values():
-                error["error"] = sanitize_text(error["error"])
+                error["error"] = sanitize_own_text(error["error"])
         return checker is not None
 
     def on_worker_lost(self, worker: WorkerRecord) -> None:

@@ -22,7 +22,7 @@ from msgspec import Meta
 
 from confman_tui import __version__
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS
-from confman_tui.core.secret import NO_SECRET, decode_secret, encode_secret, hide
+from confman_tui.core.secret import NO_SECRET, decode_secret, encode_secret, hide, hide_in_own_text
 from confman_tui.history.operation import Operation, OperationSink
 from confman_tui.load.metrics.second_counts import (
     MAX_TEXT_LENGTH,
@@ -45,9 +45,19 @@ MAX_WRITES_PER_REPORT = 2_000
 
 
 def sanitize_text(text: str, max_length: int = MAX_TEXT_LENGTH) -> str:
-    """Make text from another process safe to show: one short line without secrets or control characters, and not
-    a formula when a spreadsheet opens it (OWASP, "CSV Injection")."""
-    cleaned = "".join(letter if letter.isprintable() else "?" for letter in hide(text))
+    """Make another program's text safe to show: a `safe_line` without secrets or suspects."""
+    return safe_line(hide(text), max_length)
+
+
+def sanitize_own_text(text: str, max_length: int = MAX_TEXT_LENGTH) -> str:
+    """Make a sentence of another of this program's processes safe to show, and keep its endpoints and paths."""
+    return safe_line(hide_in_own_text(text), max_length)
+
+
+def safe_line(text: str, max_length: int = MAX_TEXT_LENGTH) -> str:
+    """Return one short line that has no control characters, and is not a formula when a spreadsheet opens it (OWASP,
+    "CSV Injection")."""
+    cleaned = "".join(letter if letter.isprintable() else "?" for letter in text)
     cleaned = "'" + cleaned if cleaned.startswith(("=", "+", "-", "@")) else cleaned
     return cleaned if len(cleaned) <= max_length else cleaned[: max_length - 1] + "…"
 

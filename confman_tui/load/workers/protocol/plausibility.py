@@ -21,7 +21,7 @@ from confman_tui.load.metrics.second_counts import (
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.load.workers.protocol.envelope import Stats
-from confman_tui.load.workers.protocol.messages import SecondCounted, WritesReported, sanitize_text
+from confman_tui.load.workers.protocol.messages import SecondCounted, WritesReported, safe_line
 from confman_tui.settings.tiers import is_benchmark_namespace
 from confman_tui.settings.values import MAX_PAYLOAD, MAX_RATE, MAX_SWEEP_KEYS, MAX_USERS
 from confman_tui.settings.workload import MAX_KEYS, MAX_LIST_SIZE, MAX_WARMUP_KEYS, WRITE_KINDS, OperationKind
@@ -77,7 +77,7 @@ class WorkerReportChecker:
         marks = counts.read_marks
         if len(marks) % 4 or any(marks[place] > marks[place + 1] for place in range(0, len(marks), 4)):
             raise Implausible("reads of no time")
-        if any(sanitize_text(text) != text for _, _, text in counts.failures):
+        if any(safe_line(text) != text for _, _, text in counts.failures):
             raise Implausible("an error text that can't be shown")
         if not all(name.isprintable() for name in counts.by_member):
             raise Implausible("a member's name that can't be shown")
