@@ -164,7 +164,7 @@ def check_settings(resolved: ResolvedSettings) -> None:
     if settings.system != AUTO and settings.command in NEEDS_CLUSTER:
         SYSTEMS[reference(settings.system, dict(settings.system_options))]  # loads a plug-in
     if settings.faults is not None or (
-        settings.command in (BENCH, DRILL) and FaultInjectionMethods.from_settings(vars(settings)).commands
+        settings.command in (BENCH, DRILL) and FaultInjectionMethods.from_settings(settings).commands
     ):
         from confman_tui.session.running.fault_plan import check_faults
 

@@ -125,7 +125,7 @@ class HeadlessCommands:
         if check:
             cli.check_settings(resolved)
         # Any later command may cut a link, so the relay is always there.
-        settings = replace(resolved.settings, demo_relay=resolved.settings.demo and can_relay(vars(resolved.settings)))
+        settings = replace(resolved.settings, demo_relay=resolved.settings.demo and can_relay(resolved.settings))
         # With a data folder, each run removes its keys instead of leaving that to the end of the demo cluster.
         return replace(settings, demo_data=self._demo.data_folder) if self._demo else settings
 

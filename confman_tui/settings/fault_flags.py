@@ -19,31 +19,31 @@ from confman_tui.settings.sources.origins import SettingsDraft
 
 def check_fault_flags(draft: SettingsDraft) -> None:
     """Raise UsageError for the first flag that can't be used."""
-    methods = FaultInjectionMethods.from_settings(draft.values)
+    methods = FaultInjectionMethods.from_settings(draft.settings)
     _refuse_commands_for_local_cluster(draft)
     _check_link_commands(draft)
     _require_undo_commands(methods)
     _check_peer_placeholders(methods)
     _check_drill_fault(draft, methods)
-    if not (draft.values["allow_faults"] or (methods.injects_by_command and not methods.demo)):
+    if not (draft.settings.allow_faults or (methods.injects_by_command and not methods.demo)):
         draft.refuse_flags(["restart-cmd"], "{flag} needs --allow-faults")
     _check_quorum_guard(draft)
 
 
 def _refuse_commands_for_local_cluster(draft: SettingsDraft) -> None:
-    if not draft.values["demo"]:
+    if not draft.settings.demo:
         return
     allowed = ["restart"]
-    if draft.values["launch_spec"] is not None:
+    if draft.settings.launch_spec is not None:
         allowed += LINK_COMMAND_KINDS
     refused = set(COMMAND_FLAGS) - {f"{kind}-cmd" for kind in allowed}
     draft.refuse_flags(refused, "{flag} is for nodes of your own; those of --demo and --launch need no command")
 
 
 def _check_link_commands(draft: SettingsDraft) -> None:
-    spec = draft.values["launch_spec"]
+    spec = draft.settings.launch_spec
     for kind in LINK_COMMAND_KINDS:
-        if (command := draft.values[f"{kind}_cmd"]) is None:
+        if (command := draft.settings.commands_by_kind.get(kind)) is None:
             continue
         try:
             check_link_command(kind, command, spec.fault_placeholders if spec is not None else ())
@@ -71,18 +71,18 @@ def _check_peer_placeholders(methods: FaultInjectionMethods) -> None:
 
 
 def _check_drill_fault(draft: SettingsDraft, methods: FaultInjectionMethods) -> None:
-    fault = draft.values["fault"]
-    if draft.command == DRILL and (why := methods.why_drill_unsupported(fault)):
-        advice = "" if draft.values["demo"] else "; --demo makes a cluster of its own"
+    fault = draft.settings.fault
+    if draft.settings.command == DRILL and (why := methods.why_drill_unsupported(fault)):
+        advice = "" if draft.settings.demo else "; --demo makes a cluster of its own"
         raise UsageError(f"--fault {fault}: {why}{advice}")
     if fault == ROLLING_RESTART:
         draft.refuse_flags(["rounds"], "{flag} does not apply to a rolling restart, which has one round per member")
 
 
 def _check_quorum_guard(draft: SettingsDraft) -> None:
-    if not draft.values["no_quorum_guard"]:
+    if not draft.settings.no_quorum_guard:
         return
-    if not draft.values["demo"]:
+    if not draft.settings.demo:
         raise UsageError("--no-quorum-guard needs --demo or --launch: a cluster of your own always keeps its quorum")
-    if draft.values["faults"] is None:
+    if draft.settings.faults is None:
         raise UsageError("--no-quorum-guard is for a fault schedule: it needs --faults")

@@ -65,7 +65,7 @@ def _without_series(settings: Settings) -> Settings:
 def _not_for_cluster(settings: Settings) -> Iterator[str]:
     if not settings.demo:
         yield from (setting.name for setting in SETTINGS if setting.group == _LOCAL_CLUSTER_GROUP)
-        if not (settings.allow_faults or FaultInjectionMethods.from_settings(vars(settings)).injects_by_command):
+        if not (settings.allow_faults or FaultInjectionMethods.from_settings(settings).injects_by_command):
             yield "restart-cmd"
         if not settings.cert_file:
             yield "key"

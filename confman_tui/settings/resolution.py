@@ -75,22 +75,25 @@ def resolve(
     remember_secrets(
         ((setting, origins[setting.name].text) for setting in SETTINGS if setting.name in origins), environ
     )
-    draft = SettingsDraft(command, {}, {})
-    for setting in SETTINGS:
-        origin = origins.get(setting.name) or Origin(Rank.DEFAULT, "default", setting.default)
-        if setting.name == "theme" and origin.rank is Rank.DEFAULT and remembered_theme in THEMES:
-            origin = Origin(Rank.REMEMBERED, "chosen last", remembered_theme)
-        draft.origins[setting.name] = origin
-        try:
-            draft.values[setting.field] = _parse_value(setting, origin.text)
-        except ValueError as error:
-            raise UsageError(f"{draft.source_label(setting.name)}: {shown_error(setting.name, error)}") from None
-    make_consistent(draft)
-    clean_tier = draft.values["tier"] if command == CLEAN and draft.given_as_flag("tier") else None
-    draft.values["overridden"] = frozenset(
-        name for name in flags if name in file.texts or environ.get(BY_NAME[name].env_variable or "")
+    if "theme" not in origins and remembered_theme in THEMES:
+        origins["theme"] = Origin(Rank.REMEMBERED, "chosen last", remembered_theme)
+    defaults = {setting.name: Origin(Rank.DEFAULT, "default", setting.default) for setting in SETTINGS}
+    origins = defaults | origins
+    parsed = Settings(
+        command=command,
+        words=arguments,
+        keys=dict(file.keys),
+        overridden=frozenset(
+            name for name in flags if name in file.texts or environ.get(BY_NAME[name].env_variable or "")
+        ),
+        clean_tier=None,
+        workload_scenario=None,
+        locustfile_scenarios=(),
+        **_parse_values(origins),
     )
-    settings = Settings(command=command, words=arguments, keys=dict(file.keys), clean_tier=clean_tier, **draft.values)
+    draft = SettingsDraft(parsed, origins)
+    make_consistent(draft)
+    settings = draft.settings
     remember([settings.api_key, settings.password, settings.worker_token])
     return ResolvedSettings(settings, draft.origins, config_file)
 
@@ -115,10 +118,16 @@ def _existing_config_file(text: str) -> Path:
     return path
 
 
-def _parse_value(setting: Setting, text: str | None) -> Any:
-    if setting.many:
-        return tuple(setting.parse(part) for part in setting.split_values(text)) if text is not None else ()
-    return setting.parse(text) if text is not None else None
+def _parse_values(origins: Mapping[str, Origin]) -> dict[str, Any]:
+    """Return the arguments of `Settings` that the user can set. Raises UsageError."""
+    arguments: dict[str, Any] = {}
+    for setting in SETTINGS:
+        origin = origins[setting.name]
+        try:
+            arguments |= setting.field_values(origin.text)
+        except ValueError as error:
+            raise UsageError(f"{origin.label(setting.name)}: {shown_error(setting.name, error)}") from None
+    return arguments
 
 
 def check_key_bindings(resolved: ResolvedSettings, known: Collection[str]) -> None:

@@ -134,6 +134,24 @@ class Setting:
         """Split a text at the commas between values; in thresholds, not at decimal commas or within braces."""
         return re.split(r",(?!\s*\d|[^{]*\})", text) if self.by_scenario else text.split(self.separator)
 
+    def field_values(self, text: str | None) -> dict[str, Any]:
+        """Parse a text into the fields of `Settings` that it sets, or raise ValueError. A list that makes a series sets
+        two: the first value, and the steps."""
+        if self.many:
+            parts = self.split_values(text) if text is not None else []
+            return {self.field: tuple(map(self.parse, parts))}
+        if text is None:
+            return {self.field: None, self.steps_field: ()} if self.steps_field else {self.field: None}
+        value = self.parse(text)
+        if self.steps_field:
+            return {self.field: value[0], self.steps_field: value if len(value) > 1 else ()}
+        return {self.field: value}
+
+    @property
+    def steps_field(self) -> str:
+        """The field for the steps of a series; empty if the setting makes none."""
+        return self.editable.steps_field if self.editable else ""
+
     @property
     def separator(self) -> str:
         """What joins the values of a repeated flag into one text; no argument can contain a NUL."""

@@ -131,7 +131,7 @@ class ClusterConnection(MonitoredCluster):
         monitor = self.monitor
         clock = self._clock
         demo = self.demo
-        means = FaultInjectionMethods.from_settings(vars(self._settings), demo=demo is not None)
+        means = FaultInjectionMethods.from_settings(self._settings, demo=demo is not None)
         limits = FaultTimeLimits(
             self._settings.wait_s,
             monitor.facts.longest_election_timeout_s,

@@ -190,7 +190,7 @@ def _read_check_of(settings: Settings, system: System) -> tuple[str, str]:
 
 def _left_out_patterns(resolved: ResolvedSettings) -> Iterator[LeftOut]:
     settings = resolved.settings
-    methods = FaultInjectionMethods.from_settings(vars(settings))
+    methods = FaultInjectionMethods.from_settings(settings)
     needing_links = [
         pattern.name
         for pattern in PATTERNS

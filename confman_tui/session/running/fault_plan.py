@@ -28,7 +28,7 @@ from confman_tui.systems.members import MAX_MEMBERS
 
 def check_faults(settings: Settings) -> None:
     """Check the fault commands and the schedule up front; raises UsageError if they are wrong or unconfirmed."""
-    nodes, means = settings.demo_nodes, FaultInjectionMethods.from_settings(vars(settings))
+    nodes, means = settings.demo_nodes, FaultInjectionMethods.from_settings(settings)
     if not settings.demo:
         urls = nodes_of(settings)
         # With --discover, the schedule is checked again once the members are known.
@@ -80,7 +80,7 @@ def faults_of_run(settings: Settings, *, node_count: int, demo: bool, ends_s: fl
     end in seconds from its first request; None (unknown) leaves out random faults."""
     if settings.faults is None:
         return ()
-    means = FaultInjectionMethods.from_settings(vars(settings), demo=demo)
+    means = FaultInjectionMethods.from_settings(settings, demo=demo)
     try:
         faults = parse(settings.faults)
         if isinstance(faults, RandomFaults):

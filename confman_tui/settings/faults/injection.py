@@ -7,7 +7,7 @@ import re
 import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Final
+from typing import Final, Protocol
 
 from confman_tui.settings.faults.kinds import (
     POWER_CUT,
@@ -19,6 +19,7 @@ from confman_tui.settings.faults.kinds import (
 )
 from confman_tui.settings.values import text
 from confman_tui.systems import ETCD
+from confman_tui.systems.launch import LaunchSpec
 from confman_tui.systems.placeholders import supports_relay
 
 SIGNALS: Final = {kind: kind.traits.signal for kind in FaultKind if kind.traits.signal}
@@ -89,10 +90,30 @@ def has_peer_placeholder(command: str) -> bool:
     return any(name.startswith("peer_") for name in _ANY_PLACEHOLDER.findall(command))
 
 
-def can_relay(values: Mapping[str, Any]) -> bool:
-    """Return whether the local cluster of the settings' ``values`` can send its peer traffic through the relay."""
-    spec = values.get("launch_spec")
-    return values.get("system") == ETCD.facts.name if spec is None else supports_relay(spec)
+class FaultSettings(Protocol):
+    """The part of `Settings` that says how faults are injected. `Settings` itself imports this module's parsers."""
+
+    @property
+    def demo(self) -> bool: ...
+    @property
+    def system(self) -> str: ...
+    @property
+    def launch_spec(self) -> LaunchSpec | None: ...
+    @property
+    def allow_faults(self) -> bool: ...
+    @property
+    def no_quorum_guard(self) -> bool: ...
+    @property
+    def fault_cmd(self) -> str | None: ...
+    @property
+    def commands_by_kind(self) -> Mapping[FaultKind, str]: ...
+
+
+def can_relay(settings: FaultSettings) -> bool:
+    """Return whether the local cluster can send its peer traffic through the relay."""
+    if settings.launch_spec is None:
+        return settings.system == ETCD.facts.name
+    return supports_relay(settings.launch_spec)
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,20 +148,22 @@ class FaultInjectionMethods:
     """False if a schedule may remove the quorum without asking for that, which only a local cluster allows."""
 
     @classmethod
-    def from_settings(cls, values: Mapping[str, Any], *, demo: bool | None = None) -> FaultInjectionMethods:
-        """Build from the settings' values by field name. ``demo``, if given, overrides that setting."""
-        if values["demo"] if demo is None else demo:
-            guards_quorum = not values.get("no_quorum_guard")
-            if values.get("launch_spec") is None:
-                return cls(demo=True, relays_messages=not can_relay(values), guards_quorum=guards_quorum)
-            links = {kind: own for kind in LINK_COMMAND_KINDS if (own := values[f"{kind}_cmd"]) is not None}
-            has_relay = can_relay(values) and not links
+    def from_settings(cls, settings: FaultSettings, *, demo: bool | None = None) -> FaultInjectionMethods:
+        """Build from the settings. ``demo``, if given, overrides that setting."""
+        own = settings.commands_by_kind
+        is_local = settings.demo if demo is None else demo
+        if is_local:
+            guards_quorum = not settings.no_quorum_guard
+            if settings.launch_spec is None:
+                return cls(demo=True, relays_messages=not can_relay(settings), guards_quorum=guards_quorum)
+            links = {kind: own[kind] for kind in LINK_COMMAND_KINDS if kind in own}
+            has_relay = can_relay(settings) and not links
             return cls(True, commands=links, relays_messages=False, has_relay=has_relay, guards_quorum=guards_quorum)
         commands: dict[FaultKind, str] = {}
-        if (common := values["fault_cmd"]) is not None:
+        if (common := settings.fault_cmd) is not None:
             commands = dict.fromkeys(SIGNALS if "signal" in _PLACEHOLDER.findall(common) else FAULT_CMD_KINDS, common)
-        commands |= {kind: own for kind in _KINDS_WITH_CMD_FLAG if (own := values[f"{kind}_cmd"]) is not None}
-        return cls(False, values["allow_faults"], commands)
+        commands.update(own)
+        return cls(False, settings.allow_faults, commands)
 
     @property
     def injects_by_command(self) -> bool:

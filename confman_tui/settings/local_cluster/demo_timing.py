@@ -18,9 +18,9 @@ def default_heartbeat_ms(election_timeout_ms: int, *, on_etcd: bool) -> int:
 
 def resolve_demo_timing(draft: SettingsDraft) -> None:
     """Replace the requested times by the effective ones. Raise UsageError if they allow no stable leader."""
-    values, on_etcd = draft.values, draft.values["system"] == ETCD.facts.name
-    low, high = values["demo_election_timeout_ms"]
-    heartbeat = values["demo_heartbeat_ms"] or default_heartbeat_ms(low, on_etcd=on_etcd)
+    on_etcd = draft.settings.system == ETCD.facts.name
+    low, high = draft.settings.demo_election_timeout_ms
+    heartbeat = draft.settings.demo_heartbeat_ms or default_heartbeat_ms(low, on_etcd=on_etcd)
     if heartbeat * MIN_HEARTBEATS > low:
         raise UsageError(
             f"{draft.source_label('demo-heartbeat')}: {heartbeat} ms is too long for an election timeout of {low} ms; "
@@ -30,12 +30,12 @@ def resolve_demo_timing(draft: SettingsDraft) -> None:
         # etcd counts its timeout in whole heartbeats, and each member waits between one and two timeouts.
         low -= low % heartbeat
         high = 2 * low
-    spec = values["launch_spec"]
-    if values["demo_rtt_ms"] >= low and (spec is None or spec.takes_demo_timing):
+    spec = draft.settings.launch_spec
+    if draft.settings.demo_rtt_ms >= low and (spec is None or spec.takes_demo_timing):
         raise UsageError(
             f"{draft.source_label('demo-rtt')}: votes would arrive after the election timeout of {low} ms; "
             "give a shorter round-trip time or a longer --demo-election-timeout"
         )
-    values["demo_election_timeout_ms"], values["demo_heartbeat_ms"] = (low, high), heartbeat
+    draft.settings = replace(draft.settings, demo_election_timeout_ms=(low, high), demo_heartbeat_ms=heartbeat)
     for name, text in (("demo-election-timeout", f"{low}-{high}"), ("demo-heartbeat", str(heartbeat))):
         draft.origins[name] = replace(draft.origins[name], text=text)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.faults.injection import LINK_COMMAND_KINDS
 from confman_tui.settings.local_cluster.launch_file import load_launch
@@ -16,11 +18,9 @@ _TIMING = ("demo-election-timeout", "demo-heartbeat")
 
 def resolve_launch(draft: SettingsDraft) -> None:
     """Load ``--launch``, and set the system and node count that it implies. Raises UsageError."""
-    values = draft.values
-    values["launch_spec"] = None
-    if values["launch"] is None:
+    if draft.settings.launch is None:
         return
-    spec = values["launch_spec"] = load_launch(values["launch"], dict(values["launch_env"]))
+    spec = load_launch(draft.settings.launch, dict(draft.settings.launch_env))
     for name in ("nodes", "host"):
         if draft.given_as_flag(name):
             raise UsageError(f"--launch starts its own cluster, so --{name} can't be given with it; leave one out")
@@ -33,17 +33,17 @@ def resolve_launch(draft: SettingsDraft) -> None:
         if not draft.given_as_flag(name):  # that of a settings file or variable is for another cluster
             draft.use_default(name, Rank.DEFAULT, "only a flag applies to --launch")
     if not supports_relay(spec):
-        if draft.given_as_flag("demo-rtt") and values["demo_rtt_ms"]:
+        if draft.given_as_flag("demo-rtt") and draft.settings.demo_rtt_ms:
             raise UsageError(f"--demo-rtt needs a relay: use {{relay:NAME}} or {{proxy}} in {spec.name}")
         draft.use_default("demo-rtt", Rank.DEFAULT, "not for a launch without a relay")
-    if draft.given_as_flag("system") and values["system"] not in (AUTO, spec.system):
+    if draft.given_as_flag("system") and draft.settings.system not in (AUTO, spec.system):
         raise UsageError(f"--launch {spec.name} says which system it starts; leave --system out")
-    values.update(demo=True, demo_fsync=False, system=spec.system)
+    draft.settings = replace(draft.settings, launch_spec=spec, demo=True, demo_fsync=False, system=spec.system)
     draft.origins["demo"] = Origin(Rank.FLAG, "--launch", "true")
     draft.origins["system"] = Origin(Rank.FLAG, "--launch", spec.system)
     if spec.nodes is not None and not draft.given_as_flag("demo-nodes"):
-        values["demo_nodes"] = spec.nodes
+        draft.settings = replace(draft.settings, demo_nodes=spec.nodes)
         draft.origins["demo-nodes"] = Origin(Rank.ENVIRONMENT, str(spec.source), str(spec.nodes))
     if not draft.given_as_flag("demo-ports"):
-        values["demo_ports"] = ()
+        draft.settings = replace(draft.settings, demo_ports=())
         draft.origins["demo-ports"] = Origin(Rank.DEFAULT, "default of --launch", "auto")

@@ -9,14 +9,13 @@ from confman_tui.settings.sources.origins import Rank, SettingsDraft
 
 def resolve_lose_unsynced(draft: SettingsDraft) -> None:
     """Raises UsageError. A value from the environment or the settings file is ignored on the user's own cluster."""
-    values = draft.values
-    if not values["lose_unsynced"] or draft.command in (AB, HUNT):  # these check the settings of each run
+    if not draft.settings.lose_unsynced or draft.settings.command in (AB, HUNT):  # these check the settings of each run
         return
-    if not (values["demo"] and draft.command in POLLING_COMMANDS):
+    if not (draft.settings.demo and draft.settings.command in POLLING_COMMANDS):
         if draft.given_as_flag("lose-unsynced"):
             raise UsageError("--lose-unsynced needs --demo or --launch: it never touches the files of your own cluster")
         draft.use_default("lose-unsynced", Rank.DEFAULT, "only for runs with --demo or --launch")
-    elif values["demo_data"] is not None:
+    elif draft.settings.demo_data is not None:
         raise UsageError(
             f"{draft.source_label('lose-unsynced')} destroys data, so it can't be combined with "
             f"{draft.source_label('demo-data')}; leave one of the two out"

@@ -106,3 +106,18 @@ class FaultOptions:
         "exit with 4 if write downtime exceeds this in a round or between two",
         values.seconds(0.0, 3600.0, "more than 0 and at most 1 h"),
     )
+
+    @property
+    def commands_by_kind(self) -> dict[FaultKind, str]:
+        """The commands that are given for one kind of fault each, unlike ``--fault-cmd``."""
+        commands = {
+            FaultKind.KILL: self.kill_cmd,
+            FaultKind.RESTART: self.restart_cmd,
+            FaultKind.PAUSE: self.pause_cmd,
+            FaultKind.RESUME: self.resume_cmd,
+            FaultKind.ISOLATE: self.isolate_cmd,
+            FaultKind.HEAL: self.heal_cmd,
+            FaultKind.STOP: self.stop_cmd,
+            FaultKind.PARTITION: self.partition_cmd,
+        }
+        return {kind: command for kind, command in commands.items() if command is not None}

@@ -186,6 +186,13 @@ class NextRuns(RunParameters):
     payload_given: bool = False
     """Whether the user chose the payload, which then replaces a workload's own value sizes."""
 
+    @property
+    def stepped_parameters(self) -> list[Setting]:
+        """The parameters that have several values. Once the settings are resolved, there is at most one."""
+        return [
+            parameter for parameter in _PARAMETERS if parameter.steps_field and getattr(self, parameter.steps_field)
+        ]
+
     def next_runs(self) -> dict[str, Any]:
         """Return the values of this class's fields by name, without those of a subclass."""
         return {item.name: getattr(self, item.name) for item in fields(NextRuns)}
@@ -193,13 +200,13 @@ class NextRuns(RunParameters):
     def form_text(self, parameter: Setting) -> str:
         """Return an editable parameter as the user would type it; empty if it is not set."""
         assert parameter.editable is not None
-        steps = getattr(self, parameter.editable.steps_field) if parameter.editable.steps_field else ()
+        steps = getattr(self, parameter.steps_field) if parameter.steps_field else ()
         value = getattr(self, parameter.field) if self.payload_given or parameter.name != "payload" else None
         return ", ".join(parameter.editable.format(one) for one in steps or [value] if one is not None)
 
     def edited_values(self) -> dict[str, Any]:
         """Return the values that the dashboard's form sets, by field name."""
-        steps = (one.editable.steps_field for one in EDITABLE_PARAMETERS if one.editable)
+        steps = (parameter.steps_field for parameter in EDITABLE_PARAMETERS)
         names = (*(one.field for one in EDITABLE_PARAMETERS), *filter(None, steps), "payload_given")
         return {name: getattr(self, name) for name in names}
 

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import IntEnum
-from typing import Any
 
 from confman_tui.core.errors import UsageError
-from confman_tui.settings.options import BY_NAME
+from confman_tui.settings.options import BY_NAME, Settings
 
 
 class Rank(IntEnum):
@@ -32,15 +31,20 @@ class Origin:
     text: str | None = field(repr=False)
     """The value as it was written; None: not set."""
 
+    def label(self, name: str) -> str:
+        """Name a setting's source for the start of a message: its flag, its variable, or the file and key."""
+        if self.rank is Rank.FLAG:
+            return f"--{name}"
+        return f"{self.where}: {name}" if self.rank is Rank.FILE else self.where
+
 
 @dataclass(slots=True)
 class SettingsDraft:
-    """The settings' values while they are resolved: they may still contradict one another. The methods take a
-    setting's ``name``, which is its flag without dashes."""
+    """The settings while they are resolved: they may still contradict one another. The methods take a setting's
+    ``name``, which is its flag without dashes."""
 
-    command: str
-    values: dict[str, Any]
-    """The parsed values, keyed by field name of `Settings`. In contrast, `origins` is keyed by flag name."""
+    settings: Settings
+    """Change it with `dataclasses.replace`, whose field names and types mypy checks."""
     origins: dict[str, Origin]
 
     def rank(self, name: str) -> Rank:
@@ -60,14 +64,10 @@ class SettingsDraft:
         return self.rank(name) is Rank.FLAG
 
     def source_label(self, name: str) -> str:
-        """Name a setting's source for the start of a message: its flag, its variable, or the file and key."""
-        origin = self.origins[name]
-        if origin.rank is Rank.FLAG:
-            return f"--{name}"
-        return f"{origin.where}: {name}" if origin.rank is Rank.FILE else origin.where
+        return self.origins[name].label(name)
 
     def use_default(self, name: str, rank: Rank, why: str) -> None:
         """Reset a setting to its default, and record ``rank`` and ``why`` as the origin of that value."""
         setting = BY_NAME[name]
-        self.values[setting.field] = None if setting.default is None else setting.parse(setting.default)
+        self.settings = replace(self.settings, **setting.field_values(setting.default))
         self.origins[name] = Origin(rank, why, None)

@@ -1,11 +1,13 @@
 """Commands for faults: what they must say, and that nothing in them becomes more than a part of a word."""
 
 import shlex
+from dataclasses import replace
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from confman_tui.settings import resolve
 from confman_tui.settings.faults.injection import (
     CommandTarget,
     FaultInjectionMethods,
@@ -13,15 +15,13 @@ from confman_tui.settings.faults.injection import (
     parse_node_command,
 )
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.settings.options import BY_NAME
 
 KILL, PAUSE, RESTART, ISOLATE = FaultKind.KILL, FaultKind.PAUSE, FaultKind.RESTART, FaultKind.ISOLATE
 NODE = CommandTarget("10.0.0.7", 2379, 2, "etcd-1")
-NONE = {name.replace("-", "_"): None for name in BY_NAME if name.endswith("-cmd")} | {"demo": False}
 
 
-def of(**commands):
-    return FaultInjectionMethods.from_settings({**NONE, "allow_faults": False, **commands})
+def of(**fields):
+    return FaultInjectionMethods.from_settings(replace(resolve("bench", {}, {}).settings, **fields))
 
 
 @pytest.mark.parametrize(
@@ -74,7 +74,7 @@ def test_what_is_possible_by_which_means():
     assert every.command_line(KILL, NODE) == ("own", "10.0.0.7")
     assert not every.why_unsupported(ISOLATE)
     assert "local clusters only" in every.why_unsupported(FaultKind.SLOW)
-    local = FaultInjectionMethods.from_settings({**NONE, "allow_faults": True, "restart_cmd": "run {port}"})
+    local = of(allow_faults=True, restart_cmd="run {port}")
     assert [local.injects_by_command, local.why_unsupported(PAUSE), local.why_unsupported(RESTART)] == [False, "", ""]
     assert "--isolate-cmd" in local.why_unsupported(ISOLATE)
     assert "--allow-faults" in of(restart_cmd="run {port}").why_unsupported(KILL)
@@ -82,7 +82,7 @@ def test_what_is_possible_by_which_means():
 
 
 def test_the_demo_of_etcd_refuses_by_name_what_a_byte_stream_cannot_imitate():
-    means = FaultInjectionMethods.from_settings({"demo": True, "system": "etcd"})
+    means = of(demo=True, system="etcd")
     assert not means.why_unsupported(FaultKind.PAUSE)
     refused = {kind: why for kind in FaultKind if (why := means.why_unsupported(kind))}
     assert set(refused) == {"mute", "deafen", "lose"}

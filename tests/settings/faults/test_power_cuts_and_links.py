@@ -82,10 +82,10 @@ def test_the_relay_is_there_only_if_it_may_be_needed(launch, command, flags, rel
 
 def test_link_commands_of_a_launch_get_its_ports_and_come_only_from_flags(launch):
     commands = {"partition-cmd": "cut {raft} {peer_raft}", "heal-cmd": "mend {raft}"}
-    methods = FaultInjectionMethods.from_settings(vars(resolve("drill", {**launch, **commands}, {}).settings))
+    methods = FaultInjectionMethods.from_settings(resolve("drill", {**launch, **commands}, {}).settings)
     one, other = (CommandTarget("host", 1, 1, "a", launch_values={"raft": port}) for port in ("7", "8"))
     assert methods.command_line(FaultKind.PARTITION, one, other) == ("cut", "7", "8")
     with pytest.raises(UsageError, match="must say which node is meant"):
         resolve("drill", commands, {})
     variables = {"CONFMAN_BENCH_ISOLATE_CMD": "ssh {host} cut", "CONFMAN_BENCH_HEAL_CMD": "ssh {host} mend"}
-    assert not FaultInjectionMethods.from_settings(vars(resolve("drill", launch, variables).settings)).commands
+    assert not FaultInjectionMethods.from_settings(resolve("drill", launch, variables).settings).commands

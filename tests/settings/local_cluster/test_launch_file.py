@@ -191,7 +191,7 @@ def test_variables_need_a_launch():
 
 def test_link_faults_need_a_way_through_the_relay(tmp_path):
     def possible(source):
-        methods = FaultInjectionMethods.from_settings(vars(settings_of({"launch": str(source)})))
+        methods = FaultInjectionMethods.from_settings(settings_of({"launch": str(source)}))
         return {str(kind) for kind in ALL_FAULTS if not methods.why_unsupported(kind)}
 
     by_signal = {"kill", "stop", "pause"}
