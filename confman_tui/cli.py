@@ -18,31 +18,23 @@ from confman_tui.core.streams import check_terminal_supports_tui, open_missing_s
 from confman_tui.core.text.secret_forms import secrets_in_command
 from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, resolve, themes
 from confman_tui.settings.command_line import ParsedCommandLine, parse
-from confman_tui.settings.faults.injection import FaultInjectionMethods
-from confman_tui.settings.options.cluster import AUTO
-from confman_tui.settings.resolution import Flags
-from confman_tui.settings.setting import (
+from confman_tui.settings.command_table import (
     AB,
-    BENCH,
-    CAPACITY,
     CHECK,
-    CLEAN,
     COMPARE,
     DEMO,
     DOCS,
-    DRILL,
-    EXPORT,
     HUNT,
-    LOAD_OR_WATCH,
-    NEEDS_CLUSTER,
     REPLAY,
     REPORT,
     RUNS,
     STATUS,
-    SWEEP,
-    WATCH,
     WORKER,
+    FrontEnd,
 )
+from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.settings.options.cluster import AUTO
+from confman_tui.settings.resolution import Flags
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.launch import LaunchKind
 from confman_tui.systems.registry import reference
@@ -161,10 +153,10 @@ def check_settings(resolved: ResolvedSettings) -> None:
 
         if why := why_unsynced_data_is_unknown():
             raise errors.UsageError(f"--lose-unsynced needs TMPDIR on a file system such as ext4: {why}")
-    if settings.system != AUTO and settings.command in NEEDS_CLUSTER:
+    if settings.system != AUTO and settings.traits.needs_cluster:
         SYSTEMS[reference(settings.system, dict(settings.system_options))]  # loads a plug-in
     if settings.faults is not None or (
-        settings.command in (BENCH, DRILL) and FaultInjectionMethods.from_settings(settings).commands
+        settings.traits.injects_faults and FaultInjectionMethods.from_settings(settings).commands
     ):
         from confman_tui.session.running.fault_plan import check_faults
 
@@ -178,6 +170,7 @@ def check_settings(resolved: ResolvedSettings) -> None:
 def _run(resolved: ResolvedSettings, flags: Flags) -> int:
     """Run the front end for the command. Front ends are slow to import, so only the chosen one is imported."""
     settings = resolved.settings
+    traits = settings.traits
     check_settings(resolved)
     if settings.command == DEMO:
         from confman_tui.demo.foreground import run_foreground
@@ -187,7 +180,7 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
         from confman_tui.load.workers.foreground import run_worker
 
         return run_worker(settings)
-    if settings.command in (RUNS, COMPARE, REPORT, EXPORT, CHECK):
+    if traits.reads_saved_runs and traits.front_end is FrontEnd.TEXT:
         return _run_saved_runs_command(settings)
     if settings.results_only:
         from confman_tui.presentation.commands.results_only import results_only
@@ -195,7 +188,7 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
         write_result(results_only(settings.output_dir, as_json=settings.json, verbose=settings.verbose))
         return errors.EXIT_OK
     _check_threads_for(settings)
-    if settings.command in (CAPACITY, DRILL) and _shows_live_view(settings):
+    if _shows_live_view(settings):
         from confman_tui.tui.live_command import run_live_command
 
         return run_live_command(resolved, make_demo)
@@ -204,11 +197,7 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
             from confman_tui.headless_status import run_status
 
         return run_status(settings, make_demo)
-    if (
-        settings.headless
-        or settings.command in (CAPACITY, CLEAN, DRILL, SWEEP)
-        or (settings.command == WATCH and settings.json)
-    ):
+    if settings.headless or traits.front_end is not FrontEnd.DASHBOARD or (traits.streams_events and settings.json):
         with collector_paused():
             from confman_tui import headless
 
@@ -293,7 +282,7 @@ def _check_threads_for(settings: Settings) -> None:
 
 
 def _shows_live_view(settings: Settings) -> bool:
-    if settings.headless or settings.json:
+    if settings.traits.front_end is not FrontEnd.LIVE_VIEW or settings.headless or settings.json:
         return False
     with contextlib.suppress(errors.UsageError):
         check_terminal_supports_tui(os.environ)
@@ -333,7 +322,7 @@ def _run_saved_runs_command(settings: Settings) -> int:
     text, code = command(settings)
     write_result(text)
     if settings.format is None and settings.output is not None and settings.output.suffix:
-        written = "HTML" if settings.command == REPORT else "an asciicast"
+        written = settings.traits.default_format_text
         print(f"confman-tui: {settings.output} is {written}; --format chooses another format", file=sys.stderr)
     return code
 
@@ -348,7 +337,7 @@ def _check_key_bindings(resolved: ResolvedSettings) -> None:
 
 
 def _check_thresholds(resolved: ResolvedSettings) -> None:
-    if resolved.settings.thresholds and resolved.settings.command in LOAD_OR_WATCH:
+    if resolved.settings.thresholds and resolved.settings.traits.checks_thresholds:
         from confman_tui.results.thresholds.selection import validate_thresholds
 
         validate_thresholds(resolved)

@@ -53,7 +53,7 @@ from confman_tui.session.watch.json_lines_printer import JsonLinesPrinter as Jso
 from confman_tui.session.watch.watch_lines import summary_json_line
 from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
-from confman_tui.settings.setting import CAPACITY, CLEAN, DRILL, STATUS, SWEEP, WATCH
+from confman_tui.settings.command_table import CAPACITY, CLEAN, DRILL, STATUS, SWEEP, WATCH
 from confman_tui.storage.files.drill_files import drill_document
 from confman_tui.storage.files.hunt_json import hunt_document
 from confman_tui.storage.files.series_files import series_document
@@ -67,7 +67,7 @@ _Result = TypeVar("_Result")
 
 def _measurement_printer(settings: Settings) -> Printer:
     """Return the printer of a run, series or drill. With ``--json`` no summary is read, so the log stays."""
-    rounds = (settings.rounds or 0) if settings.command == DRILL else 0
+    rounds = (settings.rounds or 0) if settings.traits.runs_fault_rounds else 0
     bar = ProgressBar(len(settings.scenario_names), rounds)
     return Printer(sys.stderr, bar, with_log=settings.verbose or settings.json)
 
@@ -142,7 +142,7 @@ async def run_and_close(session: Session, task: SessionTask, printer: Printer) -
             await _work_and_close(session, task, error_lines)
     finally:
         # a signal is the only end of a watch without --for, and cuts nothing short
-        is_open_ended = session.settings.command == WATCH and session.settings.watch_s is None
+        is_open_ended = session.settings.traits.streams_events and session.settings.watch_s is None
         if session.user_quit.is_set() and not is_open_ended:
             session.tree.add_finding(INTERRUPTION)
         session.tree.result, report_lines = _save_and_report(session.settings, began, session.result)
@@ -219,7 +219,7 @@ def _measurement_output(session: Session) -> CommandOutput | None:
     """Return the results so far. They are read from the session only when they are printed, which the dashboard does
     after it has added its own findings."""
     settings = session.settings
-    if settings.command == DRILL and session.result.drill is None:
+    if settings.traits.runs_fault_rounds and session.result.drill is None:
         return None
 
     def document() -> dict[str, Any]:

@@ -10,9 +10,9 @@ from confman_tui import __version__, docs
 from confman_tui.core.errors import EXIT_CODES, EXIT_ORDER
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
+from confman_tui.settings.command_table import DOCS, SUBCOMMANDS
 from confman_tui.settings.help import help_text
 from confman_tui.settings.options import SETTINGS
-from confman_tui.settings.setting import DOCS, SUBCOMMANDS
 from confman_tui.tui.keys.table import ACTIONS, format_key
 from tests.support.launches import write_manual_files, write_program
 

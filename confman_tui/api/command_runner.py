@@ -24,10 +24,10 @@ from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.cluster_access.identify import nodes_of
 from confman_tui.settings import Settings, resolve
 from confman_tui.settings.command_line import parse
+from confman_tui.settings.command_table import AB, BENCH, CAPACITY, COMMANDS, DEMO, DRILL, HUNT, STATUS
 from confman_tui.settings.faults.injection import can_relay
 from confman_tui.settings.options import SETTINGS
 from confman_tui.settings.resolution import Flags
-from confman_tui.settings.setting import AB, BENCH, CAPACITY, DEMO, DRILL, HUNT, STATUS
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.wording.verdicts import reason_text
 
@@ -114,7 +114,7 @@ class HeadlessCommands:
         }
         overridden = {_SETTING_BY_FLAG.get(name) for name in flags}
         given = {name: value for name, value in inherited.items() if _SETTING_BY_FLAG[name] not in overridden} | flags
-        if command == BENCH:
+        if COMMANDS[command].offers_every_run:
             given["headless"] = True
         variables = (
             {}
@@ -163,7 +163,7 @@ def _is_cluster_defining_flag(flag: str) -> bool:
 
 def _parse_flags(command: str, flags: FlagValues, variables: dict[str, str]) -> Flags:
     """Parse the flags as a command line. Settings without a flag (the password) go into the env ``variables``."""
-    words = [] if command == BENCH else [command]
+    words = list(COMMANDS[command].words)
     for name, value in flags.items():
         setting = _SETTING_BY_FLAG.get(name)
         if name in _FLAGS_THAT_RUN_NOTHING:

@@ -20,8 +20,8 @@ from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S
 from confman_tui.session.watch.watching import WatchSession
 from confman_tui.settings import Settings
+from confman_tui.settings.command_table import STATUS
 from confman_tui.settings.faults.kinds import UNDONE_BY
-from confman_tui.settings.setting import STATUS
 from confman_tui.wording.finding_text import statement_text
 
 _T = TypeVar("_T")

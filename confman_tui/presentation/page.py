@@ -16,7 +16,8 @@ from confman_tui.results.formatting import one_line as one_line
 from confman_tui.results.headline_metric import HeadlineMetric
 from confman_tui.results.headline_metric import HeadlineTopic as HeadlineTopic
 from confman_tui.results.number import Number, format_number
-from confman_tui.settings.setting import CAPACITY, PROGRAM
+from confman_tui.settings.command_table import CAPACITY
+from confman_tui.settings.setting import PROGRAM
 
 Status = Literal["failed", "inconclusive", "warning", "note", "passed"]
 STATUS_MARKS: dict[Status, tuple[str, Tone]] = {

@@ -16,9 +16,10 @@ from click.core import ParameterSource
 from confman_tui import __version__
 from confman_tui.core.errors import UsageError
 from confman_tui.core.streams import write_result
+from confman_tui.settings.command_table import BENCH, COMMANDS, DOCS, SUBCOMMANDS
 from confman_tui.settings.options import BY_NAME, SETTINGS
 from confman_tui.settings.resolution import Flags
-from confman_tui.settings.setting import ARGUMENT_USAGE, BENCH, DOCS, NEEDS_CLUSTER, PROGRAM, SUBCOMMANDS, Setting
+from confman_tui.settings.setting import PROGRAM, Setting
 from confman_tui.settings.values import boolean, closest
 from confman_tui.settings.values.input_text import with_suggestion
 
@@ -135,7 +136,7 @@ def _with_words(command: str, flags: Flags, words: Sequence[str], locust_words: 
     flags = dict(flags)
     if locust_words:
         flags["locust-args"] = shlex.join(locust_words)
-    if words and command in NEEDS_CLUSTER:
+    if words and COMMANDS[command].needs_cluster:
         flags["nodes"] = ",".join(str(endpoints).strip(",") for endpoints in (flags.get("nodes"), *words) if endpoints)
         return ParsedCommandLine(command, flags)
     return ParsedCommandLine(command, flags, words=tuple(words))
@@ -143,7 +144,7 @@ def _with_words(command: str, flags: Flags, words: Sequence[str], locust_words: 
 
 def _require_command_takes(command: str, flag: str, takers: frozenset[str]) -> None:
     if command not in takers:
-        owners = _owners_text([owner for owner in (BENCH, *SUBCOMMANDS) if owner in takers])
+        owners = _owners_text([owner for owner in COMMANDS if owner in takers])
         raise UsageError(f"{flag} can't be used with {_command_display_name(command)}; it belongs to {owners}")
 
 
@@ -151,7 +152,7 @@ def _owners_text(commands: Sequence[str]) -> str:
     """Name one or two commands in full. Of more, the program's name is said once."""
     if len(commands) <= 2:
         return " and ".join(map(_command_display_name, commands))
-    *others, last = (command for command in commands if command != BENCH)
+    *others, last = (word for command in commands for word in COMMANDS[command].words)
     listed = f"commands {', '.join(others)} and {last}"
     return f"{PROGRAM} and its {listed}" if BENCH in commands else f"the {listed}"
 
@@ -190,8 +191,9 @@ def _split_off_locust_words(argv: Sequence[str]) -> tuple[Sequence[str], Sequenc
         words = _COMMAND_LINE.make_context(PROGRAM, _expand_switch_values(own)[0]).params["words"] or rest
     except click.UsageError:
         return argv, ()
-    command = words[0].lower() if words and words[0].lower() in SUBCOMMANDS else BENCH
-    is_for_locust = command in BY_NAME["locust-args"].commands and (command == BENCH or words is not rest)
+    has_command = bool(words) and words[0].lower() in SUBCOMMANDS
+    command = words[0].lower() if has_command else BENCH
+    is_for_locust = command in BY_NAME["locust-args"].commands and (not has_command or words is not rest)
     return (own, rest) if is_for_locust else (argv, ())
 
 
@@ -234,15 +236,15 @@ def _command_and_arguments(words: list[str]) -> tuple[str, list[str]]:
     """Split off the command. The arguments of a command that needs a cluster are its endpoints."""
     has_command = bool(words) and words[0].lower() in SUBCOMMANDS
     command, arguments = (words[0].lower(), words[1:]) if has_command else (BENCH, words)
-    for word in () if command in ARGUMENT_USAGE else arguments:
-        if command not in NEEDS_CLUSTER or not _ENDPOINT_LIST.fullmatch(word):
-            hint = "; an endpoint is written HOST:PORT" if has_command and command in NEEDS_CLUSTER else ""
+    for word in () if COMMANDS[command].arguments else arguments:
+        if not COMMANDS[command].needs_cluster or not _ENDPOINT_LIST.fullmatch(word):
+            hint = "; an endpoint is written HOST:PORT" if has_command and COMMANDS[command].needs_cluster else ""
             raise UsageError(_unexpected_argument_message(word) + hint)
     return command, arguments
 
 
 def _command_display_name(command: str) -> str:
-    return PROGRAM if command == BENCH else f"{PROGRAM} {command}"
+    return " ".join((PROGRAM, *COMMANDS[command].words))
 
 
 def _unknown_flag_message(option: str, argv: Sequence[str]) -> str:

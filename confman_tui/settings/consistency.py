@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings import scenarios, values
+from confman_tui.settings.command_table import COMMANDS, ClusterUse
 from confman_tui.settings.fault_flags import check_fault_flags
 from confman_tui.settings.faults.injection import (
     FaultInjectionMethods,
@@ -18,27 +19,11 @@ from confman_tui.settings.local_cluster.demo_timing import resolve_demo_timing
 from confman_tui.settings.local_cluster.launch_settings import resolve_launch
 from confman_tui.settings.local_cluster.lose_unsynced import resolve_lose_unsynced
 from confman_tui.settings.locustfiles import locustfile_scenarios
-from confman_tui.settings.options import BY_NAME, EXPORT_FORMATS, REPORT_FORMATS, Settings
+from confman_tui.settings.options import BY_NAME, Settings
 from confman_tui.settings.options.cluster import AUTO
-from confman_tui.settings.options.load import CAPACITY_SCENARIO, CAPACITY_TRIAL_S
+from confman_tui.settings.options.load import CAPACITY_SCENARIO
 from confman_tui.settings.options.results import format_of_file
 from confman_tui.settings.scenarios import ReadRouting, Routing
-from confman_tui.settings.setting import (
-    AB,
-    BENCH,
-    CAPACITY,
-    CLEAN,
-    DEMO,
-    DRILL,
-    EXPORT,
-    HUNT,
-    MONITORING_COMMANDS,
-    REPORT,
-    RUNS,
-    STATUS,
-    SWEEP,
-    WORKER,
-)
 from confman_tui.settings.sources.origins import Origin, Rank, SettingsDraft
 from confman_tui.settings.workload_file import load_workload
 from confman_tui.systems import CONFMAN, ETCD
@@ -57,9 +42,10 @@ _RUN_FLAGS = (
 
 def make_consistent(draft: SettingsDraft) -> None:
     """Set the values that follow from other settings. Raise UsageError for contradictory or missing ones."""
+    _apply_defaults_of_command(draft)
     _resolve_workload(draft)
     _resolve_locustfiles(draft)
-    _apply_capacity_search_defaults(draft)
+    _choose_scenario_of_search(draft)
     _expand_scenario_names(draft)
     _resolve_drill_load(draft)
     _restrict_to_read_only_scenarios(draft)
@@ -77,11 +63,23 @@ def make_consistent(draft: SettingsDraft) -> None:
     _resolve_thresholds(draft)
     _resolve_seed_for_random_faults(draft)
     _check_routing_conflicts(draft)
-    if draft.settings.command == BENCH:
+    if draft.traits.offers_every_run:
         _check_bench_flags(draft)
     _check_flag_dependencies(draft)
     check_fault_flags(draft)
     _resolve_format(draft)
+
+
+def _apply_defaults_of_command(draft: SettingsDraft) -> None:
+    for name in draft.traits.ignores:
+        draft.set_value(name, BY_NAME[name].default)
+    for name, why in draft.traits.only_as_flags.items():
+        if not draft.given_as_flag(name):
+            draft.use_default(name, Rank.DEFAULT, why)
+    for name, default in draft.traits.defaults.items():
+        if draft.rank(name) is Rank.DEFAULT:
+            draft.set_value(name, default.text)
+            draft.origins[name] = Origin(Rank.DEFAULT, default.source, default.text)
 
 
 def _record_what_was_given(draft: SettingsDraft) -> None:
@@ -91,7 +89,7 @@ def _record_what_was_given(draft: SettingsDraft) -> None:
         wait_given=draft.is_given("wait"),
         payload_given=draft.is_given("payload"),
     )
-    if draft.settings.command == CLEAN and draft.given_as_flag("tier"):
+    if draft.traits.removes_leftovers and draft.given_as_flag("tier"):
         draft.settings = replace(draft.settings, clean_tier=draft.settings.tier)
 
 
@@ -102,12 +100,12 @@ def _resolve_thresholds(draft: SettingsDraft) -> None:
 
 
 def _resolve_format(draft: SettingsDraft) -> None:
-    formats = {REPORT: REPORT_FORMATS, EXPORT: EXPORT_FORMATS}.get(draft.settings.command, ())
+    formats = draft.traits.formats
     if draft.settings.format is None and (output := draft.settings.output) and format_of_file(output) in formats:
         draft.settings = replace(draft.settings, format=format_of_file(output))
     if draft.given_as_flag("format") and (format := draft.settings.format) not in formats:
         allowed = ", ".join(formats)
-        other = REPORT if draft.settings.command == EXPORT else EXPORT
+        other = next(row.name for row in COMMANDS.values() if format in row.formats)
         raise UsageError(f"--format: {draft.settings.command} writes {allowed}; {format} is what {other} writes")
 
 
@@ -116,7 +114,7 @@ def _restrict_to_read_only_scenarios(draft: SettingsDraft) -> None:
         if draft.given_as_flag("namespace"):
             raise UsageError("--namespace needs --read-only: this program writes only to its own namespaces")
         return
-    if draft.settings.command not in (BENCH, CAPACITY):
+    if not draft.settings.takes("read-only"):
         # It is set in the file or the environment, and meant for other runs.
         draft.settings = replace(draft.settings, read_only=False)
         return
@@ -135,7 +133,7 @@ def _resolve_workload(draft: SettingsDraft) -> None:
     """Load ``--workload`` as a scenario. It runs after any ``--scenario`` from the same source (flags, environment or
     file). If their sources differ, only the setting with the higher precedence applies."""
     source = draft.settings.workload
-    if source is None or draft.settings.command not in BY_NAME["workload"].commands:
+    if source is None or not draft.settings.takes("workload"):
         return
     custom = load_workload(source)
     draft.settings = replace(draft.settings, workload_scenario=custom)
@@ -146,7 +144,7 @@ def _resolve_workload(draft: SettingsDraft) -> None:
 
 def _resolve_locustfiles(draft: SettingsDraft) -> None:
     """Make a scenario of each ``--locustfile``, to run after the scenarios named by the same source."""
-    paths = draft.settings.locustfiles if draft.settings.command in BY_NAME["locustfile"].commands else ()
+    paths = draft.settings.locustfiles if draft.settings.takes("locustfile") else ()
     own = locustfile_scenarios(paths, draft.settings.workload_scenario)
     draft.settings = replace(draft.settings, locustfile_scenarios=own)
     rank = draft.rank("locustfile")
@@ -162,27 +160,17 @@ def _resolve_locustfiles(draft: SettingsDraft) -> None:
         )
 
 
-def _apply_capacity_search_defaults(draft: SettingsDraft) -> None:
-    if draft.settings.command != CAPACITY:
+def _choose_scenario_of_search(draft: SettingsDraft) -> None:
+    if not draft.traits.searches_rate:
         return
     names = draft.settings.scenario_names
     if len(names) != 1 or names[0].lower() in scenarios.GROUPS:
         draft.refuse_flags(["scenario"], "{flag}: a capacity search takes one scenario or one --workload")
         draft.settings = replace(draft.settings, scenario_names=(CAPACITY_SCENARIO,))
-    for name in ("users", "rate", "faults"):
-        if not draft.given_as_flag(name):
-            draft.use_default(name, Rank.DEFAULT, "default of capacity")
-    if draft.rank("step") is Rank.DEFAULT:
-        draft.settings = replace(draft.settings, step_s=CAPACITY_TRIAL_S)
-        draft.origins["step"] = Origin(Rank.DEFAULT, "default of capacity", f"{CAPACITY_TRIAL_S:g}s")
 
 
 def _expand_scenario_names(draft: SettingsDraft) -> None:
-    if draft.settings.command == RUNS:
-        # With this command the flag selects saved runs; values from the environment or the file are for new runs.
-        for name in ("scenario", "label"):
-            if not draft.given_as_flag(name):
-                draft.use_default(name, draft.rank(name), "it is for new runs")
+    if draft.traits.filters_by_scenario:
         draft.settings = replace(
             draft.settings, scenario_names=tuple(name.lower() for name in draft.settings.scenario_names)
         )
@@ -202,7 +190,7 @@ def _expand_scenario_names(draft: SettingsDraft) -> None:
 
 def _resolve_drill_load(draft: SettingsDraft) -> None:
     """Choose the scenario that runs during an election drill from flags only, not the environment or settings file."""
-    if draft.settings.command != DRILL or not (draft.given_as_flag("scenario") or draft.given_as_flag("locustfile")):
+    if not draft.traits.runs_fault_rounds or not (draft.given_as_flag("scenario") or draft.given_as_flag("locustfile")):
         return
     name, *others = draft.settings.scenario_names
     if others and draft.given_as_flag("locustfile"):
@@ -215,19 +203,14 @@ def _resolve_drill_load(draft: SettingsDraft) -> None:
 
 def _resolve_cluster(draft: SettingsDraft) -> None:
     """Choose the demo or a cluster given by address, by source precedence. Raise UsageError if the sources tie."""
-    if draft.settings.command == DEMO:
+    if draft.traits.cluster_use is ClusterUse.SERVE:
         draft.settings = replace(draft.settings, demo=True)
         return
-    if draft.settings.command == WORKER:
+    if draft.traits.cluster_use is ClusterUse.THROUGH_MASTER:
         return  # for a worker, the nodes only limit where it may send
-    if draft.settings.command in MONITORING_COMMANDS and draft.settings.demo and not draft.given_as_flag("demo"):
+    if draft.traits.only_monitors and draft.settings.demo and not draft.given_as_flag("demo"):
         # A setting that was meant for benchmarks must not make a health check report on a demo cluster.
         draft.use_default("demo", draft.rank("demo"), f"{draft.settings.command} takes --demo only as a flag")
-    if draft.settings.command == STATUS:
-        draft.settings = replace(draft.settings, reports=())
-        if draft.rank("poll-timeout") is Rank.DEFAULT:
-            draft.settings = replace(draft.settings, poll_timeout_s=1.5)
-            draft.origins["poll-timeout"] = Origin(Rank.DEFAULT, "default of status, which times no election", "1.5s")
     if not draft.settings.demo:
         # Nodes from a source of higher rank mean another cluster than that of --host.
         if draft.settings.nodes is not None and Rank.DEFAULT is not draft.rank("host") < draft.rank("nodes"):
@@ -262,9 +245,8 @@ def _add_url_schemes(draft: SettingsDraft) -> None:
 
 
 def _check_demo_system_and_set_defaults(draft: SettingsDraft) -> None:
-    if (
-        draft.settings.launch_spec is not None or draft.settings.command == AB
-    ):  # an experiment checks each side's own settings
+    # An experiment checks each side's own settings.
+    if draft.settings.launch_spec is not None or draft.traits.launches_arguments:
         return
     draft.refuse_flags(["launch-env"], "{flag} needs --launch")
     if not (draft.settings.demo and draft.settings.system == ETCD.facts.name):
@@ -283,15 +265,15 @@ def _check_demo_system_and_set_defaults(draft: SettingsDraft) -> None:
 def _needs_relay(settings: Settings) -> bool:
     """Return whether a local cluster's peers must talk through the relay. It costs time, so it is used only to add
     latency or if link faults may be injected."""
-    if not can_relay(settings) or settings.demo_nodes == 1 or not (settings.demo or settings.command == BENCH):
+    if not can_relay(settings) or settings.demo_nodes == 1 or not (settings.demo or settings.traits.offers_every_run):
         return False
     if settings.demo_rtt_ms:
         return True
     if not FaultInjectionMethods.from_settings(settings, demo=True).has_relay:
         return False
-    if settings.command == DRILL:
+    if settings.traits.runs_fault_rounds:
         return fault_kind_of_drill(settings.fault).affects_links
-    return settings.command == BENCH and (
+    return settings.traits.offers_every_run and (
         not settings.headless or bool(settings.faults and has_link_faults(parse(settings.faults)))
     )
 
@@ -304,7 +286,9 @@ def _match_demo_ports_to_node_count(draft: SettingsDraft) -> None:
     if ports is None or draft.rank("demo-ports") < draft.rank("demo-nodes"):
         # A standalone demo cluster is expected on the default ports; for a run, any ports will do.
         usual = tuple(6100 + 100 * number for number in range(count))
-        draft.settings = replace(draft.settings, demo_ports=usual if draft.settings.command == DEMO else None)
+        draft.settings = replace(
+            draft.settings, demo_ports=usual if draft.traits.cluster_use is ClusterUse.SERVE else None
+        )
     elif draft.rank("demo-ports") > draft.rank("demo-nodes"):
         draft.settings = replace(draft.settings, demo_nodes=len(ports))
     else:
@@ -316,11 +300,8 @@ def _match_demo_ports_to_node_count(draft: SettingsDraft) -> None:
 
 def _resolve_series(draft: SettingsDraft) -> None:
     """Check the lists of users, rates or payloads, which are the steps of a series; only one of them may be a list."""
-    if draft.settings.command in (*MONITORING_COMMANDS, AB, CAPACITY, DRILL, SWEEP):
+    if draft.traits.refuses_series_as:
         _drop_series(draft)
-    if draft.settings.command == SWEEP:
-        # A sweep always measures one user in a closed loop, whatever is set for other runs.
-        draft.settings = replace(draft.settings, users=None, rate=None)
     varied = [draft.source_label(parameter.name) for parameter in draft.settings.stepped_parameters]
     if not varied:
         return
@@ -343,10 +324,10 @@ def _drop_series(draft: SettingsDraft) -> None:
     """Ignore a series from the environment or the file, which is for other runs. Raise UsageError for one in a flag."""
     if draft.settings.payload_steps:
         draft.settings = replace(draft.settings, payload_given=False)
-    taker = "an experiment" if draft.settings.command == AB else f"a {draft.settings.command}"
+    taker = draft.traits.refuses_series_as
     for parameter in draft.settings.stepped_parameters:
         draft.refuse_flags([parameter.name], f"{{flag}}: {taker} takes one value; several make a series of runs")
-        draft.settings = replace(draft.settings, **parameter.field_values(parameter.default))
+        draft.set_value(parameter.name, parameter.default)
 
 
 def _check_routing_conflicts(draft: SettingsDraft) -> None:
@@ -360,7 +341,7 @@ def _check_routing_conflicts(draft: SettingsDraft) -> None:
 
 
 def _resolve_seed_for_random_faults(draft: SettingsDraft) -> None:
-    if draft.settings.command != HUNT and not (draft.settings.faults or "").startswith("random:"):
+    if not draft.traits.needs_seed and not (draft.settings.faults or "").startswith("random:"):
         draft.refuse_flags(["seed"], "{flag} is for random faults: it needs --faults random:N")
     elif draft.settings.seed is None:
         draft.settings = replace(draft.settings, seed=secrets.randbelow(1_000_000))
@@ -392,10 +373,9 @@ def _check_bench_flags(draft: SettingsDraft) -> None:
 
 def _check_flag_dependencies(draft: SettingsDraft) -> None:
     settings = draft.settings
-    headless = settings.headless if settings.command == BENCH else settings.command in (CAPACITY, DRILL, SWEEP)
-    if headless and not settings.demo:
+    if settings.has_planned_load and not settings.demo:
         draft.refuse_flags(_DEMO_FLAGS, "{flag} needs --demo")
-    if settings.command == WORKER and settings.master is None:
+    if settings.traits.cluster_use is ClusterUse.THROUGH_MASTER and settings.master is None:
         raise UsageError("a worker needs --master HOST:PORT, the address that its master names")
     if not (settings.workers or settings.expect_workers):
         draft.refuse_flags(["master-bind"], "{flag} needs --expect-workers (or --workers)")

@@ -12,7 +12,6 @@ from confman_tui.settings.faults.injection import (
     has_peer_placeholder,
 )
 from confman_tui.settings.faults.kinds import ROLLING_RESTART, FaultKind
-from confman_tui.settings.setting import DRILL
 from confman_tui.settings.setting_secrets import shown_error
 from confman_tui.settings.sources.origins import SettingsDraft
 
@@ -72,7 +71,7 @@ def _check_peer_placeholders(methods: FaultInjectionMethods) -> None:
 
 def _check_drill_fault(draft: SettingsDraft, methods: FaultInjectionMethods) -> None:
     fault = draft.settings.fault
-    if draft.settings.command == DRILL and (why := methods.why_drill_unsupported(fault)):
+    if draft.traits.runs_fault_rounds and (why := methods.why_drill_unsupported(fault)):
         advice = "" if draft.settings.demo else "; --demo makes a cluster of its own"
         raise UsageError(f"--fault {fault}: {why}{advice}")
     if fault == ROLLING_RESTART:

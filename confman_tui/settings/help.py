@@ -8,32 +8,26 @@ import click
 
 from confman_tui import docs
 from confman_tui.core.errors import EXIT_CODES
-from confman_tui.settings.options import BY_NAME, SETTINGS
-from confman_tui.settings.setting import (
+from confman_tui.settings.command_table import (
     AB,
-    ARGUMENT_USAGE,
     BENCH,
     CAPACITY,
-    CHECK,
     CLEAN,
-    COMPARE,
+    COMMANDS,
     DEMO,
     DOCS,
     DRILL,
     EXPORT,
     HUNT,
-    NEEDS_CLUSTER,
-    PROGRAM,
-    REPLAY,
-    REPORT,
     RUNS,
     STATUS,
     SUBCOMMANDS,
     SWEEP,
     WATCH,
     WORKER,
-    Setting,
 )
+from confman_tui.settings.options import BY_NAME, SETTINGS
+from confman_tui.settings.setting import PROGRAM, Setting
 
 HELP_OVERRIDES = {
     AB: {
@@ -131,24 +125,16 @@ _SHORT_HELP = {
     "pattern": "try only this pattern (repeatable), such as power-cuts",
     "entries": "key counts, such as 100,1000,5000",
 }
-_MANUAL_TOPIC_BY_COMMAND = {
-    **dict.fromkeys((RUNS, COMPARE, REPORT, REPLAY, EXPORT), "runs"),
-    **dict.fromkeys((STATUS, WATCH), "health"),
-    **dict.fromkeys((CAPACITY, SWEEP, WORKER), "load"),
-    AB: "ab",
-    HUNT: "hunt",
-    DRILL: "faults",
-    CHECK: "checks",
-}
 _FLAG_WIDTH = 26
 
 
 def help_text(command: str, *, all_flags: bool = False) -> str:
     """Return the command's help, which fits 40 lines of 80 columns unless ``all_flags`` is set."""
+    traits = COMMANDS[command]
     short = () if all_flags else _COMMON_FLAGS.get(command, ())
     formatter = click.HelpFormatter(max_width=10_000)
     _write_introduction(formatter, command)
-    if command == DOCS:
+    if not traits.reads_settings:
         return formatter.getvalue().rstrip()
     groups = (
         [("most used", [_short_flag_row(BY_NAME[name], command) for name in short])] if short else _flag_groups(command)
@@ -157,7 +143,7 @@ def help_text(command: str, *, all_flags: bool = False) -> str:
     for name, rows in groups:
         with formatter.section(name):
             formatter.write_dl([(f"{left:<{width}}", right) for left, right in rows], col_max=width)
-    if command == BENCH:
+    if not traits.words:
         with formatter.section("commands"):
             formatter.write_dl(list(SUBCOMMANDS.items()))
         formatter.write("\nMore: help COMMAND, --help-all, --help-keys, --help-thresholds, --version\n")
@@ -170,7 +156,8 @@ def help_text(command: str, *, all_flags: bool = False) -> str:
 
 
 def _write_introduction(formatter: click.HelpFormatter, command: str) -> None:
-    if command == BENCH:
+    traits = COMMANDS[command]
+    if not traits.words:
         formatter.write_usage(PROGRAM, "[flags] [COMMAND]", prefix="usage: ")
         formatter.write(
             "\n"
@@ -179,14 +166,14 @@ def _write_introduction(formatter: click.HelpFormatter, command: str) -> None:
             f"Check your own cluster, read-only:    {PROGRAM} {STATUS} HOST:PORT\n"
         )
         return
-    arguments = "[HOST:PORT…]" if command in NEEDS_CLUSTER else ARGUMENT_USAGE.get(command, "")
+    arguments = "[HOST:PORT…]" if traits.needs_cluster else traits.arguments
     formatter.write_usage(f"{PROGRAM} {command}", f"[flags] {arguments}".rstrip(), prefix="usage: ")
-    summary = SUBCOMMANDS[command]
+    summary = traits.summary
     formatter.write(f"\n{summary[0].upper()}{summary[1:]}.\n")
-    if command == DOCS:
+    if not traits.manual_topic:
         formatter.write_text(f"The topics are {', '.join(docs.topics())}.")
     else:
-        formatter.write(f"Manual: {PROGRAM} {DOCS} {_MANUAL_TOPIC_BY_COMMAND.get(command, 'commands')}\n")
+        formatter.write(f"Manual: {PROGRAM} {DOCS} {traits.manual_topic}\n")
 
 
 def _flag_groups(command: str) -> list[tuple[str, list[tuple[str, str]]]]:

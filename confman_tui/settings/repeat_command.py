@@ -15,7 +15,7 @@ from confman_tui.settings.faults.kinds import ROLLING_RESTART
 from confman_tui.settings.local_cluster.demo_timing import default_heartbeat_ms
 from confman_tui.settings.options import BY_NAME, SETTINGS, Settings
 from confman_tui.settings.scenarios import Scenario
-from confman_tui.settings.setting import BENCH, CAPACITY, DRILL, PROGRAM, SWEEP, Setting
+from confman_tui.settings.setting import PROGRAM, Setting
 from confman_tui.settings.setting_secrets import shown_assignment, shown_setting
 from confman_tui.systems import ETCD
 
@@ -32,10 +32,10 @@ _OF_OWN_CLUSTERS = (
 def repeat_command(settings: Settings) -> tuple[str, ...]:
     """Return the arguments of a headless command with these settings, from the program's name on. It has what differs
     from the defaults, except for secrets and for how results are shown and saved."""
-    if settings.command in (DRILL, SWEEP):
+    if settings.traits.fixed_scenarios:
         settings = _without_series(settings)
-    words = [PROGRAM] if settings.command == BENCH else [PROGRAM, settings.command]
-    if settings.command in BY_NAME["headless"].commands:
+    words = [PROGRAM, *settings.traits.words]
+    if settings.takes("headless"):
         words.append("--headless")
     left_out = {*_NEVER, *_not_for_cluster(settings), *_not_for_load(settings)}
     chosen = [setting for setting in SETTINGS if _may_matter(setting, settings) and setting.name not in left_out]
@@ -51,7 +51,7 @@ def repeat_command(settings: Settings) -> tuple[str, ...]:
 
 def _may_matter(setting: Setting, settings: Settings) -> bool:
     is_for_output = setting.group in _OUTPUT_GROUPS and setting.name != "full-history"
-    return settings.command in setting.commands and not (setting.secret or setting.env_only or is_for_output)
+    return settings.takes(setting.name) and not (setting.secret or setting.env_only or is_for_output)
 
 
 def _without_series(settings: Settings) -> Settings:
@@ -84,10 +84,10 @@ def _not_for_cluster(settings: Settings) -> Iterator[str]:
 def _not_for_load(settings: Settings) -> Iterator[str]:
     is_series = settings.user_steps or settings.rate_steps or settings.payload_steps
     applies = {
-        ("rounds", "fault", "max-unavailable"): settings.command != BENCH,
-        ("max-rate", "entries"): settings.command != BENCH,
+        ("rounds", "fault", "max-unavailable"): not settings.traits.offers_every_run,
+        ("max-rate", "entries"): not settings.traits.offers_every_run,
         ("rounds",): settings.fault != ROLLING_RESTART,
-        ("step",): settings.command == CAPACITY or (is_series and settings.duration_s is None),
+        ("step",): settings.traits.searches_rate or (is_series and settings.duration_s is None),
         ("seed",): (settings.faults or "").startswith("random:"),
         ("master-bind",): settings.workers or settings.expect_workers,
         ("namespace",): settings.read_only,
@@ -103,9 +103,9 @@ def _not_for_load(settings: Settings) -> Iterator[str]:
 
 
 def _loads_of(settings: Settings) -> tuple[Scenario, ...]:
-    if settings.command == DRILL:
+    if settings.traits.runs_fault_rounds:
         return settings.custom_scenarios[:1]
-    if settings.command not in BY_NAME["scenario"].commands:
+    if not settings.takes("scenario"):
         return ()
     custom = {scenario.name: scenario for scenario in settings.custom_scenarios}
     return tuple(custom.get(name) or scenarios.by_name(name) for name in settings.scenario_names)

@@ -10,9 +10,10 @@ from typing import Any
 from confman_tui.core.errors import UsageError
 from confman_tui.core.secret import remember
 from confman_tui.settings import values
+from confman_tui.settings.command_table import BENCH
 from confman_tui.settings.consistency import make_consistent
 from confman_tui.settings.options import BY_NAME, SETTINGS, Settings
-from confman_tui.settings.setting import BENCH, CLEAN, Setting
+from confman_tui.settings.setting import Setting
 from confman_tui.settings.setting_secrets import remember_secrets, shown_error, shown_setting
 from confman_tui.settings.sources import settings_file
 from confman_tui.settings.sources.origins import Origin, Rank, SettingsDraft
@@ -37,7 +38,7 @@ class ResolvedSettings:
         """Return the text of ``--print-config``: each setting's value and source, with secrets hidden."""
         rows = []
         for setting in SETTINGS:
-            if setting.flag_only or self.settings.command not in setting.commands:
+            if setting.flag_only or not self.settings.takes(setting.name):
                 continue
             origin = self.origins[setting.name]
             rows.append((setting.name, self._display_value(setting, origin), origin.where))
@@ -50,7 +51,7 @@ class ResolvedSettings:
         return "\n".join(lines)
 
     def _display_value(self, setting: Setting, origin: Origin) -> str:
-        if setting.name == "tier" and self.settings.command == CLEAN and self.settings.clean_tier is None:
+        if setting.name == "tier" and self.settings.traits.removes_leftovers and self.settings.clean_tier is None:
             return "(all)"
         if origin.text is None:
             return "(not set)"

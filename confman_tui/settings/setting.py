@@ -1,4 +1,4 @@
-"""The definition of a setting, and the commands that take settings. The `options` package has all settings."""
+"""The definition of a setting. The `options` package has all settings."""
 
 from __future__ import annotations
 
@@ -8,54 +8,36 @@ from dataclasses import MISSING, dataclass, field
 from typing import Any
 
 from confman_tui.settings import values
-
-BENCH, DEMO, CLEAN, DRILL, SWEEP, WORKER = "bench", "demo", "clean", "drill", "sweep", "worker"
-RUNS, COMPARE, REPORT, REPLAY, EXPORT = "runs", "compare", "report", "replay", "export"
-CHECK, DOCS, CAPACITY, STATUS, WATCH = "check", "docs", "capacity", "status", "watch"
-AB, HUNT = "ab", "hunt"
-"""The names of the commands. `BENCH` stands for the program without a subcommand."""
-SUBCOMMANDS = {
-    DEMO: "run only the demo cluster, until ^C",
-    CLEAN: "remove leftover benchmark data from a cluster",
-    DRILL: "measure leader failover or a rolling restart under load",
-    CAPACITY: "find the highest request rate that meets a latency threshold",
-    SWEEP: "measure reads and writes at increasing key counts",
-    AB: "find out whether a change helped: alternate two builds or settings",
-    HUNT: "find a Raft store's bugs with faults, and shrink them to a command",
-    STATUS: "print a cluster's health and members once; read-only",
-    WATCH: "monitor a cluster's health and elections (read-only)",
-    WORKER: "generate load for a benchmark on another machine",
-    RUNS: "list, show, label or remove saved runs",
-    COMPARE: "compare saved runs, or the runs of two labels",
-    REPORT: "write an HTML, Markdown or JUnit report of runs or two labels",
-    REPLAY: "replay a saved run in the dashboard",
-    EXPORT: "export a run's terminal recording or operation history",
-    CHECK: "check a saved run again, or a history file for linearizability",
-    DOCS: "show the manual, or its section on a command, flag or word",
-}
-ARGUMENT_USAGE = {
-    AB: "A B | SPEC --vary NAME=V1,V2",
-    RUNS: "[list | show ID | label ID TEXT | rm ID… | prune --keep N]",
-    COMPARE: "A B | A..B",
-    REPORT: "ID… | A..B",
-    REPLAY: "ID",
-    EXPORT: "ID",
-    CHECK: "ID | FILE",
-    DOCS: "[WORD ...]",
-}
-
-BENCH_ONLY = frozenset({BENCH})
-BENCH_OR_DRILL = frozenset({BENCH, DRILL})
-BENCH_OR_SWEEP = frozenset({BENCH, SWEEP})
-LOAD_COMMANDS = frozenset({BENCH, CAPACITY, DRILL, SWEEP})
-LOAD_OR_WATCH = LOAD_COMMANDS | {WATCH}
-MONITORING_COMMANDS = frozenset({STATUS, WATCH})
-"""Read-only commands that need no leader."""
-POLLING_COMMANDS = LOAD_COMMANDS | MONITORING_COMMANDS
-NEEDS_CLUSTER = POLLING_COMMANDS | {CLEAN}
-SAVED_RUN_COMMANDS = frozenset({RUNS, COMPARE, REPORT, REPLAY, EXPORT, CHECK})
-EVERY_COMMAND = NEEDS_CLUSTER | {AB, HUNT, DEMO, WORKER} | SAVED_RUN_COMMANDS
-"""All commands but ``docs``, which reads no settings."""
+from confman_tui.settings.command_table import AB as AB
+from confman_tui.settings.command_table import ARGUMENT_USAGE as ARGUMENT_USAGE
+from confman_tui.settings.command_table import BENCH as BENCH
+from confman_tui.settings.command_table import BENCH_ONLY as BENCH_ONLY
+from confman_tui.settings.command_table import BENCH_OR_DRILL as BENCH_OR_DRILL
+from confman_tui.settings.command_table import BENCH_OR_SWEEP as BENCH_OR_SWEEP
+from confman_tui.settings.command_table import CAPACITY as CAPACITY
+from confman_tui.settings.command_table import CHECK as CHECK
+from confman_tui.settings.command_table import CLEAN as CLEAN
+from confman_tui.settings.command_table import COMPARE as COMPARE
+from confman_tui.settings.command_table import DEMO as DEMO
+from confman_tui.settings.command_table import DOCS as DOCS
+from confman_tui.settings.command_table import DRILL as DRILL
+from confman_tui.settings.command_table import EVERY_COMMAND as EVERY_COMMAND
+from confman_tui.settings.command_table import EXPORT as EXPORT
+from confman_tui.settings.command_table import HUNT as HUNT
+from confman_tui.settings.command_table import LOAD_COMMANDS as LOAD_COMMANDS
+from confman_tui.settings.command_table import LOAD_OR_WATCH as LOAD_OR_WATCH
+from confman_tui.settings.command_table import MONITORING_COMMANDS as MONITORING_COMMANDS
+from confman_tui.settings.command_table import NEEDS_CLUSTER as NEEDS_CLUSTER
+from confman_tui.settings.command_table import POLLING_COMMANDS as POLLING_COMMANDS
+from confman_tui.settings.command_table import REPLAY as REPLAY
+from confman_tui.settings.command_table import REPORT as REPORT
+from confman_tui.settings.command_table import RUNS as RUNS
+from confman_tui.settings.command_table import SAVED_RUN_COMMANDS as SAVED_RUN_COMMANDS
+from confman_tui.settings.command_table import STATUS as STATUS
+from confman_tui.settings.command_table import SUBCOMMANDS as SUBCOMMANDS
+from confman_tui.settings.command_table import SWEEP as SWEEP
+from confman_tui.settings.command_table import WATCH as WATCH
+from confman_tui.settings.command_table import WORKER as WORKER
 
 PROGRAM = "confman-tui"
 ENV_PREFIX = "CONFMAN_BENCH_"

@@ -6,7 +6,6 @@ from dataclasses import dataclass, replace
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.options import Settings
-from confman_tui.settings.setting import SWEEP
 from confman_tui.settings.tiers import TIERS
 from confman_tui.settings.values import format_size
 
@@ -52,7 +51,7 @@ def peak_volume(settings: Settings) -> SeedVolume:
     """Return the most data seeded at any one time, also in runs that step through payload sizes or key counts."""
     tier = TIERS[settings.tier]
     usual = tier.value_bytes or settings.payload_bytes
-    if settings.command == SWEEP:
+    if settings.traits.steps_key_count:
         return SeedVolume(max(tier.key_count, settings.entries[-1]), usual)
     reads = any(settings.scenario(name).write_share < 1 for name in settings.scenario_names)
     return SeedVolume(

@@ -15,8 +15,7 @@ from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import ResolvedSettings, check_key_bindings, themes
-from confman_tui.settings.options.load import CAPACITY_TRIAL_S
-from confman_tui.settings.setting import CAPACITY, DRILL, WATCH
+from confman_tui.settings.command_table import CAPACITY_TRIAL_S, FrontEnd
 from confman_tui.tui.terminal.restoring import terminal_restorer
 
 if TYPE_CHECKING:
@@ -73,7 +72,7 @@ def _make_app(
 
     check_key_bindings(resolved, binding_ids())
     settings = resolved.settings
-    command = settings.command if settings.command in (CAPACITY, DRILL) else ""
+    command = settings.command if settings.traits.front_end is FrontEnd.LIVE_VIEW else ""
     return ConfmanApp(
         session,
         UiOptions(
@@ -93,10 +92,10 @@ def _make_app(
             plan_hunt=plan_hunt,
             trial_s=settings.step_s if resolved.origins["step"].rank else CAPACITY_TRIAL_S,
             sweep_sizes=settings.entries,
-            checks_reads=settings.check_reads != "off" if settings.check_reads else settings.command == DRILL,
+            checks_reads=settings.check_reads != "off" if settings.check_reads else settings.traits.runs_fault_rounds,
             verbose=settings.verbose,
             max_unavailable_s=settings.max_unavailable_s,
-            read_only=settings.command == WATCH,
+            read_only=settings.traits.only_monitors,
             ends_after_s=settings.watch_s,
             command=command,
             quit_timeout_s=COMMAND_QUIT_TIMEOUT_S if command else QUIT_TIMEOUT_S,

@@ -14,7 +14,7 @@ from confman_tui.session.event_printer import Printer
 from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.session.session_thread import SessionCommand, SessionThread
 from confman_tui.settings import ResolvedSettings, Settings
-from confman_tui.settings.setting import DRILL
+from confman_tui.settings.command_table import DRILL
 from confman_tui.tui.interactive import run_dashboard
 
 

@@ -11,7 +11,7 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import clock
 from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.session.hunt.plan import HuntPlan
-from confman_tui.settings.options.load import CAPACITY_TRIAL_S
+from confman_tui.settings.command_table import CAPACITY_TRIAL_S
 from confman_tui.settings.scenarios import Scenario
 
 QUIT_TIMEOUT_S = 5.0

@@ -6,8 +6,8 @@ import pytest
 
 from confman_tui import cli, docs
 from confman_tui.docs.search import search, sections_of
+from confman_tui.settings.command_table import SUBCOMMANDS
 from confman_tui.settings.options import SETTINGS
-from confman_tui.settings.setting import SUBCOMMANDS
 from tests.support.terminal import TerminalProgram
 
 

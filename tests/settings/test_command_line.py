@@ -13,8 +13,8 @@ from confman_tui import __version__
 from confman_tui.core.errors import EXIT_CODES, UsageError
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import ParsedCommandLine, parse
+from confman_tui.settings.command_table import SUBCOMMANDS
 from confman_tui.settings.options import BY_NAME, SETTINGS
-from confman_tui.settings.setting import SUBCOMMANDS
 
 _SECRET = "S3cret-of-the-test"
 

@@ -27,7 +27,8 @@ from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import SERIES_KINDS, RelatedRuns
 from confman_tui.settings import Settings
-from confman_tui.settings.setting import COMPARE, PROGRAM
+from confman_tui.settings.command_table import COMPARE
+from confman_tui.settings.setting import PROGRAM
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, related_runs_in
 
 SIDE_SEPARATOR = ".."

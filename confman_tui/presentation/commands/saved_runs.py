@@ -10,7 +10,8 @@ from confman_tui.core.text.plural import plural_s
 from confman_tui.presentation.commands.run_listing import list_runs, run_details_json, run_details_text, steps_list_text
 from confman_tui.results.formatting import one_line
 from confman_tui.settings import Settings
-from confman_tui.settings.setting import ARGUMENT_USAGE, PROGRAM, RUNS
+from confman_tui.settings.command_table import ARGUMENT_USAGE, RUNS
+from confman_tui.settings.setting import PROGRAM
 from confman_tui.settings.values import closest, parse_label
 from confman_tui.storage.runs.run_store import RunStore, remove_runs
 

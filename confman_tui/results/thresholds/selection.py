@@ -9,8 +9,7 @@ from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, pa
 from confman_tui.results.thresholds.metrics import MetricFamily, RequestGroup, operation_kinds_of
 from confman_tui.results.thresholds.objective import applies_to_trials
 from confman_tui.settings import Rank, ResolvedSettings, Settings
-from confman_tui.settings.scenarios import DRILL_NAME, PRESETS, SWEEP_SCENARIOS, builtin_names, name_with_users
-from confman_tui.settings.setting import BENCH, CAPACITY, DRILL, SWEEP, WATCH
+from confman_tui.settings.scenarios import DRILL_NAME, PRESETS, builtin_names, name_with_users
 from confman_tui.settings.workload import Workload
 
 _SETTING = "threshold"
@@ -31,7 +30,7 @@ def validate_thresholds(resolved: ResolvedSettings) -> None:
         configured = configured_thresholds(settings)
     except ThresholdError as error:
         raise UsageError(f"{source}: {error}") from None
-    if settings.command == WATCH:
+    if settings.traits.only_monitors:
         wrong = next((one for one in configured if not _can_check_without_load(one)), None)
         if wrong is not None and origin.rank is Rank.FLAG:
             raise UsageError(
@@ -40,7 +39,7 @@ def validate_thresholds(resolved: ResolvedSettings) -> None:
         return
     chosen = planned_scenarios(settings)
     for threshold in configured:
-        typed_for_capacity = settings.command == CAPACITY and origin.rank is Rank.FLAG
+        typed_for_capacity = settings.traits.searches_rate and origin.rank is Rank.FLAG
         if typed_for_capacity and not applies_to_trials(threshold, settings.scenario(chosen[0])):
             raise UsageError(f"{source}: a capacity search of {chosen[0]} has no results for '{threshold}'")
         scenario = threshold.scenario
@@ -72,11 +71,9 @@ def _can_check_without_load(threshold: Threshold) -> bool:
 
 def planned_scenarios(settings: Settings) -> tuple[str, ...]:
     """Return the names of the scenarios that will run; in the TUI, all scenarios, since the user may start any."""
-    if settings.command == DRILL:
-        return (DRILL_NAME,)
-    if settings.command == SWEEP:
-        return SWEEP_SCENARIOS
-    if settings.command == CAPACITY or (settings.command == BENCH and settings.headless):
+    if settings.traits.fixed_scenarios:
+        return settings.traits.fixed_scenarios
+    if settings.has_planned_load:
         return settings.scenario_names
     return runnable_scenario_names(settings)
 

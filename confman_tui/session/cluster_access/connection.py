@@ -37,7 +37,6 @@ from confman_tui.session.monitors.read_check import ReadCheck
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
-from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.members import NamesResponder
@@ -183,7 +182,7 @@ class ClusterConnection(MonitoredCluster):
 
     async def _start_monitors_and_check_cluster(self) -> None:
         await super()._start_monitors_and_check_cluster()
-        if self._settings.command in MONITORING_COMMANDS:
+        if self._settings.traits.only_monitors:
             return
         if await self.wait_for_leader(Phase.FINDING) is not None:
             requests = LeaderRequests(

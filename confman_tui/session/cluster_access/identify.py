@@ -21,7 +21,6 @@ from confman_tui.session.cluster_access.plugin_setup import configured_system, r
 from confman_tui.settings import Settings
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.options.cluster import AUTO
-from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.settings.values.numbers import format_size
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import CONFMAN, CONFMANS_ACCESS, ETCD, SYSTEMS
@@ -173,7 +172,7 @@ async def _require_resolvable(nodes: tuple[str, ...], settings: Settings) -> Non
             await event_loop.in_daemon_thread(partial(check_resolves, node))
         except UsageError as error:
             unresolved.append(error)
-            if settings.command not in MONITORING_COMMANDS or len(unresolved) == len(nodes):
+            if not settings.traits.only_monitors or len(unresolved) == len(nodes):
                 raise unresolved[0] from None
 
 

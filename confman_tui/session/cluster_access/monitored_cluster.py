@@ -31,7 +31,6 @@ from confman_tui.session.cluster_access.one_cluster import require_one_cluster
 from confman_tui.session.monitor_events import Level, NoticeGiven
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings import Settings
-from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import System
 
@@ -149,7 +148,7 @@ class MonitoredCluster:
         await asyncio.gather(self.monitor.wait_all_polled(FIRST_POLLS_TIMEOUT_S), self._expiry_reader.read_regularly())
         await require_one_cluster(
             self.monitor,
-            writing=self._settings.command not in MONITORING_COMMANDS,
+            writing=not self._settings.traits.only_monitors,
             wait_s=self._settings.election_wait_s,
         )
         await self._refuse_wrong_endpoints()
@@ -171,7 +170,7 @@ class MonitoredCluster:
             for expiry in self.monitor.health.tracker.certificate_expiries:
                 if expiry.certificate == CLIENT_CERTIFICATE and expiry.at <= now and not view.responding:
                     raise ClusterError(f"--cert: {expiry.describe(now)}") from None
-            if self._settings.command not in MONITORING_COMMANDS or not view.responding:
+            if not self._settings.traits.only_monitors or not view.responding:
                 raise
             self._emit(NoticeGiven(Level.WARNING, str(error), now))
         await check_access(self._settings, self.client, view)

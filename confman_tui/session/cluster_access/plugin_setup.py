@@ -11,7 +11,7 @@ from confman_tui.cluster.discovery import BALANCER_PROBES
 from confman_tui.core.clock import now
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.settings import Settings
-from confman_tui.settings.setting import CLEAN, MONITORING_COMMANDS
+from confman_tui.settings.command_table import CLEAN
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import System
@@ -29,7 +29,7 @@ def configured_system(name: str, settings: Settings) -> System:
         title = system.facts.title
         if settings.namespaces:
             raise UsageError(f"--namespace is not available for {title}: only keys that begin with bench- are read")
-        if (settings.command == CLEAN or settings.no_cleanup) and not system.facts.lists_keys:
+        if (settings.traits.removes_leftovers or settings.no_cleanup) and not system.facts.lists_keys:
             needs = "--no-cleanup" if settings.no_cleanup else CLEAN
             raise UsageError(f"{needs} needs a plug-in with `keys`: without it, {title}'s leftovers can't be found")
     return system
@@ -38,7 +38,7 @@ def configured_system(name: str, settings: Settings) -> System:
 async def run_setup(client: ClusterClient, nodes: Sequence[str], settings: Settings) -> dict[str, str]:
     """Run `Plugin.setup` and return the options that it detected. Commands that write retry for up to ``--wait``
     seconds until a node responds; other commands try each node once."""
-    system, writing = client.system, settings.command not in MONITORING_COMMANDS
+    system, writing = client.system, not settings.traits.only_monitors
     if not isinstance(system, PluginSystem) or not system.guard.supports("setup"):
         return {}
     deadline, unavailable = now() + settings.wait_s, False

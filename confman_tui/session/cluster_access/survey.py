@@ -8,7 +8,6 @@ from dataclasses import replace
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.settings import Settings
-from confman_tui.settings.setting import CLEAN
 from confman_tui.settings.tiers import TIERS, is_of_tier, marks_namespace, owner_namespace
 from confman_tui.workloads.data import removal
 from confman_tui.workloads.data.claims import expired_owners
@@ -21,7 +20,7 @@ async def survey_data(
 ) -> DataInventory:
     """Find the data of the tier given to the ``clean`` command, or else of all tiers. That command waits to see which
     claims have expired."""
-    if settings.command != CLEAN:
+    if not settings.traits.removes_leftovers:
         return await removal.take_inventory(client, node)
     await removal.require_visible_data(client, node, settings.clean_tier)
     tiers = [name for name in TIERS if settings.clean_tier in (None, name)]

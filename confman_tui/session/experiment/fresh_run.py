@@ -18,7 +18,7 @@ from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
-from confman_tui.settings.setting import DRILL
+from confman_tui.settings.command_table import DRILL
 
 MakeSession = Callable[[Settings, Sink, MakeDemo], Session]
 _Result_co = TypeVar("_Result_co", covariant=True)

@@ -15,12 +15,13 @@ from confman_tui.results.statistics.paired_test import MIN_PAIRS
 from confman_tui.session.experiment.build_files import FileDigests
 from confman_tui.session.experiment.fingerprint import SideIdentity, differences_between, fingerprints_of
 from confman_tui.settings import ResolvedSettings, Settings, resolve
+from confman_tui.settings.command_table import AB, BENCH, COMMANDS, DRILL
 from confman_tui.settings.faults.kinds import ROLLING_RESTART
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.options.experiment import CLUSTER_FLAGS, DEFAULT_SCENARIO, SAMPLE_FLAGS, VARIABLE_FLAGS
 from confman_tui.settings.resolution import Flags
 from confman_tui.settings.scenarios import DRILL_NAME, Routing, Scenario, Target, name_with_users
-from confman_tui.settings.setting import AB, BENCH, DRILL, ENV_PREFIX, PROGRAM
+from confman_tui.settings.setting import ENV_PREFIX, PROGRAM
 from confman_tui.settings.sources.origins import Rank
 from confman_tui.settings.values import KB
 
@@ -98,7 +99,7 @@ def plan_experiment(resolved: ResolvedSettings, flags: Flags, environ: Mapping[s
         differences=tuple(differences),
         same_spec=settings.vary is None and len(sources) == 1,
         loads=_measured_loads(first, second),
-        fault=settings.fault if command == DRILL else "",
+        fault=settings.fault if first.traits.runs_fault_rounds else "",
         warmup_s=max(first.warmup_s, second.warmup_s),
         planned_pairs=settings.pairs,
         fail_on_worse=settings.fail_on == "worse",
@@ -129,7 +130,7 @@ def _shared_flags(resolved: ResolvedSettings, flags: Flags, command: str) -> Fla
     # only an experiment gives a drill a warm-up
     if unfit := [name for name in (*shared, *varied) if command not in BY_NAME[name].commands and name != "warmup"]:
         raise UsageError(f"--{unfit[0]} does not apply with --fault, which makes each sample one drill round")
-    if command == DRILL:
+    if COMMANDS[command].runs_fault_rounds:
         return shared
     if "max-unavailable" in shared:
         raise UsageError("--max-unavailable is for drill rounds: it needs --fault")
@@ -211,12 +212,12 @@ def _for_one_sample(settings: Settings, warmup_s: float | None) -> Settings:
 
 
 def _scenarios_of(settings: Settings) -> list[Scenario]:
-    return [] if settings.command == DRILL else [settings.scenario(name) for name in settings.scenario_names]
+    return [] if settings.traits.runs_fault_rounds else [settings.scenario(name) for name in settings.scenario_names]
 
 
 def _measured_loads(a: Settings, b: Settings) -> tuple[MeasuredLoad, ...]:
     """Name each load as a run of it is named, with its number of users if both sides have the same."""
-    if a.command == DRILL:
+    if a.traits.runs_fault_rounds:
         return (MeasuredLoad(DRILL_NAME, "without_writes_s"),)
     scenarios, loads = _scenarios_of(a), []
     names = [name_with_users(one.name, a.users or one.users) for one in scenarios]

@@ -6,7 +6,7 @@ from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.related_runs import EXPERIMENT
 from confman_tui.session.experiment.parent_folder import ParentFolder
 from confman_tui.session.experiment.plan import ExperimentPlan
-from confman_tui.settings.setting import AB
+from confman_tui.settings.command_table import AB
 from confman_tui.storage.files.experiment_json import FILE_NAME
 from confman_tui.storage.files.formats import write_json
 

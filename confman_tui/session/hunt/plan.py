@@ -15,13 +15,14 @@ from confman_tui.core.secret import hide_in_own_text
 from confman_tui.results.hunt.model import Hunt, LeftOut, TrialSetup
 from confman_tui.session.hunt.setups import random_schedules, setup_of
 from confman_tui.settings import Rank, ResolvedSettings, Settings, resolve
+from confman_tui.settings.command_table import BENCH, HUNT
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.patterns import PATTERNS, RANDOM, Pattern
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.options.hunt import BORROWED_FLAGS, DEFAULT_SEARCH_S, MIN_RECOVERY_S, TRIAL_FLAGS
 from confman_tui.settings.resolution import Flags
-from confman_tui.settings.setting import BENCH, HUNT, PROGRAM
+from confman_tui.settings.setting import PROGRAM
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems import CONFMAN, SYSTEMS, supports
 from confman_tui.systems.interface import System

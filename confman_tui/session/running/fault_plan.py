@@ -22,7 +22,6 @@ from confman_tui.settings.faults.schedule import (
     parse,
 )
 from confman_tui.settings.faults.schedule_check import check
-from confman_tui.settings.setting import DRILL
 from confman_tui.systems.members import MAX_MEMBERS
 
 
@@ -54,7 +53,7 @@ def check_faults(settings: Settings) -> None:
 
 
 def _check_fault_commands(settings: Settings, fault_methods: FaultInjectionMethods, nodes: Sequence[str]) -> None:
-    injects = settings.command == DRILL or settings.faults is not None or not settings.headless
+    injects = settings.traits.runs_fault_rounds or settings.faults is not None or not settings.headless
     if settings.discover and fault_methods.names_nodes_by_position and injects:
         raise UsageError("{number} and {index} count the nodes in --nodes: with --discover, use {member} or {host}")
     for kind in fault_methods.commands:

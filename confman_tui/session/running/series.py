@@ -18,8 +18,8 @@ from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import SeriesStep, effective_settings, plan_for, run_scenario
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
+from confman_tui.settings.command_table import SWEEP
 from confman_tui.settings.scenarios import SWEEP_SCENARIOS, Scenario
-from confman_tui.settings.setting import SWEEP
 from confman_tui.settings.volume import SeedVolume
 
 DEFAULT_SWEEP_RUN_S = 5.0

@@ -33,9 +33,9 @@ from confman_tui.session.events import Event, Level, Phase, PhaseChanged, Scenar
 from confman_tui.session.saving.node_data import NodeDataKeeper
 from confman_tui.session.saving.run_recorder import ScenarioRun, saved_parameters_of
 from confman_tui.settings import Settings
+from confman_tui.settings.command_table import WATCH
 from confman_tui.settings.faults.schedule import format_schedule
 from confman_tui.settings.scenarios import DRILL_NAME, name_with_users
-from confman_tui.settings.setting import WATCH
 from confman_tui.storage.files.formats import to_json
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.process_info import RunEnvironment, collect_environment

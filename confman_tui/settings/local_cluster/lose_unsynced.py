@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from confman_tui.core.errors import UsageError
-from confman_tui.settings.setting import AB, HUNT, POLLING_COMMANDS
+from confman_tui.settings.command_table import ClusterUse
 from confman_tui.settings.sources.origins import Rank, SettingsDraft
 
 
 def resolve_lose_unsynced(draft: SettingsDraft) -> None:
     """Raises UsageError. A value from the environment or the settings file is ignored on the user's own cluster."""
-    if not draft.settings.lose_unsynced or draft.settings.command in (AB, HUNT):  # these check the settings of each run
+    if not draft.settings.lose_unsynced or draft.traits.cluster_use is ClusterUse.ONE_PER_RUN:
         return
-    if not (draft.settings.demo and draft.settings.command in POLLING_COMMANDS):
+    if not (draft.settings.demo and draft.traits.polls_nodes):
         if draft.given_as_flag("lose-unsynced"):
             raise UsageError("--lose-unsynced needs --demo or --launch: it never touches the files of your own cluster")
         draft.use_default("lose-unsynced", Rank.DEFAULT, "only for runs with --demo or --launch")

@@ -11,6 +11,7 @@ from typing import Any
 from confman_tui.core.secret import hide
 from confman_tui.core.text.secret_forms import shown_variable
 from confman_tui.settings import scenarios
+from confman_tui.settings.command_table import AB, COMMANDS, EXPORT_FORMATS, HUNT, REPORT_FORMATS, CommandTraits
 from confman_tui.settings.options.checks import CheckOptions
 from confman_tui.settings.options.cluster import ClusterOptions
 from confman_tui.settings.options.data import DataOptions
@@ -23,12 +24,12 @@ from confman_tui.settings.options.hunt import BORROWED_FLAGS as FLAGS_OF_HUNT
 from confman_tui.settings.options.hunt import HuntOptions
 from confman_tui.settings.options.load import RunOptions, SeriesOptions
 from confman_tui.settings.options.monitoring import WatchOptions
-from confman_tui.settings.options.results import EXPORT_FORMATS, REPORT_FORMATS, ResultOptions
+from confman_tui.settings.options.results import ResultOptions
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.options.tui import TuiOptions
 from confman_tui.settings.options.workers import MAX_WORKERS, WorkerOptions
 from confman_tui.settings.scenarios import Scenario
-from confman_tui.settings.setting import AB, HUNT, Setting
+from confman_tui.settings.setting import Setting
 from confman_tui.settings.setting_secrets import shown_setting
 from confman_tui.settings.values import VerifyMode
 
@@ -71,7 +72,7 @@ class Settings(
     """The values of all settings, checked and typed. Times are in seconds unless a field's name says otherwise."""
 
     command: str
-    """``bench`` (no subcommand), or one of `confman_tui.settings.setting.SUBCOMMANDS`."""
+    """``bench`` (no subcommand), or one of `confman_tui.settings.command_table.SUBCOMMANDS`."""
     words: tuple[str, ...] = ()
     """The command's positional arguments."""
     host_given: bool = False
@@ -80,6 +81,20 @@ class Settings(
     """Whether the user set ``--wait``, even if to its default value."""
     overridden: frozenset[str] = field(default=frozenset(), compare=False)
     """The names of the flags that replace a value from the environment or the settings file."""
+
+    @property
+    def traits(self) -> CommandTraits:
+        """What the command needs and allows."""
+        return COMMANDS[self.command]
+
+    def takes(self, name: str) -> bool:
+        """Return whether the command takes the flag of this name."""
+        return self.command in BY_NAME[name].commands
+
+    @property
+    def has_planned_load(self) -> bool:
+        """Whether the settings say which load runs, unlike in the dashboard, where the user chooses."""
+        return self.headless if self.traits.offers_every_run else self.traits.makes_load
 
     @property
     def election_wait_s(self) -> float:

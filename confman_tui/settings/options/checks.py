@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from functools import partial
 
 from confman_tui.settings import values
-from confman_tui.settings.setting import LOAD_COMMANDS, LOAD_OR_WATCH, setting
+from confman_tui.settings.command_table import LOAD_COMMANDS, LOAD_OR_WATCH
+from confman_tui.settings.setting import setting
 from confman_tui.settings.values import VerifyMode
 
 _option = partial(setting, "checks")

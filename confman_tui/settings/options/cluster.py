@@ -9,15 +9,15 @@ from pathlib import Path
 
 from confman_tui.core.secret import Secret
 from confman_tui.settings import values
-from confman_tui.settings.setting import (
+from confman_tui.settings.command_table import (
     DEMO,
     LOAD_COMMANDS,
     LOAD_OR_WATCH,
     NEEDS_CLUSTER,
     POLLING_COMMANDS,
     WORKER,
-    setting,
 )
+from confman_tui.settings.setting import setting
 from confman_tui.systems import SYSTEMS, registry
 from confman_tui.systems.interface import GRPC, HTTP
 

@@ -9,7 +9,8 @@ from functools import partial
 from pathlib import Path
 
 from confman_tui.settings import values
-from confman_tui.settings.setting import DEMO, POLLING_COMMANDS, setting
+from confman_tui.settings.command_table import DEMO, POLLING_COMMANDS
+from confman_tui.settings.setting import setting
 from confman_tui.systems.launch import LaunchSpec
 
 _option = partial(setting, "demo cluster")

@@ -7,8 +7,9 @@ from dataclasses import dataclass, field, fields
 from functools import partial
 
 from confman_tui.settings import values
+from confman_tui.settings.command_table import AB
 from confman_tui.settings.options.run_parameters import RunParameters
-from confman_tui.settings.setting import AB, setting
+from confman_tui.settings.setting import setting
 
 DEFAULT_PAIRS = 8
 DEFAULT_SCENARIO = "write-stress-10u"

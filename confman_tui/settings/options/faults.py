@@ -7,9 +7,10 @@ from functools import partial
 from typing import Any
 
 from confman_tui.settings import values
+from confman_tui.settings.command_table import BENCH_ONLY, BENCH_OR_DRILL
 from confman_tui.settings.faults import injection, schedule
 from confman_tui.settings.faults.kinds import ALL_FAULTS, POWER_CUT, ROLLING_RESTART, FaultKind
-from confman_tui.settings.setting import BENCH_ONLY, BENCH_OR_DRILL, setting
+from confman_tui.settings.setting import setting
 
 _option = partial(setting, "faults")
 

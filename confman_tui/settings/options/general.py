@@ -8,7 +8,8 @@ from functools import partial
 from pathlib import Path
 
 from confman_tui.settings import values
-from confman_tui.settings.setting import CLEAN, EVERY_COMMAND, LOAD_COMMANDS, RUNS, setting
+from confman_tui.settings.command_table import CLEAN, EVERY_COMMAND, LOAD_COMMANDS, RUNS
+from confman_tui.settings.setting import setting
 
 _option = partial(setting, "general")
 

@@ -6,9 +6,10 @@ from dataclasses import dataclass
 from functools import partial
 
 from confman_tui.settings import values
+from confman_tui.settings.command_table import HUNT
 from confman_tui.settings.faults.patterns import PATTERNS, RANDOM
 from confman_tui.settings.options.experiment import CLUSTER_FLAGS
-from confman_tui.settings.setting import HUNT, setting
+from confman_tui.settings.setting import setting
 
 DEFAULT_SEARCH_S = 300.0
 MIN_RECOVERY_S = 60.0

@@ -7,17 +7,12 @@ from dataclasses import dataclass
 from functools import partial
 
 from confman_tui.settings import scenarios, values
+from confman_tui.settings.command_table import BENCH_ONLY, BENCH_OR_DRILL, CAPACITY, RUNS
 from confman_tui.settings.options.run_parameters import parse_run_length
 from confman_tui.settings.scenarios import Scenario
-from confman_tui.settings.setting import (
-    BENCH_ONLY,
-    BENCH_OR_DRILL,
-    CAPACITY,
-    RUNS,
-    setting,
-)
+from confman_tui.settings.setting import setting
 
-CAPACITY_SCENARIO, CAPACITY_TRIAL_S = "write-10u", 10.0
+CAPACITY_SCENARIO = "write-10u"
 """Defaults of ``--scenario`` and ``--step`` in a capacity search."""
 
 _option = partial(setting, "runs")

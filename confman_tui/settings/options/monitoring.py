@@ -6,7 +6,8 @@ from dataclasses import dataclass
 from functools import partial
 
 from confman_tui.settings import values
-from confman_tui.settings.setting import STATUS, WATCH, setting
+from confman_tui.settings.command_table import STATUS, WATCH
+from confman_tui.settings.setting import setting
 
 _option = partial(setting, "watching")
 

@@ -8,25 +8,25 @@ from functools import partial
 from pathlib import Path
 
 from confman_tui.settings import values
-from confman_tui.settings.setting import (
+from confman_tui.settings.command_table import (
     BENCH_ONLY,
     BENCH_OR_DRILL,
     CHECK,
     COMPARE,
     EXPORT,
+    EXPORT_FORMATS,
     LOAD_COMMANDS,
     LOAD_OR_WATCH,
     POLLING_COMMANDS,
     REPLAY,
     REPORT,
+    REPORT_FORMATS,
     RUNS,
     SAVED_RUN_COMMANDS,
-    setting,
 )
+from confman_tui.settings.setting import setting
 
 DEFAULT_OUTPUT_DIR = "results"
-REPORT_FORMATS = ("html", "markdown", "junit")
-EXPORT_FORMATS = ("asciicast", "history")
 _FORMAT_BY_SUFFIX = {
     ".html": "html",
     ".htm": "html",

@@ -9,18 +9,10 @@ from functools import partial
 from typing import Any
 
 from confman_tui.settings import values
+from confman_tui.settings.command_table import BENCH_OR_DRILL, BENCH_OR_SWEEP, CAPACITY, LOAD_COMMANDS
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.settings.scenarios import KEEPALIVE_S, ReadRouting, Routing
-from confman_tui.settings.setting import (
-    BENCH_OR_DRILL,
-    BENCH_OR_SWEEP,
-    CAPACITY,
-    LOAD_COMMANDS,
-    Editable,
-    Saved,
-    Setting,
-    setting,
-)
+from confman_tui.settings.setting import Editable, Saved, Setting, setting
 
 parse_run_length = values.seconds(0.0, 86_400.0, "more than 0 and at most 24 h")
 _option, _data_option = partial(setting, "runs"), partial(setting, "data")

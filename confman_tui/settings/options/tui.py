@@ -6,7 +6,8 @@ from dataclasses import dataclass
 from functools import partial
 
 from confman_tui.settings import values
-from confman_tui.settings.setting import BENCH_ONLY, CAPACITY, DRILL, EXPORT, REPLAY, WATCH, setting
+from confman_tui.settings.command_table import BENCH_ONLY, CAPACITY, DRILL, EXPORT, REPLAY, WATCH
+from confman_tui.settings.setting import setting
 from confman_tui.settings.themes import THEMES
 
 _option = partial(setting, "dashboard")

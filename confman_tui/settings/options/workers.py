@@ -7,7 +7,8 @@ from functools import partial
 
 from confman_tui.core.secret import Secret
 from confman_tui.settings import values, worker_token
-from confman_tui.settings.setting import LOAD_COMMANDS, WORKER, setting
+from confman_tui.settings.command_table import LOAD_COMMANDS, WORKER
+from confman_tui.settings.setting import setting
 
 MAX_WORKERS = 64
 

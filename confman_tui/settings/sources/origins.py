@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from enum import IntEnum
 
 from confman_tui.core.errors import UsageError
+from confman_tui.settings.command_table import CommandTraits
 from confman_tui.settings.options import BY_NAME, Settings
 
 
@@ -47,6 +48,10 @@ class SettingsDraft:
     """Change it with `dataclasses.replace`, whose field names and types mypy checks."""
     origins: dict[str, Origin]
 
+    @property
+    def traits(self) -> CommandTraits:
+        return self.settings.traits
+
     def rank(self, name: str) -> Rank:
         return self.origins[name].rank
 
@@ -66,8 +71,11 @@ class SettingsDraft:
     def source_label(self, name: str) -> str:
         return self.origins[name].label(name)
 
+    def set_value(self, name: str, text: str | None) -> None:
+        """Set a setting from a valid text, and keep its origin."""
+        self.settings = replace(self.settings, **BY_NAME[name].field_values(text))
+
     def use_default(self, name: str, rank: Rank, why: str) -> None:
         """Reset a setting to its default, and record ``rank`` and ``why`` as the origin of that value."""
-        setting = BY_NAME[name]
-        self.settings = replace(self.settings, **setting.field_values(setting.default))
+        self.set_value(name, BY_NAME[name].default)
         self.origins[name] = Origin(rank, why, None)

@@ -17,7 +17,8 @@ from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.experiment.plan import ExperimentPlan, time_text
 from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
-from confman_tui.settings.setting import AB, PROGRAM
+from confman_tui.settings.command_table import AB
+from confman_tui.settings.setting import PROGRAM
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
 from confman_tui.tui.experiment.runner_app import RunnerApp, run_to_end

@@ -21,7 +21,8 @@ from confman_tui.results.hunt.result import HuntResult
 from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.hunt.plan import HuntPlan
 from confman_tui.session.hunt.runner import HuntProgress, HuntRunner
-from confman_tui.settings.setting import HUNT, PROGRAM
+from confman_tui.settings.command_table import HUNT
+from confman_tui.settings.setting import PROGRAM
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.runner_app import RunnerApp, run_to_end
 from confman_tui.tui.screens.dialog import Box

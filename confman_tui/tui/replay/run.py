@@ -10,7 +10,7 @@ from confman_tui.results.related_runs import EXPERIMENT, HUNT
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, themes
-from confman_tui.settings.setting import WATCH
+from confman_tui.settings.command_table import WATCH
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.keys.table import binding_ids
 from confman_tui.tui.replay.app import ReplayApp

@@ -3,9 +3,10 @@
 from itertools import groupby
 
 from confman_tui.results.thresholds.metrics import METRICS
+from confman_tui.settings.command_table import BENCH, EVERY_COMMAND, LOAD_COMMANDS, SUBCOMMANDS
 from confman_tui.settings.help import HELP_OVERRIDES, flag_row
 from confman_tui.settings.options import SETTINGS
-from confman_tui.settings.setting import BENCH, EVERY_COMMAND, LOAD_COMMANDS, SUBCOMMANDS, Setting
+from confman_tui.settings.setting import Setting
 from confman_tui.settings.workload import OperationKind
 from tests.support.reference.blocks import MANUAL, replace_blocks, table
 

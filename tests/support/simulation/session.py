@@ -14,7 +14,7 @@ from confman_tui.session.watch.status_session import StatusSession
 from confman_tui.session.watch.watching import session_for
 from confman_tui.settings import resolve
 from confman_tui.settings.command_line import parse
-from confman_tui.settings.setting import BENCH, STATUS
+from confman_tui.settings.command_table import BENCH, STATUS
 from tests.support.session_events import RecordedEvents
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.connection import SimulatedConnection, SimulatedMonitoring
