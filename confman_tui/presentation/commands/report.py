@@ -48,12 +48,17 @@ def run_report(settings: Settings) -> tuple[str, int]:
         text = report_text(store, runs, format, anyway=settings.anyway, verbose=settings.verbose)
     lines = [text.rstrip("\n")]
     if settings.output != STDOUT_PATH and (settings.output is not None or format == HTML):
-        lines = [f"report: {save_report_text(text, store, runs, format, settings.output)}"]
+        lines = [f"report: {save_report_text(text, store, runs, format, settings.output, _print_kept_path)}"]
     elif isinstance(sys.stdout, TextIOWrapper) and not sys.stdout.isatty():
         sys.stdout.reconfigure(encoding="utf-8", errors=sys.stdout.errors)  # as the document says of itself
     if format == MARKDOWN and append_github_summary(text, os.environ) and settings.output is not None:
         lines.append(f"report: appended to {STEP_SUMMARY_VARIABLE}")
     return "\n".join(lines), EXIT_OK
+
+
+def _print_kept_path(path: Path) -> None:
+    """Print to stderr, because scripts read the new report's path from stdout."""
+    sys.stderr.write(f"the earlier report is now {path}\n")
 
 
 def _is_comparison_request(store: RunStore, args: Sequence[str]) -> bool:

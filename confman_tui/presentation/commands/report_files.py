@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -15,6 +15,7 @@ from confman_tui.presentation.building.comparisons import comparison_page, exper
 from confman_tui.presentation.building.hunt_page import hunt_page
 from confman_tui.presentation.building.saved import command_of, saved_page
 from confman_tui.presentation.commands.compare import compare_all
+from confman_tui.presentation.commands.shared_report import save_shared_report
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.results.command import CommandResult, saved_id_of_part
@@ -145,15 +146,29 @@ def write_report(store: RunStore, runs: Sequence[StoredRun], format: str, *, ver
     return save_report_text(report_text(store, runs, format, verbose=verbose), store, runs, format, None)
 
 
-def save_report_text(text: str, store: RunStore, runs: Sequence[StoredRun], format: str, path: Path | None) -> Path:
-    """Save a rendered report to ``path`` or, if None, where `write_report` would; return the file's path."""
-    if path is None:
-        folder = runs[0].folder if len(runs) == 1 else store.output_dir
-        with contextlib.suppress(OSError):  # missing if all runs were named by their directories
-            folder.mkdir(parents=True, exist_ok=True)
-        path = folder / FILE_NAMES[format]
-    with replacing(path) as stream:
-        stream.write(text)
+def save_report_text(
+    text: str,
+    store: RunStore,
+    runs: Sequence[StoredRun],
+    format: str,
+    path: Path | None,
+    on_earlier_kept: Callable[[Path], None] | None = None,
+) -> Path:
+    """Save a rendered report to ``path`` or, if None, where `write_report` would; return the file's path. A report of
+    other runs that has the default name is kept, and ``on_earlier_kept`` gets its new path."""
+    if path is None and len(runs) == 1:
+        path = runs[0].folder / FILE_NAMES[format]
+    if path is not None:
+        with replacing(path) as stream:
+            stream.write(text)
+        return path
+    with contextlib.suppress(OSError):  # missing if all runs were named by their directories
+        store.output_dir.mkdir(parents=True, exist_ok=True)
+    path = store.output_dir / FILE_NAMES[format]
+    # runs from different output folders may have the same ID
+    kept = save_shared_report(path, text, [f"{run.id} {run.manifest.started}" for run in runs])
+    if kept is not None and on_earlier_kept is not None:
+        on_earlier_kept(kept)
     return path
 
 

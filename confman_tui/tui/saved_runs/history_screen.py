@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
+from pathlib import Path
 from typing import ClassVar, cast
 
 from textual.app import ComposeResult
@@ -303,9 +304,13 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
         verbose = cast(DialogHost, self.app).is_verbose
 
         async def work() -> None:
-            save = partial(reading.save_report, self._store, runs, comparison, verbose=verbose)
+            kept: list[Path] = []
+            save = partial(
+                reading.save_report, self._store, runs, comparison, verbose=verbose, on_earlier_kept=kept.append
+            )
             path = await in_daemon_thread(save, "report")
-            self._app_callbacks.show_toast(f"Report written: {path}", "information")
+            earlier = f"; the earlier report is now {kept[0].name}" if kept else ""
+            self._app_callbacks.show_toast(f"Report written: {path}{earlier}", "information")
 
         self._start_worker(work(), "report")
 

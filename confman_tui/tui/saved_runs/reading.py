@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from threading import Event as Stop
@@ -92,15 +92,19 @@ def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[St
 
 
 def save_report(
-    store: RunStore, runs: Sequence[StoredRun], comparison: RunComparison | None = None, *, verbose: bool = False
+    store: RunStore,
+    runs: Sequence[StoredRun],
+    comparison: RunComparison | None = None,
+    *,
+    verbose: bool = False,
+    on_earlier_kept: Callable[[Path], None] | None = None,
 ) -> Path:
     """Write a report of the runs, or of their comparison, and return its path. May raise `ResultsError`."""
     # imported here, so that only reports wait for it
-    from confman_tui.presentation.commands.report_files import HTML, render_comparison, save_report_text, write_report
+    from confman_tui.presentation.commands.report_files import HTML, render_comparison, report_text, save_report_text
 
-    if comparison is not None:
-        return save_report_text(render_comparison([comparison]), store, runs, HTML, None)
-    return write_report(store, runs, HTML, verbose=verbose)
+    text = report_text(store, runs, HTML, verbose=verbose) if comparison is None else render_comparison([comparison])
+    return save_report_text(text, store, runs, HTML, None, on_earlier_kept)
 
 
 @dataclass(frozen=True, slots=True)

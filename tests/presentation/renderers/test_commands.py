@@ -221,3 +221,30 @@ def test_the_report_on_a_repeated_run_has_the_earlier_ones(tmp_path):
         compared_runs.keep(tmp_path, f"run-{number}", figures, group="run-1", repeat=number, repeats=2)
     assert "failed (threshold failed)" in report(tmp_path, "run-2", "--format", "markdown")
     assert 'state" value="failed"' in report(tmp_path, "run-2", "--format", "junit")
+
+
+def test_a_report_of_other_runs_is_kept_and_one_of_the_same_runs_is_replaced(tmp_path, capsys):
+    for name in ("one", "two", "three"):
+        keep(tmp_path, name)
+    newest = tmp_path / "report.html"
+    newest.write_text("by an earlier version")
+    for runs in (("one", "two"), ("two", "three"), ("one..three",)):
+        earlier = newest.read_bytes()
+        os.utime(newest, (START, START))  # all in the same second
+        before = set(tmp_path.glob("*.html"))
+        assert report(tmp_path, *runs) == report(tmp_path, *runs) == f"report: {newest}"
+        (kept,) = set(tmp_path.glob("*.html")) - before
+        assert kept.read_bytes() == earlier != newest.read_bytes()
+        assert capsys.readouterr().err == f"the earlier report is now {kept}\n"
+    report(tmp_path, "one", "two", "-o", str(newest))
+    assert len(list(tmp_path.glob("*.html"))) == 4
+
+
+def test_a_report_that_cannot_be_written_leaves_the_earlier_one_in_place(tmp_path):
+    keep(tmp_path, "one")
+    keep(tmp_path, "two")
+    (tmp_path / "report.html").write_text("earlier")
+    (tmp_path / f".report.html.{os.getpid()}.part").mkdir()
+    with pytest.raises(ResultsError):
+        report(tmp_path, "one", "two")
+    assert [path.read_text() for path in tmp_path.glob("*.html")] == ["earlier"]

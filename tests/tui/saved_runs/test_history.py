@@ -155,9 +155,12 @@ async def test_o_writes_the_report_and_says_where(tmp_path):
         said = f"Report written: {tmp_path / 'runs' / ids[0] / 'report.html'}"
         assert board.toasts()[-1] == said
         assert "<html" in (tmp_path / "runs" / ids[0] / "report.html").read_text()
+        (tmp_path / "report.html").write_text("of other runs")
         await board.press("space", "space", "o")
         await works(board, lambda: len(board.toasts()) > 1, "the report of both written")
-        assert (tmp_path / "report.html").exists()
+        assert "<html" in (tmp_path / "report.html").read_text()
+        kept = tmp_path / board.toasts()[-1].partition("; the earlier report is now ")[2]
+        assert kept.read_text() == "of other runs"
         assert board.app.screen is screen
 
 
