@@ -11,7 +11,7 @@ from gevent.event import Event
 
 from confman_tui.core.clock import now
 from confman_tui.load.locust_support.locust_csv import CsvFiles
-from confman_tui.load.run_model import RunOutcome, RunPlan
+from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
 
 TICK_S = 0.05
 """The period of the timer that measures the event-loop lag and detects stalled requests."""
@@ -43,6 +43,8 @@ class BaseRun:
     """Owns a run's helper greenlets, and stops the run at the first error in one of them."""
 
     _plan: RunPlan
+    _on_sample: Callable[[SecondSample], None]
+    _csv_files: CsvFiles
 
     def __init__(self) -> None:
         self.began: float | None = None
@@ -61,12 +63,15 @@ class BaseRun:
         self._fatal_error = self._fatal_error or exception
         self._stop_requested.set()
 
+    def _publish_sample(self, sample: SecondSample) -> None:
+        self._csv_files.add_sample(sample)
+        self._on_sample(sample)
+
     def _run_with_csv_files(self, environment: Any, run_to_end: Callable[[], RunOutcome]) -> RunOutcome:
         """Write Locust's CSV files while ``run_to_end`` runs, and return its outcome with their paths."""
         files = CsvFiles(environment, self._plan.csv_prefix, full_history=self._plan.full_history)
+        self._csv_files = files
         try:
-            self._spawn(files.write_each_second)
-            gevent.sleep(0)
             outcome = run_to_end()
             gevent.killall(self._greenlets)
             return replace(outcome, files=files.finish(), file_error=files.error)

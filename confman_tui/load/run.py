@@ -213,7 +213,7 @@ class Run(BaseRun):
         if totals.warmup_over and not was_warm:
             # no request can end between the cut and this line: neither yields to the hub
             self._runner.stats.reset_all()
-        self._on_sample(sample)
+        self._publish_sample(sample)
 
     def _tick(self) -> None:
         """At each tick, note the event-loop lag, flush the observer's write queue, and report stalled requests."""

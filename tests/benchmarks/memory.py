@@ -169,11 +169,11 @@ class FedEngine:
                 if index % (self._rate // 5) == 0:
                     self.each_second(at, False)
             clock.now = begun + second + 1
-            writer = files._writer
-            writer._stats_history_data_rows(writer.stats_history_csv_writer, clock.now)
             bucket = recorder.close_second(clock.now, shared, users=plan.users, engine_cpu=0.6, hub_lag_s=0.001)
             self.each_second(clock.now, True)
-            on_sample(totals.add(bucket))
+            sample = totals.add(bucket)
+            files.add_sample(sample)
+            on_sample(sample)
             await asyncio.sleep(0)
         done = totals.outcome(clock.now, stopped_early=False)
         return replace(done, files=files.finish(), file_error=files.error)

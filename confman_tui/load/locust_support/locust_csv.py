@@ -12,8 +12,10 @@ from typing import Any
 
 from locust.stats import PERCENTILES_TO_REPORT, StatsCSVFileWriter
 
+from confman_tui.core.clock import now
 from confman_tui.core.machine.processes import exists
-from confman_tui.load.locust_support import locust_hacks
+from confman_tui.load.locust_support.stats_history import StatsHistory
+from confman_tui.load.run_model import SecondSample
 
 SUFFIXES = ("_stats.csv", "_stats_history.csv", "_failures.csv", "_exceptions.csv")
 
@@ -26,6 +28,8 @@ class CsvFiles:
         percentiles per request kind, not run totals."""
         self._final_by_temporary: dict[Path, Path] = {}
         self._writer: Any = None
+        self._idle_until: float | None = None
+        """The end of the latest sample on the system's clock, if no request ended in that sample."""
         self.error = ""
         if prefix is None:
             return
@@ -34,36 +38,35 @@ class CsvFiles:
         _remove_stale_temporary_files(prefix)
         try:
             self._writer = StatsCSVFileWriter(environment, PERCENTILES_TO_REPORT, temporary, full_history=full_history)
+            self._history = StatsHistory(self._writer, time.time())
         except OSError as error:
             self._record_error(error)
 
-    def write_each_second(self) -> None:
-        if self._writer is None:
+    def add_sample(self, sample: SecondSample) -> None:
+        """Write the history's rows for a second of the run."""
+        if self._writer is None or self.error:
             return
+        ended_at = time.time() - (now() - sample.end)
+        self._idle_until = None if sample.ok or sample.failures else ended_at
         try:
-            self._writer.stats_writer()
+            self._history.add(sample, ended_at)
         except OSError as error:
             self._record_error(error)
 
     def finish(self) -> tuple[Path, ...]:
-        """Write the last rows, which Locust's loop leaves out, rename the files, and return their paths. Call it after
-        the users and `write_each_second` have ended."""
+        """Write the totals, rename the files, and return their paths. Call it after the run's last sample."""
         writer = self._writer
         if writer is None or self.error:
             self.discard()
             return ()
+        if self._idle_until is not None:
+            # Locust's mean rates end at the last request, which would leave out an outage at the end of the run.
+            writer.environment.stats.total.last_request_timestamp = self._idle_until
         try:
-            for handle, out, write in (
-                (writer.requests_csv_filehandle, writer.requests_csv_writer, writer.requests_csv),
-                (writer.failures_csv_filehandle, writer.failures_csv_writer, writer.failures_csv),
-                (writer.exceptions_csv_filehandle, writer.exceptions_csv_writer, writer.exceptions_csv),
-            ):
-                handle.seek(0)
-                write(out)
-                handle.truncate()
-            if writer.stats_history_csv_filehandle.tell() == 0:
-                writer.stats_history_csv_writer.writerow(writer.stats_history_csv_columns)
-            locust_hacks.write_history_rows(writer, time.time())
+            writer.requests_csv(writer.requests_csv_writer)
+            writer.failures_csv(writer.failures_csv_writer)
+            writer.exceptions_csv(writer.exceptions_csv_writer)
+            self._history.finish(time.time())
             writer.close_files()
             for temporary, final in self._final_by_temporary.items():
                 temporary.replace(final)

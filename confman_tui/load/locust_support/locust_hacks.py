@@ -56,10 +56,10 @@ def is_stopping(user: Any) -> bool:
     return bool(user._state == _tasks.LOCUST_STATE_STOPPING)
 
 
-def write_history_rows(writer: Any, at: float) -> None:
-    """Write the ``_stats_history.csv`` rows for ``at`` (seconds since the epoch). Unnecessary once
-    `StatsCSVFileWriter.stats_writer` writes its last rows when it is stopped."""
-    writer._stats_history_data_rows(writer.stats_history_csv_writer, at)
+def write_history_rows(writer: Any, at: float, csv_writer: Any = None) -> None:
+    """Write the ``_stats_history.csv`` rows for ``at`` (seconds since the epoch) to the file, or to ``csv_writer``.
+    Unnecessary once `StatsCSVFileWriter` has a public way to get them."""
+    writer._stats_history_data_rows(csv_writer or writer.stats_history_csv_writer, at)
 
 
 def run_main(locustfile: str) -> None:

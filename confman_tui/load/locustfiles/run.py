@@ -147,7 +147,7 @@ class LocustfileRun(BaseRun):
         plan = self._plan
         self.began = started = now()
         ends = float("inf") if plan.duration_s is None else started + plan.warmup_s + plan.duration_s
-        emitter = SampleEmitter(started, plan.warmup_s, self._on_sample, self._fail)
+        emitter = SampleEmitter(started, plan.warmup_s, self._publish_sample, self._fail)
         self._broadcast(StartUsers(started, ends))
         self.set_targets(self._board.current)
         readers = [self._spawn(self._read_messages, worker, emitter) for worker in self._workers]

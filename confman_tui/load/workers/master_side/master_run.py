@@ -232,7 +232,7 @@ class DistributedRun(BaseRun):
         plan, master = self._plan, self._master
         self._prepare_workers()
         started = now()
-        emitter = self._emitter = SampleEmitter(started, plan.warmup_s, self._on_sample, self._fail)
+        emitter = self._emitter = SampleEmitter(started, plan.warmup_s, self._publish_sample, self._fail)
         for worker in self._workers:
             emitter.join(worker.name)
             master.send(worker, BeginRun(started))
