@@ -24,7 +24,7 @@ from confman_tui.systems.plugins.guard import PluginCallError
 
 _ERRORS: dict[Meaning, tuple[type[ClusterError], str]] = {
     Meaning.NO_LEADER: (NoLeaderError, "no leader is known"),
-    Meaning.NOT_REPLICATED: (NotReplicatedError, "the write could not be replicated, its outcome is unknown"),
+    Meaning.NOT_REPLICATED: (NotReplicatedError, "the cluster did not confirm the request, its outcome is unknown"),
     Meaning.BUSY: (NoLeaderError, ""),
     Meaning.THROTTLED: (ThrottledError, ""),
     Meaning.FULL: (FullError, ""),

@@ -28,18 +28,19 @@ from confman_tui.load.operations.mix import request_factories, weighted_mix
 from confman_tui.load.operations.reads_and_writes import WriteMaker, seeded_key_reads
 from confman_tui.load.operations.value_check import ValueCheck
 from confman_tui.load.routing import Balancer
-from confman_tui.load.run_model import CAUSE_TEXT, RunPlan
+from confman_tui.load.run_model import SAVED_CAUSE_TEXT, RunPlan
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import ROUTES, TargetBoard, Targets
 from confman_tui.load.transport.client_pool import ClientPool
-from confman_tui.load.transport.failures import RequestFailure
+from confman_tui.load.transport.failures import ErrorReply, RequestFailure, failure_from_response
 from confman_tui.load.transport.http_client import Http1Client, RawResponse
 from confman_tui.load.transport.node_socket import ClientOptions
+from confman_tui.load.transport.reply_text import reply_text
 from confman_tui.settings.scenarios import ReadRouting, Routing, Target
 from confman_tui.settings.values import MAX_PAYLOAD, quote_input
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import SYSTEMS
-from confman_tui.systems.interface import GRPC
+from confman_tui.systems.interface import GRPC, HttpRequest, Meaning, ResponseOutcome
 from confman_tui.systems.members import MAX_MEMBERS, NamesResponder
 from confman_tui.workloads.data.key_registry import read_registry
 
@@ -167,6 +168,17 @@ class RunContext:
             self._short_names = {node: full_name(node), **short_names(self.board.current.nodes)}
         return self._short_names[node]
 
+    def failure_of_response(
+        self, node: str, request: HttpRequest, status: int, body: bytes, outcome: ResponseOutcome
+    ) -> RequestFailure:
+        """Return the failure for a node's error response, with the server's own message."""
+        is_grpc = self.plan.access.protocol == GRPC
+        failure = failure_from_response(status, outcome, self.short_name(node), grpc=is_grpc)
+        # what a plug-in could not classify may be a successful read, whose body is a value
+        if outcome.meaning is not Meaning.PLUGIN_ERROR or status >= 400:
+            failure.reply = ErrorReply(node, None if is_grpc else status, reply_text(body, request.path, request.body))
+        return failure
+
     def responder_name(self, body: bytes) -> str:
         """Return the name of the member that gave a response, or its ID if the member list lacks it. The name is empty
         if the response has no ID, or if a server has used more IDs than a cluster can have members."""
@@ -192,7 +204,7 @@ class RunContext:
         if len(self._error_texts) < _MAX_ERROR_TEXTS:
             self._error_texts.add(failure.text)
         elif failure.text not in self._error_texts:
-            failure.text = f"{CAUSE_TEXT[failure.cause]}: further texts"
+            failure.text = f"{SAVED_CAUSE_TEXT[failure.cause]}: further texts"
 
 
 def context_from_variables(variables: Mapping[str, str], host: str, *, reads: bool, writes: bool) -> RunContext:

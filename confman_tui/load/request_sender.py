@@ -29,7 +29,7 @@ from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.load.transport.http_client import RawResponse
 from confman_tui.load.transport.locust_response import LocustResponse
 from confman_tui.load.transport.node_socket import ClientOptions
-from confman_tui.systems.interface import GRPC, HttpRequest, Meaning, Outcome
+from confman_tui.systems.interface import HttpRequest, Meaning, Outcome
 from confman_tui.systems.refusals import outcome_of
 
 _UNCOMPRESSED = (None, b"", b"identity")
@@ -61,7 +61,6 @@ class UserRequestSender:
         """``check_body`` replaces the request's own check of a 200 response; ``client`` defaults to a new client."""
         self._context = context
         self._credentials = context.credentials
-        self._is_grpc = context.plan.access.protocol == GRPC
         self._timeout_s = options.timeout_s
         self._status_200_is_success = not context.credentials.system.facts.is_plugin
         """False for a plug-in, which must be asked what each response means."""
@@ -124,12 +123,12 @@ class UserRequestSender:
                         return None if is_expected_body(body) else RequestFailure(Cause.WRONG_ANSWER)
                     # Some requests expect a rejection, such as a compare-and-swap that loses a conflict.
                     expects = getattr(prepared, "expects", None)
-                    return None if expects and expects(outcome, body) else self._failure_of(status, outcome)
+                    return None if expects and expects(outcome, body) else self._failure_of(status, body, outcome)
                 case NextAction.FOLLOW:
                     self._turn_to(self._policy.node, began)
                 case NextAction.LOG_IN:
                     if refusal := self._log_in(sent_headers, deadline):
-                        return self._failure_of(refusal.status, refusal.outcome)
+                        return self._failure_of(refusal.status, refusal.body, refusal.outcome)
                 case NextAction.REDIRECTED_AGAIN:
                     return RequestFailure(Cause.REDIRECTED_AGAIN)
                 case NextAction.REDIRECTED_AWAY:
@@ -142,8 +141,8 @@ class UserRequestSender:
         self.redirect = Redirect(node, int(took_s * 1_000_000), time() - took_s, url)
         self.node = node
 
-    def _failure_of(self, status: int, outcome: Outcome) -> RequestFailure:
-        return failures.failure_from_response(status, outcome, self._context.short_name(self.node), grpc=self._is_grpc)
+    def _failure_of(self, status: int, body: bytes, outcome: Outcome) -> RequestFailure:
+        return self._context.failure_of_response(self.node, self.prepared.request, status, body, outcome)
 
     def _log_in(self, rejected_headers: Mapping[str, str], deadline: float) -> LoginRefusal | None:
         """Log in, unless another user has done so since ``rejected_headers`` were sent. Return the refusal, if any."""

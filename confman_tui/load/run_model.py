@@ -60,7 +60,7 @@ CAUSE_TEXT: dict[Cause, str] = {
     Cause.RESET: "reset",
     Cause.TIMEOUT: "timeout",
     Cause.NO_LEADER: "no leader",
-    Cause.NOT_REPLICATED: "not replicated",
+    Cause.NOT_REPLICATED: "outcome unknown",
     Cause.REDIRECTED_AGAIN: "redirected again",
     Cause.REDIRECTED_AWAY: "redirected away",
     Cause.WRONG_ANSWER: "wrong answer",
@@ -73,6 +73,9 @@ CAUSE_TEXT: dict[Cause, str] = {
     Cause.DENIED: "denied",
     Cause.PLUGIN_ERROR: "plug-in error",
 }
+"""What people read for each cause."""
+SAVED_CAUSE_TEXT = CAUSE_TEXT | {Cause.NOT_REPLICATED: "not replicated"}
+"""What the error texts in JSON and CSV files call each cause. Scripts depend on these."""
 LOCAL_CAUSES = frozenset((Cause.OUT_OF_FILES, Cause.THIS_MACHINE))
 """Failures that say nothing of the cluster: the request never left this machine."""
 REFUSAL_CAUSES = frozenset((Cause.THROTTLED, Cause.DENIED))
@@ -171,6 +174,22 @@ def merged_latencies(parts: Iterable[Mapping[int, int]]) -> Mapping[int, int]:
     return whole
 
 
+@dataclass(frozen=True, slots=True)
+class ServerReply:
+    """What a node replied to ``count`` failed requests, which ended from ``first_at`` to ``last_at``."""
+
+    cause: Cause
+    node: str
+    """The base URL of the node that replied, which after a redirect is its target."""
+    status: int | None
+    """The HTTP status; None with gRPC, and without a ``text``."""
+    text: str | None
+    """The server's message, which may be empty. None stands for all replies beyond the limits on distinct ones."""
+    count: int
+    first_at: float
+    last_at: float
+
+
 SLICES_PER_S = 10
 
 
@@ -249,6 +268,8 @@ class SecondSample(ShownPercentiles):
     """The longest response time of a failed request, which tells when they were sent at the earliest."""
     stalled_count: int = 0
     """The number of users in `stalled`, which `compacted` keeps."""
+    server_replies: tuple[ServerReply, ...] = ()
+    """The error responses of this second. A `ReplyCollector` adds up those of several."""
 
     def combined(self, kinds: Collection[OperationKind]) -> OperationSample:
         """Return the sum of this second's samples of the given kinds of operation."""
@@ -423,6 +444,8 @@ class RunOutcome(AllPercentiles):
     """Whether a locustfile reset Locust's statistics during the run, which these totals don't follow."""
     left_out_s: float | None = None
     """How long the warm-up lasted: less than planned if the run was stopped in it. None if saved before 0.7.0."""
+    server_replies: tuple[ServerReply, ...] = ()
+    """The error responses, in the order of their first occurrence. Empty if saved by 0.7.0 or earlier."""
 
     def first_request_at(self, planned_warmup_s: float) -> float:
         """Return the time at which the load began, including any warm-up."""

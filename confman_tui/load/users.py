@@ -33,6 +33,7 @@ from confman_tui.core.errors import EXIT_USAGE, UsageError
 from confman_tui.load import context
 from confman_tui.load.context import RunContext
 from confman_tui.load.locust_support import locust_hacks
+from confman_tui.load.metrics.failure_rows import shown_error_text
 from confman_tui.load.operations.mix import weighted_mix
 from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.request_sender import Redirect, UserRequestSender, ping
@@ -247,7 +248,7 @@ class ConfmanUser(FastHttpUser):
             if failure.cause in _CAUSES_WITH_SERVER_TEXT:
                 shared.limit_error_text(failure)
             if failure.cause in _OUTAGE_CAUSES:
-                shared.report_trouble(ended, f"a request failed: {failure}")
+                shared.report_trouble(ended, f"a request failed: {shown_error_text(str(failure))}")
         if write is not None and shared.observer is not None:
             shared.observer.ended(write.as_operation(ended, sender.node, failure, due, self.number))
         value_check = shared.value_check

@@ -23,7 +23,8 @@ from confman_tui.load.metrics.stalls import StallMeter
 from confman_tui.load.run_model import REFUSAL_CAUSES, Cause
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import Targets
-from confman_tui.load.transport.failures import RequestFailure, failure_from_error
+from confman_tui.load.transport.failures import ErrorReply, RequestFailure, failure_from_error
+from confman_tui.load.transport.reply_text import reply_text
 from confman_tui.load.workers.protocol.messages import sanitize_text
 from confman_tui.settings.values import MAX_USERS
 from confman_tui.systems.interface import HttpRequest, Refusal, System
@@ -121,7 +122,7 @@ class Meter:
             request_type, name if node is NO_NODE else url[len(origin) :] or "/", response
         )
         took_ms = response_time if response_time is not None and 0 <= response_time < _MAX_LATENCY_MS else None
-        failure = self._classify_failure(exception, response, node) if exception else None
+        failure = self._classify_failure(exception, response, node, url) if exception else None
         self.recorder.on_request("GET" if reads else "PUT", took_ms, failure, None, node, None, None, label)
         self.unreported_stats.log_request(method, shown_name, took_ms, response_length or 0)
         if failure is not None:
@@ -172,7 +173,7 @@ class Meter:
                     return Cause.THROTTLED if refusal is Refusal.THROTTLED else Cause.DENIED
         return _REFUSAL_BY_STATUS.get(status, Cause.ERROR_STATUS)
 
-    def _classify_failure(self, error: Any, response: Any, node: str) -> RequestFailure:
+    def _classify_failure(self, error: Any, response: Any, node: str, url: str) -> RequestFailure:
         status = getattr(response, "status_code", 0)
         # the file may have replaced a connection error with a message of its own
         cause = error if status else getattr(response, "error", None) or error
@@ -183,6 +184,10 @@ class Meter:
             host = self._node_names.get(node, "an unknown host" if node is NO_NODE else "another host")
             failure = RequestFailure(self._cause_of_status(status, response, node), f"{status} from {host}{message}")
             failure.text = failure.text[:MAX_TEXT_LENGTH]
+            if node != UNKNOWN_NODE:
+                with contextlib.suppress(Exception):  # the file's own response object, or a body that can't be read
+                    reply = reply_text(response.content or b"", url, _request_body(response))
+                    failure.reply = ErrorReply(node, int(status), reply)
         elif isinstance(cause, BaseException):
             failure = failure_from_error(cause)
         else:
@@ -210,3 +215,8 @@ class Meter:
         }
         stats.errors = {}
         return second, report
+
+
+def _request_body(response: Any) -> bytes:
+    body = getattr(getattr(response, "request", None), "body", None) or b""
+    return body if isinstance(body, bytes) else str(body).encode(errors="replace")

@@ -97,7 +97,7 @@ class Reporter:
         second, stats = self._meter.close_second(at, self._users, self._lag_s)
         self._second_number, self._lag_s = number, 0.0
         self._cpu.measure(second)
-        second.start, second.end = second.start + self._clock_offset_s, second.end + self._clock_offset_s
+        second.shift_clock(self._clock_offset_s)
         self._report_errors()
         self._send(SecondReport(number, second, stats))
         self._report_ignored_reset()

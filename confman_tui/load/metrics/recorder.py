@@ -9,8 +9,16 @@ from typing import Any, Protocol
 
 from confman_tui.core.clock import Clock, now
 from confman_tui.load.metrics.second_counts import MAX_SLICES, OperationCounts, SecondCounts, SliceCounts, add_counts
+from confman_tui.load.metrics.server_replies import ReplyCollector
 from confman_tui.load.metrics.stalls import StallMeter, oldest_s
-from confman_tui.load.run_model import LOCAL_CAUSES, LOCUST_ROWS, NOT_THE_CLUSTERS_CAUSES, SLICES_PER_S, Cause
+from confman_tui.load.run_model import (
+    LOCAL_CAUSES,
+    LOCUST_ROWS,
+    NOT_THE_CLUSTERS_CAUSES,
+    SLICES_PER_S,
+    Cause,
+    ServerReply,
+)
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.settings.workload import READ_KINDS
@@ -42,6 +50,7 @@ class Recorder:
         self._recent = defaultdict[_Group, list[int]](list)
         """The latencies in µs of the successful requests that their slice does not count yet."""
         self._latencies = defaultdict[_Group, Counter[int]](Counter)
+        self._replies = ReplyCollector()
         self._reads_ok = 0
         self._reads_failed = 0
         self._last_read_mark = (started, 0, 0)
@@ -80,7 +89,7 @@ class Recorder:
             if exception is None:
                 second.redirects[redirect_us] = second.redirects.get(redirect_us, 0) + 1
         if exception is not None:
-            self._count_failure(group, exception, response_time, late_us or 0)
+            self._count_failure(group, exception, response_time, late_us or 0, at)
         elif response_time is None:
             self._count_successes(request_type, 1)
             for counts in self._counts_of(group):
@@ -103,7 +112,7 @@ class Recorder:
             counts.append(second.named.setdefault(label, OperationCounts()))
         return counts
 
-    def _count_failure(self, group: _Group, error: Any, took_ms: float | None, late_us: int) -> None:
+    def _count_failure(self, group: _Group, error: Any, took_ms: float | None, late_us: int, at: float) -> None:
         failure = error if isinstance(error, RequestFailure) else RequestFailure(Cause.OTHER, "response not checked")
         second, kind, took_us = self._second, _KIND_BY_REQUEST_TYPE[group[1]], int((took_ms or 0) * 1000)
         for counts in self._counts_of(group):
@@ -116,6 +125,8 @@ class Recorder:
             # a request that never left this machine says nothing about an election
             self._reads_failed += failure.cause not in LOCAL_CAUSES | NOT_THE_CLUSTERS_CAUSES
         add_counts(second.failures, {(kind, failure.cause, failure.text): 1})
+        if failure.reply is not None:
+            self._replies.add(ServerReply(failure.cause, *failure.reply, count=1, first_at=at, last_at=at))
         if failure.local_limit is not None:
             add_counts(second.unsent, {failure.local_limit: 1})
 
@@ -166,6 +177,8 @@ class Recorder:
         second.end, self._slice_ends = at, 0.0
         if len(second.slices) > MAX_SLICES:
             second.slices = []
+        second.server_replies = self._replies.replies
+        self._replies = ReplyCollector()
         second.users = users
         second.in_flight = len(context.in_flight)
         second.oldest_in_flight_s = oldest_s(context.in_flight, at)

@@ -5,12 +5,13 @@ the master's memory. Decoding a value outside its bounds raises ValueError."""
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Mapping
+from dataclasses import replace
 from typing import Annotated, TypeVar
 
 from msgspec import Meta, Struct, structs
 
 from confman_tui.core.machine.local_limits import LocalLimit
-from confman_tui.load.run_model import Cause
+from confman_tui.load.run_model import Cause, ServerReply
 from confman_tui.settings.values import MAX_RATE, MAX_USERS
 from confman_tui.settings.workload import OperationKind
 
@@ -138,6 +139,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     """The longest response time of a failed request."""
     slices: Annotated[list[SliceCounts], Meta(max_length=MAX_SLICES)] = []
     """When the requests ended. After merging, several may cover the same time."""
+    server_replies: Annotated[tuple[ServerReply, ...], Meta(max_length=1024)] = ()
+    """The error responses, not yet cut to length. After merging, several may be equal."""
 
     @classmethod
     def merged(cls, parts: Iterable[SecondCounts]) -> SecondCounts:
@@ -161,6 +164,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
             for name in ("oldest_in_flight_s", "engine_cpu", "hub_lag_s", "schedule_lag_s", "client_stall_s"):
                 setattr(whole, name, max(getattr(whole, name), getattr(part, name)))
             whole.longest_failure_s = max(whole.longest_failure_s, part.longest_failure_s)
+            whole.server_replies += part.server_replies
             whole.stalled += part.stalled
             whole.worker_cpu.update(part.worker_cpu)
             whole.worker_wait.update(part.worker_wait)
@@ -175,6 +179,15 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     @property
     def requests(self) -> int:
         return sum(request_counts(self.by_node).values())
+
+    def shift_clock(self, offset_s: float) -> None:
+        """Convert all times to a clock that is ``offset_s`` ahead."""
+        self.start += offset_s
+        self.end += offset_s
+        self.server_replies = tuple(
+            replace(reply, first_at=reply.first_at + offset_s, last_at=reply.last_at + offset_s)
+            for reply in self.server_replies
+        )
 
     def move_start(self, start: float) -> None:
         """Change ``start``; `slices` and the intervals in `read_marks` keep their absolute times."""

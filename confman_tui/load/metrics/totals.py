@@ -16,6 +16,7 @@ from confman_tui.load.metrics.second_counts import (
     add_counts,
     request_counts,
 )
+from confman_tui.load.metrics.server_replies import ReplyCollector, safe_to_keep
 from confman_tui.load.metrics.slices import slices_of
 from confman_tui.load.run_model import (
     Cause,
@@ -114,6 +115,7 @@ class RunTotals:
         self._redirects = LatencyCounts()
         self._redirected = 0
         self._failures: dict[FailureKey, int] = {}
+        self._replies = ReplyCollector()
         self._schedule_lag_s = 0.0
         """Open loop: the longest time that a request was overdue."""
         self._opening_ends = started + (warmup_s or OPENING_S)
@@ -152,6 +154,7 @@ class RunTotals:
         self._redirects.add(second.redirects)
         self._redirected += second.redirected
         add_counts(self._failures, second.failures)
+        self._replies.extend(second.server_replies)
         self._schedule_lag_s = max(self._schedule_lag_s, second.schedule_lag_s)
         self._stall_s = max(self._stall_s, second.client_stall_s)
         if len(self._stalled) < MAX_USERS:
@@ -160,6 +163,7 @@ class RunTotals:
     def add(self, second: SecondCounts) -> SecondSample:
         """Add the next second and return its sample. A second that begins in the warm-up belongs to the warm-up."""
         opening = self._is_in_opening(second.start)
+        second.server_replies = ReplyCollector(map(safe_to_keep, second.server_replies)).replies
         self._add_to_totals(second, opening=opening)
         sent = second.by_operation()
         latencies = merged_latencies(counts.latencies for counts in sent.values())
@@ -210,6 +214,7 @@ class RunTotals:
             unsent=second.unsent,
             longest_failure_s=second.longest_failure_s,
             slices=slices_of(second),
+            server_replies=second.server_replies,
             stalled_count=len(set(second.stalled)),
         )
 
@@ -254,6 +259,7 @@ class RunTotals:
             stalled_users=len(self._stalled),
             operations=sums.by_operation(),
             named={name: self._named.operation_outcome(kind, name) for name, kind in sorted(self._named.latencies)},
+            server_replies=self._replies.replies,
             left_out_s=round(started - self._started, 6),
         )
 

@@ -10,7 +10,7 @@ from confman_tui.history.write_outcome import WriteOutcome, bytes_digest
 from confman_tui.load.operations.cas_requests import is_intact_counter
 from confman_tui.load.operations.mix import PreparedRequest
 from confman_tui.load.operations.reads_and_writes import compared_seeded_bytes
-from confman_tui.load.run_model import CAUSE_TEXT, Cause, RunPlan
+from confman_tui.load.run_model import SAVED_CAUSE_TEXT, Cause, RunPlan
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.cas import MALFORMED
@@ -56,7 +56,7 @@ class ValueCheck:
         if failure is None:
             if ended < self._next_sample_at or not self.samples_successes:
                 return
-        elif failure.text != CAUSE_TEXT[Cause.WRONG_ANSWER]:  # with a detail, the body was not looked at
+        elif failure.text != SAVED_CAUSE_TEXT[Cause.WRONG_ANSWER]:  # with a detail, the body was not looked at
             return
         try:
             entries = self._values_in(prepared, body or b"")

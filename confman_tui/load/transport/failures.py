@@ -7,6 +7,7 @@ from __future__ import annotations
 import errno
 import socket
 import ssl
+from typing import NamedTuple
 
 import gevent
 from geventhttpclient.response import HTTPConnectionClosed, HTTPParseError
@@ -15,7 +16,7 @@ from confman_tui.clients.grpc.errors import GrpcError, MalformedError, NotProces
 from confman_tui.clients.redirects import format_location
 from confman_tui.core.machine.local_limits import LocalLimit, local_limit_of
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load.run_model import CAUSE_TEXT, LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.load.run_model import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, SAVED_CAUSE_TEXT, Cause
 from confman_tui.load.transport.http_client import ResponseTooLarge
 from confman_tui.systems.interface import Meaning, ResponseOutcome
 from confman_tui.systems.plugins.guard import PluginCallError
@@ -32,15 +33,23 @@ _CAUSES_WITH_DETAIL = (
 """Causes for which each distinct error text gets its own row."""
 
 
+class ErrorReply(NamedTuple):
+    """The error response to one request; `ServerReply` describes the fields."""
+
+    node: str
+    status: int | None
+    text: str
+
+
 class RequestFailure(Exception):
     """A failed request, as passed to Locust's statistics, which show its ``repr`` in the table of failures."""
 
-    __slots__ = ("cause", "did_not_happen", "local_limit", "rejected", "text")
+    __slots__ = ("cause", "did_not_happen", "local_limit", "rejected", "reply", "text")
 
     def __init__(self, cause: Cause, detail: str = "", *, did_not_happen: bool = False, rejected: bool = False) -> None:
         super().__init__(cause, detail)
         self.cause = cause
-        self.text = f"{CAUSE_TEXT[cause]}: {detail}" if detail else CAUSE_TEXT[cause]
+        self.text = f"{SAVED_CAUSE_TEXT[cause]}: {detail}" if detail else SAVED_CAUSE_TEXT[cause]
         """The text under which this error is counted: the cause and, where known, the detail."""
         if cause is Cause.ERROR_STATUS:
             self.text = detail
@@ -50,9 +59,10 @@ class RequestFailure(Exception):
         """True when the failure says nothing about availability: the request was invalid or throttled, say."""
         self.local_limit: LocalLimit | None = None
         """The resource that this machine ran out of, such as ports; None unless the cause is in `LOCAL_CAUSES`."""
+        self.reply: ErrorReply | None = None
 
     def __repr__(self) -> str:
-        return self.text if self.cause in _CAUSES_WITH_DETAIL else CAUSE_TEXT[self.cause]
+        return self.text if self.cause in _CAUSES_WITH_DETAIL else SAVED_CAUSE_TEXT[self.cause]
 
     __str__ = __repr__
 

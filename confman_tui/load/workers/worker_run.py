@@ -179,8 +179,8 @@ class WorkerRun(Run):
             # no request can end between the cut and this line: neither yields to the hub
             self.warmup_over = True
             self._worker.stats.clear_all()
-        second.start += self._offset_s
-        second.end += self._offset_s
+        second.shift_clock(self._offset_s)
+        locust_hacks.send_stats(self._worker)  # so that the totals in this second's CSV row include it
         self._worker.send(SecondCounted(self.number, self._second_number, last, second))
 
     def _report_writes(self) -> None:

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles
 from confman_tui.history.write_verdict import BrokenKey, Verification
-from confman_tui.load.metrics.failure_rows import HasErrorTexts, failure_rows
+from confman_tui.load.metrics.failure_rows import HasErrorTexts, failure_rows, shown_error_text
 from confman_tui.load.metrics.generator_use import GeneratorUse
 from confman_tui.load.run_model import Cause, NodeOutcome, RunOutcome, SecondSample
 from confman_tui.presentation.tables.result_notes import METRIC_LABELS, READ_TARGET_LABELS, read_outage_text, users_note
@@ -170,7 +170,8 @@ def node_times_table(result: ScenarioResult, name_of: NodeNamer) -> Table:
 def failures_table(cause_counts: Mapping[Cause, int], errors: HasErrorTexts, total_requests: int) -> Table:
     found = dict(failure_rows(cause_counts, errors))
     rows = [(cause, count(many), per_cent(many, total_requests)) for cause, many in found.items()]
-    by_frequency = sorted(errors.error_texts.items(), key=lambda item: -item[1])
+    texts = {shown_error_text(text): many for text, many in errors.error_texts.items()}
+    by_frequency = sorted(texts.items(), key=lambda item: -item[1])
     notes = [f"{many:,} × {text}" for text, many in by_frequency if text not in found]
     heading = ("cause", "requests", "of all")
     table = Table("Failures by cause", heading, rows, notes, tones=["bad"] * len(rows), optional_columns=("of all",))

@@ -16,7 +16,7 @@ from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.percentiles import PERCENTILES, AllPercentiles
 from confman_tui.history.finding import Finding
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
-from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome, OperationOutcome
+from confman_tui.load.run_model import SAVED_CAUSE_TEXT, Cause, NodeOutcome, OperationOutcome, ServerReply
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.metrics import values_in
@@ -68,6 +68,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "longest_failure_s": rounded(result.longest_failure_s, 3),
         **copied_fields(outcome, "reads_ok", "writes_ok", "per_node", "error_texts", "error_causes", "stopped_early"),
         **copied_fields(outcome, "redirected", "redirect_p50_us", "redirect_max_us", "left_out_s"),
+        "server_replies": [_reply_document(reply) for reply in outcome.server_replies],
         "payload_bytes": result.payload_bytes or None,
         **_request_breakdown_document(result),
         **_open_loop_document(result),
@@ -126,6 +127,15 @@ def _request_breakdown_document(result: ScenarioResult) -> dict[str, Any]:
             {"member": member.node or None, **_node_document(member, result)} for member in outcome.by_member
         ],
     }
+
+
+def _reply_document(reply: ServerReply) -> dict[str, Any]:
+    times = {"first_at": iso(reply.first_at, "microseconds"), "last_at": iso(reply.last_at, "microseconds")}
+    return {**to_json(reply), **times}
+
+
+def _reply_fields(document: Mapping[str, Any]) -> dict[str, Any]:
+    return {**document, "first_at": from_iso(document["first_at"]), "last_at": from_iso(document["last_at"])}
 
 
 def unobserved_document(interval: Unobserved) -> dict[str, Any]:
@@ -325,6 +335,7 @@ def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
             part["name"]: {**part, "ok": part["requests"] - part["failures"], "histogram": ""}
             for part in document.get("named_requests", ())
         },
+        "server_replies": [_reply_fields(reply) for reply in document.get("server_replies", ())],
         "by_node": [_node_fields(node) for node in document.get("by_node", ())],
         "by_member": [
             _node_fields({**member, "node": member["member"] or ""}) for member in document.get("by_member", ())
@@ -343,7 +354,7 @@ def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 
 def _causes_of_old_error_texts(texts: Iterable[str]) -> dict[str, Cause]:
     """Return each error text's cause, which releases up to 0.6.0 saved only as the beginning of the text."""
-    by_text = {text: cause for cause, text in CAUSE_TEXT.items()}
+    by_text = {text: cause for cause, text in SAVED_CAUSE_TEXT.items()}
     causes = {text: by_text.get(text.partition(": ")[0]) for text in texts}
     causes |= {text: Cause.ERROR_STATUS for text in texts if re.match(r"\d{3} from ", text)}
     return {text: cause for text, cause in causes.items() if cause is not None}

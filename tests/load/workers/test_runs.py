@@ -23,7 +23,7 @@ from confman_tui.settings.scenarios import ReadRouting, Target
 from confman_tui.settings.worker_token import TOKEN_VARIABLE
 from tests.support.confman_server import Server
 from tests.support.load_agreement import check_bookings, check_locust_files, check_totals, rows
-from tests.support.load_runs import API_KEY, KEYS, Book, plan, replace, run, wait_until
+from tests.support.load_runs import API_KEY, KEYS, Book, plan, replace, run, run_until_written, wait_until
 from tests.support.waiting import DEADLINE_S
 
 pytestmark = pytest.mark.heavy
@@ -527,3 +527,13 @@ def test_workers_use_the_plans_request_timeout(engine, server):
     patient = replace(plan(users=2, seconds=0.2), workers=2, request_timeout_s=60.0)
     outcome = run(engine, patient)
     assert (outcome.requests, outcome.failures) == (2, 0)
+
+
+def test_the_replies_and_failure_rates_of_workers_reach_the_results(engine, server, tmp_path):
+    server.control(mode="not_replicated")
+    engine.set_targets(server.url, (server.url,))
+    outcome = run_until_written(engine, replace(plan(csv_prefix=tmp_path / "run"), workers=2), 8)
+    (reply,) = outcome.server_replies
+    assert (reply.node, reply.text) == (server.url, "Replication failed")
+    assert reply.count == outcome.error_texts["503 not replicated"]
+    assert any(float(row["Failures/s"]) > 0 for row in rows(tmp_path / "run_stats_history.csv"))

@@ -16,7 +16,7 @@ from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.run_model import LOCUST_ROWS, Cause, EngineHealth
-from confman_tui.load.transport.failures import RequestFailure, failure_from_error, failure_from_response
+from confman_tui.load.transport.failures import RequestFailure, failure_from_error
 from confman_tui.systems.refusals import outcome_of
 from tests.support.simulation.loop import simulated_now
 
@@ -75,7 +75,7 @@ class _User:
         outcome = outcome_of(credentials.system, status, body)
         if hasattr(prepared, "expects") and prepared.expects(outcome, body):
             return None
-        return failure_from_response(status, outcome, self._context.short_name(self.node))
+        return self._context.failure_of_response(self.node, prepared.request, status, body, outcome)
 
     async def _exchange(self, request, headers):
         if self.node not in self._connections:

@@ -19,6 +19,7 @@ from confman_tui.load.metrics.second_counts import (
     request_counts,
 )
 from confman_tui.load.run_model import RunPlan
+from confman_tui.load.transport.reply_text import MAX_MESSAGE_CHARS
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.load.workers.protocol.envelope import Stats
 from confman_tui.load.workers.protocol.messages import SecondCounted, WritesReported, safe_line
@@ -83,6 +84,7 @@ class WorkerReportChecker:
             raise Implausible("a member's name that can't be shown")
         _check_counts_add_up(counts)
         _check_slices(counts)
+        _check_replies(counts, nodes)
         self._last_second_number = message.number
         self.requests += counts.requests
 
@@ -156,6 +158,18 @@ def _check_slices(counts: SecondCounts) -> None:
         raise Implausible("requests of another time")
     if any(sum(part.latencies.values()) != part.reads_ok + part.writes_ok for part in counts.slices):
         raise Implausible("requests that do not add up")
+
+
+def _check_replies(counts: SecondCounts, nodes: Collection[str]) -> None:
+    for reply in counts.server_replies:
+        if reply.node not in nodes:
+            raise Implausible("a reply of a node that is not the run's")
+        if not counts.start - MAX_CLOCK_ERROR_S <= reply.first_at <= reply.last_at <= counts.end + MAX_CLOCK_ERROR_S:
+            raise Implausible("a reply of another time")
+        if reply.count < 1 or len(reply.text or "") > MAX_MESSAGE_CHARS or not 0 <= (reply.status or 0) <= 999:
+            raise Implausible("a reply that no worker reports")
+    if sum(reply.count for reply in counts.server_replies) > sum(counts.failures.values()):
+        raise Implausible("more replies than failures")
 
 
 def _has_plausible_limits(plan: RunPlan) -> bool:
