@@ -210,7 +210,7 @@ def _run_event_line(event: Event, node_name: NodeNamer, now: float) -> EventLine
         case GeneratorLimitReached(scenario, at, bound):
             text = f"{scenario}: generator-bound, not the cluster's limit: {bound.reason}"
             tip = f"; try {bound.advice}" if bound.advice else ""
-            return EventLine(at, "▲", text + tip, Topic.PROBLEMS, Level.WARNING)
+            return EventLine(bound.since or at, "▲", text + tip, Topic.PROBLEMS, Level.WARNING)
         case ThresholdsChanged(scenario, at, broken=broken) if broken:
             text = f"{scenario}: {'; '.join(map(threshold_failure_text, broken))}"
             return EventLine(at, "✖", text, Topic.PROBLEMS, Level.WARNING)
@@ -260,7 +260,7 @@ def _revised_downtime_line(event: WindowRevised, now: float) -> EventLine:
     text = f"with all its writes reported, the downtime was {length}"
     if not event.is_downtime:
         text = f"the downtime of {length} was none: acknowledgements were reported late"
-    return EventLine(now, "↻", text, Topic.CLUSTER)
+    return EventLine(event.window.end or now, "↻", text, Topic.CLUSTER)
 
 
 def sweep_refusal_text(event: SweepRefused) -> str:

@@ -176,8 +176,7 @@ class ConfmanApp(
 
     def take_events(self) -> Iterable[tuple[float, Event]]:
         """Remove and return the pending events, each with its time in epoch seconds."""
-        now = self.options.clock()
-        return [(now, event) for event in self.mailbox.drain()]
+        return self.mailbox.drain_with_times()
 
     @property
     def session_ended(self) -> bool:

@@ -71,7 +71,7 @@ class BaseApp(CrashRecordingApp):
         self.state = self.initial_state()
         self.history = History()
         self.window = TimeWindow(span=60.0)
-        self.mailbox = Mailbox(self.post_message)
+        self.mailbox = Mailbox(self.post_message, options.clock)
         """Passes events from the session's thread to the TUI's thread."""
         self.renderer = ChartRenderer(
             on_notice=lambda text: self.mailbox.put(NoticeGiven(Level.INFO, text, options.clock()))

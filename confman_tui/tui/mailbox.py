@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from textual.message import Message
 
+from confman_tui.core.clock import Clock, now
 from confman_tui.session.events import (
     ClusterChanged,
     Event,
@@ -48,11 +49,12 @@ class Mailbox:
     """Passes events from the session's thread to the TUI's, in order. `ClusterChanged` and `ProgressMade` events
     replace their predecessor and wait for the next redraw, unless the leader, a term or a node's state changed."""
 
-    def __init__(self, post: Callable[[Message], object]) -> None:
+    def __init__(self, post: Callable[[Message], object], clock: Clock = now) -> None:
         """``post`` sends a message to the app from any thread, and raises RuntimeError once the app has ended."""
         self._post = post
+        self._clock = clock
         self._lock = threading.Lock()
-        self._queue: deque[Event] = deque()
+        self._queue: deque[tuple[float, Event]] = deque()
         self._cluster: ClusterChanged | None = None
         self._progress: ProgressMade | None = None
         self._wakeup_posted = False
@@ -69,9 +71,9 @@ class Mailbox:
                 urgent = False
             else:
                 if self._progress is not None:
-                    self._queue.append(self._progress)
+                    self._enqueue(self._progress)
                     self._progress = None
-                self._queue.append(event)
+                self._enqueue(event)
                 urgent = not isinstance(event, WritesAcknowledged | GeneratorWatched | NodesSampled | ThresholdsChanged)
                 urgent = event.news if isinstance(event, HealthChanged) else urgent
             wake = urgent and not self._wakeup_posted
@@ -80,18 +82,28 @@ class Mailbox:
             with suppress(RuntimeError):
                 self._post(EventsArrived())
 
+    def _enqueue(self, event: Event) -> None:
+        self._queue.append((self._clock(), event))
+
     def _store_view(self, event: ClusterChanged) -> None:
         """Store the cluster view. If leader, term or a state changed, queue the previous view so that it is seen."""
         previous = self._cluster
         if previous is not None and event.news:
-            self._queue.append(previous)
+            self._enqueue(previous)
         elif previous is not None and previous.news:
             event = replace(event, news=True)
         self._cluster = event
 
     def drain(self) -> list[Event]:
+        return [event for _, event in self.drain_with_times()]
+
+    def drain_with_times(self) -> list[tuple[float, Event]]:
+        """Remove and return the events, each with the time at which it was queued: a blocked TUI takes them late."""
         with self._lock:
-            events = [event for event in (*self._queue, self._cluster, self._progress) if event is not None]
+            for gauge in (self._cluster, self._progress):
+                if gauge is not None:
+                    self._enqueue(gauge)
+            events = list(self._queue)
             self._queue.clear()
             self._cluster = self._progress = None
             self._wakeup_posted = False

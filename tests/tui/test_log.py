@@ -1,15 +1,21 @@
 """The event log's order: by time, whenever a line comes. Their words are tested beside
 `confman_tui.session.event_text`."""
 
+from dataclasses import replace
+
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.elections import Fault, FaultKind, WriteWindow
+from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.session.events import (
+    ElectionMeasured,
     FactObserved,
     FaultCaused,
     LeftoversFound,
+    WindowRevised,
 )
 from confman_tui.tui.state.event_log import MAX_LINES, EventLog, LogLine, Topic, log_line_for
 from tests.support import screen_story
@@ -58,3 +64,28 @@ def test_text_from_a_server_is_made_safe_and_the_way_out_is_a_key():
     left = log_line_for(LeftoversFound(("a", "b")), {}, (), 101.0)
     assert left is not None
     assert left.text == "leftovers of an earlier run: 2 namespaces; 'remove leftovers' deletes them"
+
+
+def shown(*events):
+    """Return (time, glyph) of the lines that the log shows, oldest first, if the events all come much later."""
+    log = EventLog()
+    for event in events:
+        said = log_line_for(event, {}, (), 1000.0)
+        assert said is not None
+        log.add(said)
+    return [(entry.at, entry.glyph) for entry in reversed(log.newest_first(None))]
+
+
+@pytest.mark.parametrize("command", [None, FaultCommand("kill 1", returned=50.35, seen=50.4)])
+def test_a_kill_comes_before_the_faults_that_follow_while_its_election_is_measured(command):
+    kill = Fault(FaultKind.KILL, screen_story.NODES[0], 50.3, command=command)
+    seen_kill = kill if command is None else replace(kill, at=command.seen)
+    restart = Fault(FaultKind.RESTART, kill.node, 52.0)
+    second_kill = Fault(FaultKind.KILL, kill.node, 52.5)
+    election = replace(screen_story.election(kill, 0.0), recover90_s=7.0)
+    lines = shown(*map(FaultCaused, (seen_kill, restart, second_kill)), ElectionMeasured(election))
+    assert lines == [(50.3, "◔"), (52.0, "⚑"), (52.5, "⚑")]
+
+
+def test_a_corrected_downtime_has_the_time_of_its_end():
+    assert shown(WindowRevised(WriteWindow(50.0, 52.0, 0.1), True)) == [(52.0, "↻")]

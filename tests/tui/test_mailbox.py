@@ -3,7 +3,15 @@
 import threading
 
 from confman_tui.cluster.states import NodeState
-from confman_tui.session.events import ClusterChanged, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade
+from confman_tui.session.events import (
+    ClusterChanged,
+    LeftoversFound,
+    Level,
+    NoticeGiven,
+    Phase,
+    PhaseChanged,
+    ProgressMade,
+)
 from confman_tui.tui.mailbox import Mailbox
 from tests.support import screen_story
 
@@ -84,3 +92,12 @@ def test_many_threads_lose_nothing_and_keep_their_order():
     assert len(taken) == 2000
     for name in "abcd":
         assert [e.text for e in taken if e.text[0] == name] == [f"{name}{number}" for number in range(500)]
+
+
+def test_an_event_that_is_taken_late_keeps_the_time_at_which_it_came():
+    now = T
+    mailbox = Mailbox(lambda message: None, lambda: now)
+    event = LeftoversFound(("a",))
+    mailbox.put(event)
+    now += 30
+    assert mailbox.drain_with_times() == [(T, event)]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import deque
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from confman_tui.checks.client_stall import CHECK as STALL_CHECK
 from confman_tui.checks.downtime import CHECK as DOWNTIME_CHECK
@@ -36,7 +36,6 @@ from confman_tui.session.events import (
     WindowClosed,
     WindowRevised,
 )
-from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui import numbers
 from confman_tui.tui.election_card import election_duration_s, headline_text
 from confman_tui.tui.election_card import election_summary_text as election_text
@@ -60,11 +59,13 @@ class LogLine(EventLine):
     """The text without the numbers that the verdict line has; empty if it has none of them."""
     is_routine: bool = False
     """Whether the line only says that a check has passed."""
+    fault: Fault | None = None
+    """The fault or undo that the line tells of."""
 
     @property
     def time_centiseconds(self) -> int:
         """The epoch time in hundredths of a second, as displayed; the sort key of lines."""
-        return round(self.at * 1000) // 10
+        return round(self.at * 1_000_000) // 10_000
 
     @property
     def plain_text(self) -> str:
@@ -129,7 +130,11 @@ class EventLog:
         )
         origins = [origin for origin, _ in cards]
 
+        causes = {_cause_on_card(card.election) for _, card in cards if card.election is not None}
+
         def on_a_card(line: LogLine) -> bool:
+            if line.fault is not None:
+                return line.fault in causes
             place = bisect_right(origins, line.at + _BEFORE_ELECTION_S) - 1
             if line.election_step_node is None or place < 0:
                 return False
@@ -155,6 +160,14 @@ _BEFORE_ELECTION_S, _AFTER_ELECTION_S = 0.1, 1.0
 """Lines up to this many seconds before an election's start, or after its end, can be its steps."""
 
 
+def _cause_on_card(election: Election) -> Fault | None:
+    """Return the election's fault as `FaultCaused` has it: that of a command has the time of its effect."""
+    fault = election.fault
+    if fault is None or fault.command is None:
+        return fault
+    return replace(fault, at=fault.command.seen or fault.command.returned or fault.at)
+
+
 def _election_step_node(event: Event) -> str | None:
     """Return the failed node's base URL for an election step, "" for a step without a node, None for other events."""
     match event:
@@ -162,8 +175,6 @@ def _election_step_node(event: Event) -> str | None:
             return ""
         case FactObserved(fact) if fact.kind in (FactKind.NODE_DOWN, FactKind.NOT_ANSWERING):
             return fact.node
-        case FaultCaused(fault) if fault.kind in ALL_FAULTS:
-            return fault.node
         case WindowClosed() | WindowRevised():
             return ""
         case _:
@@ -177,10 +188,12 @@ def next_topic(topic: Topic | None) -> Topic | None:
 
 
 def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> LogLine:
-    at = election.origin + election_duration_s(election)
+    """Return the election's line, which begins with the cause, such as a kill, and so has that cause's time."""
     text = election_text(election, names, ongoing=ongoing)
     brief = headline_text(election, names, ongoing=ongoing)
     level = event_text.election_log_level(election)
+    # A fault command's election counts from the leader's last response, which may precede the command.
+    at = election.origin if election.fault is None else max(election.origin, election.fault.at)
     return LogLine(at, "◔", text, Topic.CLUSTER, level, election, ongoing, brief="" if election.stalled else brief)
 
 
@@ -212,6 +225,7 @@ def log_line_for(
         line.level,
         election_step_node=_election_step_node(event),
         source_event=fact,
+        fault=event.fault if isinstance(event, FaultCaused) else None,
         brief=clean(shown.resolve(_text_without_numbers(event))),
         is_routine=isinstance(event, CheckEnded | VerificationEnded | ReadsJudged) and line.level is Level.INFO,
     )

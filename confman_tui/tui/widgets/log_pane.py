@@ -233,7 +233,7 @@ def entry_or_card_lines(
     ``pane_height``); anything else as text."""
     if entry.election is None:
         return entry_lines(entry, width, look, pane_height, max_rows, now)
-    clock = numbers.log_time(entry.election.origin, now, 0)
+    clock = numbers.log_time(entry.at, now, 0)
     head = Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {look.level(entry.level)}"))
     if not pane_height:
         return brief_card_lines(entry.election, names, width, look, head, now if entry.ongoing else None)
@@ -271,11 +271,15 @@ class LastEvent(Lines):
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
         self._line: LogLine | None = None
+        self._log_revision = -1
         self._verdict_line_since = 0.0
 
     def show(self, frame: Frame) -> None:
         state = frame.state
-        newest = next((line for line in reversed(state.log.lines) if state.verbose or not line.is_routine), None)
+        newest = self._line
+        if state.log.revision != self._log_revision:
+            self._log_revision = state.log.revision
+            newest = next((line for line in state.log.newest_first(None) if state.verbose or not line.is_routine), None)
         self._verdict_line_since = state.verdict_line_since
         if newest is not self._line:
             self._line = newest
