@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from confman_tui.cluster.health.model import HealthFinding, Problem, Severity
 from confman_tui.cluster.health.record import HealthRecord
+from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement
+from confman_tui.history.statement import Quote
 
 CHECK = "alarms"
 
@@ -20,5 +21,5 @@ def alarms_finding(health: HealthRecord) -> Finding | None:
     """Return a warning if an alarm blocked writes, or None. An alarm by itself never fails a run."""
     if not (alarms := blocking_alarms(health)):
         return None
-    quotes = tuple(Statement.quote(alarm.text) for alarm in alarms)
-    return Finding(CHECK, FindingStatus.WARNING, brief=f"{alarms[0].subject} alarm", statements=quotes)
+    quotes = (Quote(alarm.text, Reason(f"{alarm.subject} alarm")) for alarm in alarms)
+    return Finding.of_check(CHECK, FindingStatus.WARNING, *quotes)

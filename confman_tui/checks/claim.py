@@ -5,18 +5,52 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
+from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Statement
 from confman_tui.history.write_verdict import Breach, Verification
 
 CHECK = "claim"
-KEYS_REMOVED = "keys removed"
-KEYS_EXPIRED = "keys expired"
-CLAIM_LOST = "claim lost"
+KEYS_REMOVED = Reason("keys removed")
+KEYS_EXPIRED = Reason("keys expired")
 _REMOVED_TEXT = "somebody removed the run's keys"
 _EXPIRED_TEXT = "the store deleted the run's keys"
 _CHECKS_OF_KEYS = ("counters", "watches", "leases", "reads")
 """Besides durability, the checks that fail when keys are deleted from outside."""
+
+
+class ClaimLost(Statement, frozen=True):
+    kind = "claim_lost"
+
+
+class ClaimExpired(Statement, frozen=True):
+    kind = "claim_expired"
+    word = KEYS_EXPIRED
+
+
+class ClaimGone(Statement, frozen=True):
+    """``clean --force`` has removed the claim."""
+
+    kind = "claim_gone"
+    word = KEYS_REMOVED
+
+
+class TierTaken(Statement, frozen=True):
+    kind = "tier_taken"
+    word = KEYS_REMOVED
+    by: str
+
+
+class KeysRemoved(Statement, frozen=True):
+    """Stands in for the violation of another check."""
+
+    kind = "keys_removed"
+
+
+class KeysExpired(Statement, frozen=True):
+    """Stands in for the violation of another check."""
+
+    kind = "keys_expired"
 
 
 def claim_finding(
@@ -25,20 +59,18 @@ def claim_finding(
     """Check the disappearance of the run's claim. The evidence that excuses it is a newer live claim (``taken_by``),
     the mark of ``clean --force``, or the store's word that the key has expired. Otherwise the claim is a lost write,
     which fails the run unless another finding does so (``is_loss_reported``)."""
-    if taken_by or is_marked:
-        statement = (
-            Statement.of(StatementKind.TIER_TAKEN, by=taken_by) if taken_by else Statement(StatementKind.CLAIM_GONE)
-        )
-        return Finding(CHECK, FindingStatus.INCONCLUSIVE, brief=KEYS_REMOVED, statements=(statement,))
+    if taken_by:
+        return Finding.of_check(CHECK, FindingStatus.INCONCLUSIVE, TierTaken(by=taken_by))
+    if is_marked:
+        return Finding.of_check(CHECK, FindingStatus.INCONCLUSIVE, ClaimGone())
     if has_expired:
-        statement = Statement(StatementKind.CLAIM_EXPIRED)
-        return Finding(CHECK, FindingStatus.INCONCLUSIVE, brief=KEYS_EXPIRED, statements=(statement,))
+        return Finding.of_check(CHECK, FindingStatus.INCONCLUSIVE, ClaimExpired())
     status = FindingStatus.WARNING if is_loss_reported else FindingStatus.FAILED
-    return Finding(CHECK, status, brief=CLAIM_LOST, statements=(Statement(StatementKind.CLAIM_LOST),))
+    return Finding.of_check(CHECK, status, ClaimLost())
 
 
 def have_keys_expired(findings: Iterable[Finding]) -> bool:
-    return any(finding.kind == StatementKind.CLAIM_EXPIRED for finding in findings)
+    return any(finding.kind == ClaimExpired.kind for finding in findings)
 
 
 def were_keys_removed(findings: Iterable[Finding]) -> bool:
@@ -62,11 +94,8 @@ def is_accusation(finding: Finding) -> bool:
 
 def without_accusations(findings: Iterable[Finding], *, expired: bool = False) -> list[Finding]:
     """Make the violations inconclusive that removed or expired keys would explain."""
-    removed = (Statement(StatementKind.KEYS_EXPIRED if expired else StatementKind.KEYS_REMOVED),)
-    brief = KEYS_EXPIRED if expired else KEYS_REMOVED
+    removed = KeysExpired() if expired else KeysRemoved()
     return [
-        Finding(finding.check, FindingStatus.INCONCLUSIVE, brief=brief, statements=removed)
-        if is_accusation(finding)
-        else finding
+        Finding.of_check(finding.check, FindingStatus.INCONCLUSIVE, removed) if is_accusation(finding) else finding
         for finding in findings
     ]

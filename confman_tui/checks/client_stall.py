@@ -7,7 +7,7 @@ from typing import NamedTuple, Protocol
 
 from confman_tui.core.text.plural import plural_s
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind, Value
+from confman_tui.history.statement import Note
 
 CHECK = "client stall"
 
@@ -25,6 +25,12 @@ class ClientStall(NamedTuple):
         """The stall as text, such as ``7.02 s (10 users)``."""
         users = f" ({self.users:,} user{plural_s(self.users)})" if self.users else ""
         return f"{self.seconds:.2f} s{users}"
+
+
+class LongestStall(Note, frozen=True):
+    kind = "client_stall"
+    max_s: float
+    users: int
 
 
 class HasStall(Protocol):
@@ -47,5 +53,5 @@ def worst_stall(results: Iterable[HasStall]) -> ClientStall | None:
 
 def stall_finding(stall: ClientStall) -> Finding:
     status = FindingStatus.WARNING if stall.users else FindingStatus.PASSED
-    metrics: dict[str, Value] = {"max_s": stall.seconds, "users": stall.users}
-    return Finding(CHECK, status, metrics=metrics, statements=(Statement(StatementKind.CLIENT_STALL, values=metrics),))
+    statement = LongestStall(max_s=stall.seconds, users=stall.users)
+    return Finding.of_check(CHECK, status, statement, metrics=statement.saved_values())

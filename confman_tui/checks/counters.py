@@ -20,10 +20,10 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
 from confman_tui.clients.node_names import full_name
 from confman_tui.core.clock import Clock, now
-from confman_tui.core.errors import ClusterError
+from confman_tui.core.errors import ClusterError, Reason
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Statement
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.workloads.keyspace import KeySpace
 
@@ -116,6 +116,23 @@ class _UpdateCounts:
         self.first_violation = self.first_violation or (swap.key, swap.value, why)
 
 
+class SwapsCounted(Statement, frozen=True):
+    kind = "counters"
+    swapped: int
+    conflicts: int
+    indeterminate: int
+    lost: int
+    doubled: int
+    is_complete: bool
+    """Whether the final values were read."""
+
+    @property
+    def word(self) -> Reason:
+        if self.lost or self.doubled:
+            return Reason(f"{self.lost:,} lost and {self.doubled:,} doubled updates")
+        return Reason.NONE
+
+
 def check_counters(history: RunHistory) -> Finding | None:
     """Fail for a lost or doubled update. The check is inconclusive without final counts or a successful swap."""
     if (any_swap := next(history.log.of_kinds(Kind.CAS), None)) is None:
@@ -131,13 +148,10 @@ def check_counters(history: RunHistory) -> Finding | None:
         "indeterminate": unknown,
     }
     metrics |= {"lost": tally.lost, "doubled": tally.doubled}
-    statement = Statement(StatementKind.COUNTERS, values={**metrics, "is_complete": int(complete)})
-    finding = Finding(CHECK, FindingStatus.PASSED, metrics=metrics, statements=(statement,))
+    statement = SwapsCounted(swapped, conflicts, unknown, tally.lost, tally.doubled, is_complete=complete)
+    finding = Finding.of_check(CHECK, FindingStatus.PASSED, statement, metrics=metrics)
     if tally.first_violation is not None:
-        brief = f"{tally.lost:,} lost and {tally.doubled:,} doubled updates"
-        return replace(
-            finding, status=FindingStatus.FAILED, brief=brief, evidence=_evidence(history, *tally.first_violation)
-        )
+        return replace(finding, status=FindingStatus.FAILED, evidence=_evidence(history, *tally.first_violation))
     return finding if complete and swapped else replace(finding, status=FindingStatus.INCONCLUSIVE)
 
 

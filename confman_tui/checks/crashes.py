@@ -8,10 +8,19 @@ from collections.abc import Sequence
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
 from confman_tui.faults.control import EndedNode
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Statement
 
 CHECK = "crashes"
 _MAX_CAUSES = 10
+
+
+class NodeCrashed(Statement, frozen=True):
+    kind = "crash"
+    word = Reason.NODE_CRASHED
+    cause: str
+    times: int
+    node_count: int
+    """The size of the cluster."""
 
 
 def crashes_finding(crashes: Sequence[EndedNode], node_count: int, *, launched: bool) -> Finding | None:
@@ -25,9 +34,8 @@ def crashes_finding(crashes: Sequence[EndedNode], node_count: int, *, launched: 
         # the nodes log one error with their own times, ports and indexes
         by_cause.setdefault(re.sub(r"\d+", "", crash.cause), []).append(crash)
     statements = tuple(
-        Statement.of(
-            StatementKind.CRASH,
-            *sorted({crash.node for crash in alike}),
+        NodeCrashed(
+            nodes=tuple(sorted({crash.node for crash in alike})),
             cause=alike[0].cause,
             times=len(alike),
             node_count=node_count,
@@ -35,4 +43,4 @@ def crashes_finding(crashes: Sequence[EndedNode], node_count: int, *, launched: 
         for alike in list(by_cause.values())[:_MAX_CAUSES]
     )
     status, code = (FindingStatus.FAILED, EXIT_UNAVAILABLE) if launched else (FindingStatus.WARNING, EXIT_OK)
-    return Finding(CHECK, status, exit_code=code, brief=Reason.NODE_CRASHED, statements=statements)
+    return Finding.of_check(CHECK, status, *statements, exit_code=code)

@@ -6,10 +6,20 @@ from collections.abc import Sequence
 
 from confman_tui.cluster.elections import DowntimeReason
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind, Value
+from confman_tui.history.statement import Note
 from confman_tui.history.write_verdict import Verification
 
 CHECK = "write downtime"
+
+
+class WriteDowntime(Note, frozen=True):
+    kind = "downtime"
+    outages: int
+    max_s: float
+    gaps: int
+    """More than ``outages`` if slow acknowledgements divide an outage."""
+    total_s: float
+    why: str
 
 
 def downtime_finding(
@@ -18,10 +28,15 @@ def downtime_finding(
     """Build the finding from the outages' lengths and, if known, the reason for each."""
     known = [reason for reason in reasons if reason is not None]
     events = max(1, len(outages_s) - sum(reason.continues for reason in known)) if outages_s else 0
-    metrics: dict[str, Value] = {"outages": events, "max_s": max(outages_s, default=0.0)}
-    values = {**metrics, "gaps": len(outages_s), "total_s": sum(outages_s), "why": reasons_text(known, verification)}
+    statement = WriteDowntime(
+        outages=events,
+        max_s=max(outages_s, default=0.0),
+        gaps=len(outages_s),
+        total_s=sum(outages_s),
+        why=reasons_text(known, verification),
+    )
     status = FindingStatus.WARNING if outages_s else FindingStatus.PASSED
-    return Finding(CHECK, status, metrics=metrics, statements=(Statement(StatementKind.DOWNTIME, values=values),))
+    return Finding.of_check(CHECK, status, statement, metrics={"outages": events, "max_s": statement.max_s})
 
 
 def reasons_text(reasons: Sequence[DowntimeReason], verification: Verification | None) -> str:

@@ -10,14 +10,33 @@ from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.cluster.unobserved import Blindness
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
+from confman_tui.faults.statements import WritesDidNotResume
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind, without_repetitions
+from confman_tui.history.statement import Quote, Statement, without_repetitions
 
 CHECK = "end state"
 NODES_CHECK = "nodes"
 MIN_FINAL_OUTAGE_S = 2.0
 """A shorter outage at the end of a run may be an ordinary election, a slow write or a late poll."""
 _ALSO_CAUSED_BY_FAULTS = (Problem.VOTERS_MISSING, Problem.UNREACHABLE)
+
+
+class NodeDown(Statement, frozen=True):
+    kind = "node_down"
+
+
+class NodeNotServing(Statement, frozen=True):
+    kind = "node_not_serving"
+    why: str
+
+
+class NodeOutOfService(Statement, frozen=True):
+    kind = "node_out_of_service"
+    down_s: float
+    not_ready_s: float
+    behind_s: float
+    times: int
+    is_lasting: bool
 
 
 def _is_known_to_fail(member: MemberHealth) -> bool:
@@ -28,12 +47,11 @@ def _is_down(member: MemberHealth) -> bool:
     return member.role is Role.DOWN or member.evidence.responds is False
 
 
-def _problem_of(member: MemberHealth, name: str) -> tuple[str, Statement]:
-    nodes = filter(None, [member.endpoint])
+def _problem_of(member: MemberHealth, name: str) -> Statement:
+    nodes = (member.endpoint,) if member.endpoint else ()
     if _is_down(member):
-        return Reason.NODE_DOWN, Statement.of(StatementKind.NODE_DOWN, *nodes, subject=name)
-    why = member.error or member.problem_text
-    return "node not serving", Statement.of(StatementKind.NODE_NOT_SERVING, *nodes, subject=name, why=why)
+        return NodeDown(nodes=nodes, subject=name)
+    return NodeNotServing(nodes=nodes, subject=name, why=member.error or member.problem_text)
 
 
 def member_problems(
@@ -43,8 +61,8 @@ def member_problems(
     faulted: Collection[str] = (),
     *,
     disturbed: bool = False,
-) -> Iterator[tuple[str, Statement]]:
-    """Yield (short reason, statement) for each disagreement between members, and each member known to be unhealthy.
+) -> Iterator[Statement]:
+    """Yield a statement for each disagreement between members, and each member known to be unhealthy.
     ``load_start`` is when the load began. The endpoints in ``faulted`` are skipped, as the fault check reports them.
     ``disturbed`` says that injected faults may have kept other members from serving; such members then count only if
     they are down, or have been failing since before the load."""
@@ -59,12 +77,12 @@ def member_problems(
         yield _problem_of(member, member.name if view.membership.reported else "")
 
 
-def _cluster_problems(health: ClusterHealth, *, had_faults: bool) -> Iterator[tuple[str, Statement]]:
+def _cluster_problems(health: ClusterHealth, *, had_faults: bool) -> Iterator[Statement]:
     for finding in health.contradictions:
-        yield "members contradict each other", Statement.quote(finding.text)
+        yield Quote(finding.text, Reason("members contradict each other"))
     for finding in health.findings:
         if finding.kind is Problem.LEADER_UNKNOWN or (finding.kind in _ALSO_CAUSED_BY_FAULTS and not had_faults):
-            yield finding.kind.replace("_", " "), Statement.quote(finding.text)
+            yield Quote(finding.text, Reason(finding.kind.replace("_", " ")))
 
 
 def _is_excused(member: MemberHealth, node: NodeView, now: float, load_start: float, disturbed: bool) -> bool:
@@ -79,22 +97,23 @@ def _is_excused(member: MemberHealth, node: NodeView, now: float, load_start: fl
     return disturbed and not is_down
 
 
-def gray_failures(record: HealthRecord) -> Iterator[tuple[str, Statement]]:
-    """Yield (short reason, statement) for each broken link, each member that stopped serving but recovered, and each
+def gray_failures(record: HealthRecord) -> Iterator[Statement]:
+    """Yield a statement for each broken link, each member that stopped serving but recovered, and each
     member that refused its polls, so that an election may have been missed."""
     for seen in record.seen:
         kind = seen.finding.kind
-        quote = Statement.quote(seen.finding.text + ("" if seen.active else ", since cleared"))
+        text = seen.finding.text + ("" if seen.active else ", since cleared")
         if kind is Problem.NOT_OBSERVED and seen.finding.subject:
-            yield "serving not checked" if seen.finding.severity is Severity.INFO else "polls refused", quote
+            is_polled = seen.finding.severity is Severity.INFO
+            yield Quote(text, Reason("serving not checked") if is_polled else Reason.POLLS_REFUSED)
         elif kind is Problem.LINK_DOWN or (not seen.active and kind in (Problem.MEMBER_STALLED, Problem.NOT_SERVING)):
-            yield kind.replace("_", " "), quote
+            yield Quote(text, Reason(kind.replace("_", " ")))
 
 
 def end_state_finding(
     down: Mapping[str, str],
     open_outage_s: float,
-    problems_of_members: Sequence[tuple[str, Statement]] = (),
+    problems_of_members: Sequence[Statement] = (),
     *,
     reason: DowntimeReason | None = None,
     is_ours: bool = False,
@@ -103,34 +122,30 @@ def end_state_finding(
     fault check does not report. ``open_outage_s`` is the write downtime still lasting at the load's end, for this
     ``reason``; it only warns if this program caused it (``is_ours``). ``problems_of_members`` comes from
     `member_problems`."""
-    problems: list[tuple[str, Statement]] = []
+    problems: list[Statement] = []
     status = FindingStatus.WARNING
     code = EXIT_OK
     if open_outage_s >= MIN_FINAL_OUTAGE_S:
         why = reason.text if reason else None
-        outage = Statement.of(StatementKind.WRITES_DID_NOT_RESUME, seconds=open_outage_s, why=why)
-        problems.append((Reason.WRITES_DID_NOT_RESUME, outage))
+        problems.append(WritesDidNotResume(seconds=open_outage_s, why=why))
         if not is_ours:
             status = FindingStatus.FAILED
             code = EXIT_UNAVAILABLE
     for node, name in down.items():
-        problems.append((Reason.NODE_DOWN, Statement.of(StatementKind.NODE_DOWN, node, subject=name)))
+        problems.append(NodeDown(nodes=(node,), subject=name))
     problems += problems_of_members
     if not problems:
         return None
-    statements = without_repetitions(statement for _, statement in problems)
-    return Finding(CHECK, status, exit_code=code, brief=problems[0][0], statements=statements)
+    return Finding.of_check(CHECK, status, *without_repetitions(problems), exit_code=code)
 
 
-def absences_finding(absences: Sequence[Statement], end_state: Finding | None) -> Finding | None:
+def absences_finding(absences: Sequence[NodeOutOfService], end_state: Finding | None) -> Finding | None:
     """Return a warning on the nodes that were out of service without a fault; None if there is none. A node that has
     been so once, and until the end, is left to the ``end_state`` if that names it."""
     named = () if end_state is None else end_state.nodes
     statements = tuple(
-        absence
-        for absence in absences
-        if not (absence.nodes[0] in named and absence.values["times"] == 1 and absence.values["is_lasting"])
+        absence for absence in absences if not (absence.nodes[0] in named and absence.times == 1 and absence.is_lasting)
     )
     if not statements:
         return None
-    return Finding(NODES_CHECK, FindingStatus.WARNING, brief=Reason.NODE_OUT_OF_SERVICE, statements=statements)
+    return Finding.of_check(NODES_CHECK, FindingStatus.WARNING, *statements)

@@ -10,7 +10,7 @@ from math import inf
 from confman_tui.cluster.elections import Election
 from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Statement
 
 CHECK = "failed requests"
 AFTERMATH_S = 1.0
@@ -27,6 +27,16 @@ class FailedRequests:
     until: float
     count: int
     error_texts: Mapping[str, int] = field(default_factory=dict)
+
+
+class UnexplainedFailures(Statement, frozen=True):
+    kind = "failed_requests"
+    word = Reason.REQUESTS_FAILED
+    count: int
+    requests: int
+    error: str | None
+    """The most frequent of the ``errors`` different texts."""
+    errors: int
 
 
 def election_periods(elections: Sequence[Election], last_begun_at: float | None = None) -> list[Period]:
@@ -63,13 +73,5 @@ def failed_requests_finding(unexplained: Iterable[FailedRequests], requests: int
     if not count:
         return None
     error = max(texts, key=texts.__getitem__, default=None)
-    statement = Statement.of(
-        StatementKind.FAILED_REQUESTS, count=count, requests=requests, error=error, errors=len(texts)
-    )
-    return Finding(
-        CHECK,
-        FindingStatus.WARNING,
-        brief=Reason.REQUESTS_FAILED,
-        metrics={"unexplained": count},
-        statements=(statement,),
-    )
+    statement = UnexplainedFailures(count=count, requests=requests, error=error, errors=len(texts))
+    return Finding.of_check(CHECK, FindingStatus.WARNING, statement, metrics={"unexplained": count})

@@ -18,14 +18,18 @@ from math import inf
 from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars, period_text
 from confman_tui.clients.node_names import full_name
 from confman_tui.cluster.election_analysis.claims import LeaderClaim
-from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import READ_BACK, Kind
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Statement
 
 CHECK = "leaders"
 _WRITES = (*READ_BACK, Kind.CAS, Kind.REGISTER_WRITE, Kind.WATCH_PUT)
 _MAX_TERMS = 10
+
+
+class TwoLeaders(Statement, frozen=True):
+    kind = "two_leaders"
+    term: int
 
 
 @dataclass(slots=True)
@@ -47,17 +51,11 @@ def check_leaders(history: RunHistory) -> Finding | None:
         return None
     pairs = sorted(by_term.values(), key=lambda pair: pair[1].first_write_at)
     statements = tuple(
-        Statement.of(StatementKind.TWO_LEADERS, earlier.claim.node, later.claim.node, term=earlier.claim.term)
+        TwoLeaders(nodes=(earlier.claim.node, later.claim.node), term=earlier.claim.term)
         for earlier, later in pairs[:_MAX_TERMS]
     )
-    return Finding(
-        CHECK,
-        FindingStatus.FAILED,
-        brief=Reason.TWO_LEADERS,
-        metrics={"terms": len(pairs)},
-        evidence=_evidence(history, *pairs[0]),
-        statements=statements,
-    )
+    evidence = _evidence(history, *pairs[0])
+    return Finding.of_check(CHECK, FindingStatus.FAILED, *statements, metrics={"terms": len(pairs)}, evidence=evidence)
 
 
 def _violations(history: RunHistory) -> Iterator[tuple[_Reign, _Reign]]:

@@ -9,10 +9,11 @@ from enum import StrEnum
 
 from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars
 from confman_tui.clients.node_names import full_name
+from confman_tui.core.errors import Reason
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Statement
 from confman_tui.history.stream_records import BUCKETS_PER_MS, FINAL, LEASE_KINDS, is_client_count_marker
 from confman_tui.systems.streams.interface import LeaseState
 
@@ -111,6 +112,37 @@ class LeaseAudit:
             self.holders_with_final_state.add(check.client)
 
 
+class LeasesHeld(Statement, frozen=True):
+    """Its subject is what the system calls leases. It has a count for each `LeaseLoss`."""
+
+    kind = "leases"
+    leases: int
+    granted: int
+    ttl_s: int
+    renewals: int
+    renewals_failed: int
+    renewal_p50_ms: float | None
+    renewal_p99_ms: float | None
+    longest_renewal_gap_s: float
+    revoked_early: int
+    unexplained: int
+    expired: int
+    node_removed: int
+    unchecked: int
+    not_renewed_in_time: int
+    """The expired leases for which this program sent no renewal in time."""
+
+    @property
+    def word(self) -> Reason:
+        if self.revoked_early:
+            return Reason(f"{self.subject} revoked early")
+        if self.unchecked or self.unexplained:
+            return Reason(f"{self.subject} not checked")
+        if self.expired:
+            return Reason(f"{self.subject} expired")
+        return Reason(f"{self.subject} ended with their node") if self.node_removed else Reason.NONE
+
+
 def check_leases(history: RunHistory) -> Finding | None:
     audit = LeaseAudit()
     for operation in history.log.of_kinds(*LEASE_KINDS):
@@ -122,38 +154,37 @@ def check_leases(history: RunHistory) -> Finding | None:
     unsettled = max(0, audit.expected_holder_count - len(audit.holders_with_final_state))
     if lost[LeaseLoss.REVOKED]:
         status = FindingStatus.FAILED
-        brief = f"{noun} revoked early"
     elif unsettled or lost[LeaseLoss.UNEXPLAINED]:
         status = FindingStatus.INCONCLUSIVE
-        brief = f"{noun} not checked"
     elif any(lost.values()):
         status = FindingStatus.WARNING
-        brief = f"{noun} {'expired' if lost[LeaseLoss.EXPIRED] else 'ended with their node'}"
     else:
         status = FindingStatus.PASSED
-        brief = ""
     ranks = (
         [rank / BUCKETS_PER_MS for rank in histogram_percentiles(audit.latencies, (50, 99))]
         if audit.latencies
         else (None, None)
     )
-    metrics = {
-        "leases": audit.expected_holder_count,
-        "granted": audit.granted_count,
-        "ttl_s": audit.ttl_s,
-        "renewals": audit.latencies.total(),
-        "renewals_failed": audit.failed_renewals,
-        "renewal_p50_ms": ranks[0],
-        "renewal_p99_ms": ranks[1],
-        "longest_renewal_gap_s": round(audit.longest_gap_s, 3),
-        **{loss.value: count for loss, count in lost.items()},
-        "unchecked": unsettled,
-    }
-    unsent = sum(not lease.failed for lease in audit.lost[LeaseLoss.EXPIRED])
-    statement = Statement(StatementKind.LEASES, values={**metrics, "not_renewed_in_time": unsent}, subject=noun)
-    return Finding(
-        "leases", status, brief=brief, metrics={**metrics}, evidence=_evidence(audit, history), statements=(statement,)
+    statement = LeasesHeld(
+        subject=noun,
+        leases=audit.expected_holder_count,
+        granted=audit.granted_count,
+        ttl_s=audit.ttl_s,
+        renewals=audit.latencies.total(),
+        renewals_failed=audit.failed_renewals,
+        renewal_p50_ms=ranks[0],
+        renewal_p99_ms=ranks[1],
+        longest_renewal_gap_s=round(audit.longest_gap_s, 3),
+        revoked_early=lost[LeaseLoss.REVOKED],
+        unexplained=lost[LeaseLoss.UNEXPLAINED],
+        expired=lost[LeaseLoss.EXPIRED],
+        node_removed=lost[LeaseLoss.NODE_REMOVED],
+        unchecked=unsettled,
+        not_renewed_in_time=sum(not lease.failed for lease in audit.lost[LeaseLoss.EXPIRED]),
     )
+    metrics = statement.saved_values()
+    del metrics["not_renewed_in_time"]
+    return Finding.of_check("leases", status, statement, metrics=metrics, evidence=_evidence(audit, history))
 
 
 def _evidence(audit: LeaseAudit, history: RunHistory) -> Evidence:

@@ -4,29 +4,38 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from confman_tui.checks.reads.evidence import explain_violation, violation_evidence
-from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE, EXIT_OK
+from confman_tui.checks.reads.evidence import Anomaly, explain_violation, violation_evidence
+from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE, Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.jepsen import ParsedHistory
 from confman_tui.history.linearizability import MAX_STEPS, Search
 from confman_tui.history.operation import NO_VALUE, Kind
 from confman_tui.history.register import apply_to_register, register_history
-from confman_tui.history.statement import Statement, StatementKind, Value
+from confman_tui.history.statement import Statement
 
 CHECK = "linearizability"
 _STEPS_PER_OPERATION = 10
 """Search steps that a register gets per operation on top of the shared budget, which one hard register may use up."""
 
 
+class HistorySearched(Statement, frozen=True):
+    kind = "linearizability"
+    word = Reason.NONE
+    operations: int
+    registers: int
+    line: int | float | None = None
+    """The line of the operation that no order explains, if there is one."""
+    anomaly: Anomaly | None = None
+    is_cas: bool | None = None
+    undecided: int = 0
+    """The registers on which the search gave up, after ``steps``."""
+    steps: int = 0
+
+
 def check_linearizable(parsed: ParsedHistory) -> Finding:
     total = sum(map(len, parsed.registers.values()))
-    size: dict[str, Value] = {"operations": total, "registers": len(parsed.registers)}
-
-    def finding(status: FindingStatus, **values: Value) -> Finding:
-        statement = Statement(StatementKind.LINEARIZABILITY, values={**size, **values})
-        exit_code = EXIT_NOT_LINEARIZABLE if status is FindingStatus.FAILED else EXIT_OK
-        return Finding(CHECK, status, exit_code=exit_code, metrics=size, statements=(statement,))
-
+    registers = len(parsed.registers)
+    size = {"operations": total, "registers": registers}
     spare = MAX_STEPS
     undecided = 0
     values = list(parsed.values)
@@ -39,10 +48,16 @@ def check_linearizable(parsed: ParsedHistory) -> Finding:
         if verdict is False:
             culprit = search.culprit
             evidence = violation_evidence(culprit, operations, lambda value: values[value][:20], names_anomaly=False)
-            anomaly = explain_violation(culprit, operations).anomaly.value
-            is_cas = int(culprit.kind is Kind.CAS)
-            failed = finding(FindingStatus.FAILED, line=culprit.end, anomaly=anomaly, is_cas=is_cas)
-            return replace(failed, evidence=replace(evidence, origin=0.0, unit="line"))
+            anomaly = explain_violation(culprit, operations).anomaly
+            return Finding.of_check(
+                CHECK,
+                FindingStatus.FAILED,
+                HistorySearched(total, registers, line=culprit.end, anomaly=anomaly, is_cas=culprit.kind is Kind.CAS),
+                exit_code=EXIT_NOT_LINEARIZABLE,
+                metrics=size,
+                evidence=replace(evidence, origin=0.0, unit="line"),
+            )
     if undecided:
-        return finding(FindingStatus.INCONCLUSIVE, undecided=undecided, steps=MAX_STEPS)
-    return finding(FindingStatus.PASSED)
+        statement = HistorySearched(total, registers, undecided=undecided, steps=MAX_STEPS)
+        return Finding.of_check(CHECK, FindingStatus.INCONCLUSIVE, statement, metrics=size)
+    return Finding.of_check(CHECK, FindingStatus.PASSED, HistorySearched(total, registers), metrics=size)

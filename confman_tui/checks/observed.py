@@ -7,10 +7,17 @@ from collections.abc import Sequence
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Statement
 
 CHECK = "observation"
 NOT_OBSERVED = Reason.NOT_OBSERVED
+
+
+class ClusterNotObserved(Statement, frozen=True):
+    kind = "not_observed"
+    seconds: float
+    total_s: float
+    why: str
 
 
 def unobserved_finding(intervals: Sequence[Unobserved], duration_s: float) -> Finding | None:
@@ -21,7 +28,5 @@ def unobserved_finding(intervals: Sequence[Unobserved], duration_s: float) -> Fi
     seconds = sum(gap.seconds for gap in gaps)
     total_s = duration_s + sum(gap.asleep_s for gap in gaps)
     causes = "; ".join(dict.fromkeys(gap.cause.text for gap in gaps))
-    statement = Statement.of(StatementKind.NOT_OBSERVED, seconds=seconds, total_s=max(seconds, total_s), why=causes)
-    return Finding(
-        CHECK, FindingStatus.WARNING, brief=NOT_OBSERVED, metrics={"unobserved_s": seconds}, statements=(statement,)
-    )
+    statement = ClusterNotObserved(seconds=seconds, total_s=max(seconds, total_s), why=causes)
+    return Finding.of_check(CHECK, FindingStatus.WARNING, statement, metrics={"unobserved_s": seconds})

@@ -15,10 +15,16 @@ from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import NO_VALUE, READ_BACK, Kind, Operation
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Statement
 
 CHECK = "values"
 _MAX_READS_IN_EVIDENCE = 5
+
+
+class UnwrittenValues(Statement, frozen=True):
+    kind = "unwritten_values"
+    word = Reason.UNWRITTEN_VALUE
+    unwritten: int
 
 
 def check_values(history: RunHistory) -> Finding | None:
@@ -29,15 +35,9 @@ def check_values(history: RunHistory) -> Finding | None:
     if not (reads := sorted(unexplained, key=lambda read: read.start)):
         return None
     count = len({(read.namespace, read.key, read.value) for read in reads})
-    statement = Statement.of(StatementKind.UNWRITTEN_VALUES, *sorted({read.node for read in reads}), unwritten=count)
-    return Finding(
-        CHECK,
-        FindingStatus.FAILED,
-        brief=Reason.UNWRITTEN_VALUE,
-        metrics={"unwritten": count},
-        evidence=_evidence(history, reads[:_MAX_READS_IN_EVIDENCE]),
-        statements=(statement,),
-    )
+    statement = UnwrittenValues(nodes=tuple(sorted({read.node for read in reads})), unwritten=count)
+    evidence = _evidence(history, reads[:_MAX_READS_IN_EVIDENCE])
+    return Finding.of_check(CHECK, FindingStatus.FAILED, statement, metrics={"unwritten": count}, evidence=evidence)
 
 
 def _unexplained_load_reads(log: OperationLog) -> Iterator[Operation]:

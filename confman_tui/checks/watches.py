@@ -9,10 +9,11 @@ from dataclasses import dataclass, field
 
 from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars
 from confman_tui.clients.node_names import full_name
+from confman_tui.core.errors import Reason
 from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Statement
 from confman_tui.history.stream_records import BUCKETS_PER_MS, FINAL, WATCH_KINDS, is_client_count_marker
 from confman_tui.history.write_outcome import WriteOutcome
 
@@ -165,6 +166,40 @@ class _DeliveryAudit:
             self.examples.append((event, text))
 
 
+class EventsDelivered(Statement, frozen=True):
+    kind = "watches"
+    watchers: int
+    p99_ms: float | None
+    longest_silence_s: float
+    writes: int
+    events: int
+    missing: int
+    duplicated: int
+    out_of_order: int
+    wrong: int
+    resumed: int
+    compacted: int
+    moved_at_end: int
+    """The watchers that got their last events only after leaving a silent member."""
+    unchecked: int
+    every_event: bool
+    """Whether the system promises every event, and not only the newest value."""
+
+    @property
+    def is_violated(self) -> bool:
+        return any((self.missing, self.duplicated, self.out_of_order, self.wrong))
+
+    @property
+    def word(self) -> Reason:
+        if self.is_violated:
+            return Reason("watch violation")
+        if self.unchecked:
+            return Reason("watches not checked")
+        if self.compacted:
+            return Reason("events compacted")
+        return Reason("silent watch") if self.moved_at_end else Reason.NONE
+
+
 def check_watches(history: RunHistory) -> Finding | None:
     delivery = _DeliveryAudit(history)
     times = WatchTimes()
@@ -180,7 +215,7 @@ def check_watches(history: RunHistory) -> Finding | None:
         metrics |= dict.fromkeys(("missing", "duplicated", "out_of_order"))
     metrics |= dict.fromkeys(("p50_ms", "p99_ms", "max_ms"))
     metrics |= {"longest_silence_s": silence_s, "longest_silence_member": times.longest_silence.lane or None}
-    status, brief = _delivery_verdict(delivery)
+    overall_p99_ms = None
     notes = []
     for node, latencies in sorted(times.latencies.items()):
         p50, p99, worst = (rank / BUCKETS_PER_MS for rank in histogram_percentiles(latencies, (50, 99, 100)))
@@ -190,27 +225,38 @@ def check_watches(history: RunHistory) -> Finding | None:
             notes.append(
                 f"{full_name(node)}: write-to-event p50 {p50:,.1f} ms, p99 {p99:,.1f} ms, max {worst:,.1f} ms."
             )
+        else:
+            overall_p99_ms = p99
     evidence = (
         _violation_evidence(delivery, history)
         if delivery.examples
         else _silence_evidence(times.longest_silence, notes, history)
     )
-    values = {name: metrics[name] for name in ("watchers", "p99_ms", "longest_silence_s")}
-    values |= {name: delivery.violation_counts[name] for name in names} | {"every_event": int(delivery.every_event)}
-    statement = Statement(StatementKind.WATCHES, values=values)
-    return Finding("watches", status, brief=brief, metrics=metrics, evidence=evidence, statements=(statement,))
+    statement = EventsDelivered(
+        watchers=delivery.watchers,
+        p99_ms=overall_p99_ms,
+        longest_silence_s=silence_s,
+        writes=delivery.violation_counts["writes"],
+        events=delivery.violation_counts["events"],
+        missing=delivery.violation_counts["missing"],
+        duplicated=delivery.violation_counts["duplicated"],
+        out_of_order=delivery.violation_counts["out_of_order"],
+        wrong=delivery.violation_counts["wrong"],
+        resumed=delivery.violation_counts["resumed"],
+        compacted=delivery.violation_counts["compacted"],
+        moved_at_end=delivery.violation_counts["moved_at_end"],
+        unchecked=delivery.violation_counts["unchecked"],
+        every_event=delivery.every_event,
+    )
+    return Finding.of_check("watches", _status_of(statement), statement, metrics=metrics, evidence=evidence)
 
 
-def _delivery_verdict(delivery: _DeliveryAudit) -> tuple[FindingStatus, str]:
-    """Return the finding's status, and its short form."""
-    counts = delivery.violation_counts
-    if any(counts[name] for name in _VIOLATIONS):
-        return FindingStatus.FAILED, "watch violation"
-    if counts["unchecked"]:
-        return FindingStatus.INCONCLUSIVE, "watches not checked"
-    if counts["compacted"]:
-        return FindingStatus.WARNING, "events compacted"
-    return (FindingStatus.WARNING, "silent watch") if counts["moved_at_end"] else (FindingStatus.PASSED, "")
+def _status_of(delivered: EventsDelivered) -> FindingStatus:
+    if delivered.is_violated:
+        return FindingStatus.FAILED
+    if delivered.unchecked:
+        return FindingStatus.INCONCLUSIVE
+    return FindingStatus.WARNING if delivered.compacted or delivered.moved_at_end else FindingStatus.PASSED
 
 
 def _violation_evidence(delivery: _DeliveryAudit, history: RunHistory) -> Evidence:

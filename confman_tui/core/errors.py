@@ -68,8 +68,8 @@ FAILURES_OF_NODES = (EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE, EXIT_UNAVAILABLE)
 
 
 class Reason(StrEnum):
-    """The short form of an exit reason, spelled as in saved files. Calling the class with any other text makes a value
-    for display only, such as ``3 lost writes``, or a reason that a later version has saved."""
+    """The short form of an exit reason, spelled as in saved files. A new kind of statement needs no member here:
+    the class makes a value of any text, such as ``3 lost writes``, or one that a later version saved."""
 
     NONE = ""
     GENERATOR_BOUND = "generator-bound"
@@ -110,6 +110,12 @@ class Reason(StrEnum):
     LATE_CHECK_CUT_SHORT = "late check cut short"
     KEYS_LEFT_BEHIND = "keys left behind"
     FAULT_NOT_UNDONE = "fault not undone"
+    FAULT_NOT_INJECTED = "fault not injected"
+    NODE_LEFT_DOWN = "node left down"
+    STALE_READS = "stale reads"
+    NOT_LINEARIZABLE = "reads unexplained"
+    READS_UNDECIDED = "reads undecided"
+    POLLS_REFUSED = "polls refused"
     FSYNC_NOT_TESTED = "fsync not tested"
     UNHEALTHY = "unhealthy"
     ERROR = "error"

@@ -258,6 +258,7 @@ history.linearizability: MOST_STEPS>MAX_STEPS
 history.log: MOST_SAVED>MAX_SAVED_OPERATIONS
 history.register: history_of>register_history GARBAGE>INVALID_VALUE apply>apply_to_register
 history.spill > history.log: Spilled>SpilledBlock
+history.statement: StatementKind>wording.finding_text.StatementKind
 history.stream_records: announcement>client_count_marker is_announcement>is_client_count_marker
 launch.link_faults > launch.links.link_faults
 launch.link_states > launch.links.link_states

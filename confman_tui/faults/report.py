@@ -3,13 +3,32 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
 from math import inf
 
-from confman_tui.cluster.elections import DowntimeKind, Election
+from confman_tui.cluster.elections import Election
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
 from confman_tui.faults.lifecycle import FaultCycle
+from confman_tui.faults.statements import (
+    DownAgain,
+    FaultAfterLoad,
+    FaultCounts,
+    FaultCutShort,
+    FaultNotUndone,
+    FaultOverlong,
+    FaultUnconfirmed,
+    FaultUndoneByGuard,
+    FaultWithoutEffect,
+    GracefulKill,
+    NotRecovered,
+    RecoveredAfterLoad,
+    RecoveredTooLate,
+    RecoveryNotObserved,
+    ReturnedEarly,
+    WritesDidNotResume,
+)
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind, Value, without_repetitions
+from confman_tui.history.statement import Quote, Statement, without_repetitions
 from confman_tui.settings.faults.kinds import FaultKind
 
 FAULTS_CHECK_NAME = "faults"
@@ -19,64 +38,48 @@ _MIN_LATE_RECOVERY_S = 2.0
 _MIN_OVERRUN_S = 2.0
 _MAX_OVERRUN_S = 10.0
 """A fault may last half as long again as was asked, within these bounds, before that is a warning."""
-OVERLONG_LABEL = "fault lasted too long"
-NOT_INJECTED_LABEL = "fault not injected"
-NO_LEADER_LABEL = "no leader after the fault"
-_CUT_SHORT_LABELS = {
-    DowntimeKind.NO_LEADER: NO_LEADER_LABEL,
-    DowntimeKind.REFUSED: "writes refused after the fault",
-    DowntimeKind.SLOW: "writes too slow after the fault",
-    DowntimeKind.UNREACHABLE: "unreachable after the fault",
-    DowntimeKind.LEADER_UNREACHABLE: NO_LEADER_LABEL,
-    None: "no writes after the fault",
-}
+NOT_INJECTED_LABEL = Reason.FAULT_NOT_INJECTED
 RecoveryAdvice = Callable[[FaultCycle], str]
 """A function that returns advice on how to bring back a fault's node."""
 
 
 def _failures(
     cycles: Sequence[FaultCycle], left: Iterable[FaultCycle], down_nodes: Sequence[str], advice_for: RecoveryAdvice
-) -> Iterator[tuple[str, Statement]]:
-    """Yield (short reason, statement) for each fault that was cut short, and each node that did not recover."""
+) -> Iterator[Statement]:
+    """Yield a statement for each fault that was cut short, and each node that did not recover."""
     for cycle in cycles:
         if cycle.leaderless_s is not None:
-            yield cut_short_label(cycle), cut_short(cycle)
-    label = Reason.NOT_RESTARTED if has_failed_to_restart(cycles) else Reason.NOT_RECOVERED
+            yield cut_short(cycle)
     for cycle in filter(failed_to_recover, left):
-        yield label, left_down(cycle, advice_for)
+        yield left_down(cycle, advice_for)
     for cycle in cycles:
         if cycle.late_reason:
-            yield (
-                Reason.NOT_RECOVERED,
-                Statement.of(StatementKind.RECOVERED_TOO_LATE, cycle.node, why=cycle.late_reason),
-            )
+            yield RecoveredTooLate(nodes=(cycle.node,), why=cycle.late_reason)
     came_back = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
     for cycle in (came_back[node] for node in down_nodes if node in came_back):
         advice = advice_for(cycle) if cycle.fault.kind.ends_process else ""
-        yield Reason.NOT_RECOVERED, Statement.of(StatementKind.DOWN_AGAIN, cycle.node, advice=advice)
+        yield DownAgain(nodes=(cycle.node,), advice=advice)
 
 
 def _missed_faults(cycles: Sequence[FaultCycle], skipped: Sequence[str], load_ended_at: float) -> Iterator[Statement]:
     yield from (without_effect(cycle) for cycle in cycles if cycle.effect_at is None)
-    yield from map(Statement.quote, skipped)
+    yield from (Quote(text, Reason.FAULT_NOT_INJECTED) for text in skipped)
     for cycle in cycles:
         if cycle.fault.at < load_ended_at < cycle.observed_fault.at:
-            yield _about(cycle, StatementKind.FAULT_AFTER_LOAD)
+            yield FaultAfterLoad(nodes=(cycle.node,), fault=cycle.fault.kind)
 
 
 def _warnings(
     cycles: Sequence[FaultCycle], elections: Sequence[Election], left: Iterable[FaultCycle], advice_for: RecoveryAdvice
-) -> Iterator[tuple[str, Statement]]:
-    for statement in filter(None, map(graceful_kill, elections)):
-        yield "kill was graceful", statement
+) -> Iterator[Statement]:
+    yield from filter(None, map(graceful_kill, elections))
     for cycle in cycles:
         if cycle.returned_early_at is not None:
-            yield "node returned early", returned_early(cycle)
-    for statement in filter(None, map(overlong, cycles)):
-        yield OVERLONG_LABEL, statement
+            yield returned_early(cycle)
+    yield from filter(None, map(overlong, cycles))
     for cycle in left:
         if not failed_to_recover(cycle):
-            yield left_down_label(cycle), left_down(cycle, advice_for)
+            yield left_down(cycle, advice_for)
 
 
 def faults_finding(
@@ -100,38 +103,43 @@ def faults_finding(
         return None
     left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.effect_pending}.values()
     # Failures come first: they are usually why later faults were skipped.
-    problems = [(FindingStatus.FAILED, *failure) for failure in _failures(cycles, left, down_nodes, advice_for)]
+    problems = [(FindingStatus.FAILED, failure) for failure in _failures(cycles, left, down_nodes, advice_for)]
     if without_writes_s is not None:
-        stuck = Statement.of(StatementKind.WRITES_DID_NOT_RESUME, seconds=without_writes_s, why=None)
-        problems.append((FindingStatus.FAILED, Reason.WRITES_DID_NOT_RESUME, stuck))
+        problems.append((FindingStatus.FAILED, WritesDidNotResume(seconds=without_writes_s, why=None)))
     missed = _missed_faults(cycles, [*missed_events, *skipped], load_ended_at)
-    problems += [(FindingStatus.INCONCLUSIVE, NOT_INJECTED_LABEL, statement) for statement in missed]
-    problems += [(FindingStatus.WARNING, *warning) for warning in _warnings(cycles, elections, left, advice_for)]
-    problems += [(FindingStatus.WARNING, Reason.NODE_OUT_OF_SERVICE, statement) for statement in relapses]
+    problems += [(FindingStatus.INCONCLUSIVE, statement) for statement in missed]
+    problems += [(FindingStatus.WARNING, warning) for warning in _warnings(cycles, elections, left, advice_for)]
+    problems += [(FindingStatus.WARNING, statement) for statement in relapses]
     relapsed = {node for statement in relapses for node in statement.nodes}
-    counts: dict[str, Value] = {
-        "requested": len(cycles) + len(skipped),
-        "confirmed": sum(cycle.effect_at is not None for cycle in cycles),
-        "recovered": sum(cycle.recovered_at is not None for cycle in cycles) - len(relapsed),
-    }
-    problems = problems or [(FindingStatus.PASSED, "", Statement(StatementKind.FAULT_COUNTS, values=counts))]
-    status, brief, _ = problems[0]
-    return Finding(
+    counts = FaultCounts(
+        requested=len(cycles) + len(skipped),
+        confirmed=sum(cycle.effect_at is not None for cycle in cycles),
+        recovered=sum(cycle.recovered_at is not None for cycle in cycles) - len(relapsed),
+    )
+    return _finding_of(problems or [(FindingStatus.PASSED, counts)], counts, cycles)
+
+
+def _finding_of(
+    problems: Sequence[tuple[FindingStatus, Statement]], counts: FaultCounts, cycles: Sequence[FaultCycle]
+) -> Finding:
+    status, worst = problems[0]
+    finding = Finding.of_check(
         FAULTS_CHECK_NAME,
         status,
+        *without_repetitions(statement for _, statement in problems),
         exit_code=EXIT_UNAVAILABLE if status is FindingStatus.FAILED else EXIT_OK,
-        brief=brief,
-        metrics=counts,
-        statements=without_repetitions(statement for _, _, statement in problems),
+        metrics=counts.saved_values(),
     )
+    if isinstance(worst, NotRecovered) and has_failed_to_restart(cycles):
+        return replace(finding, brief=Reason.NOT_RESTARTED)
+    return finding
 
 
 def late_recoveries_finding(cycles: Sequence[FaultCycle], load_ended_at: float) -> Finding | None:
     """Return a note on the nodes that recovered only after the load had ended; None if there is none."""
     statements = tuple(
-        Statement.of(
-            StatementKind.RECOVERED_AFTER_LOAD,
-            cycle.node,
+        RecoveredAfterLoad(
+            nodes=(cycle.node,),
             seconds=cycle.recovered_at - cycle.ended_at,
             after_load_s=cycle.recovered_at - load_ended_at,
         )
@@ -139,7 +147,7 @@ def late_recoveries_finding(cycles: Sequence[FaultCycle], load_ended_at: float) 
         if cycle.ended_at is not None and cycle.recovered_at is not None
         if cycle.recovered_at - max(load_ended_at, cycle.ended_at) >= _MIN_LATE_RECOVERY_S
     )
-    return Finding(RECOVERY_CHECK_NAME, FindingStatus.WARNING, statements=statements) if statements else None
+    return Finding.of_check(RECOVERY_CHECK_NAME, FindingStatus.WARNING, *statements) if statements else None
 
 
 def failed_to_recover(cycle: FaultCycle) -> bool:
@@ -152,25 +160,16 @@ def has_failed_to_restart(cycles: Iterable[FaultCycle]) -> bool:
     return bool(latest) and 2 * sum(map(failed_to_recover, latest)) >= len(latest)
 
 
-def _about(cycle: FaultCycle, kind: StatementKind, **values: Value) -> Statement:
-    return Statement(kind, (cycle.node,), {"fault": str(cycle.fault.kind), **values})
-
-
 def cut_short(cycle: FaultCycle) -> Statement:
     """State that a fault was cut short because the cluster had no leader, or acknowledged no write."""
     reason = cycle.downtime_reason
-    return _about(
-        cycle,
-        StatementKind.FAULT_CUT_SHORT,
-        seconds=cycle.leaderless_s,
-        downtime=str(reason.kind) if reason else None,
+    return FaultCutShort(
+        nodes=(cycle.node,),
+        fault=cycle.fault.kind,
+        seconds=cycle.leaderless_s or 0.0,
+        downtime=reason.kind if reason else None,
         why="; ".join(filter(None, (reason.text, reason.advice))) if reason else None,
     )
-
-
-def cut_short_label(cycle: FaultCycle) -> str:
-    kind = cycle.downtime_reason.kind if cycle.downtime_reason is not None else None
-    return _CUT_SHORT_LABELS[kind]
 
 
 def why_not_recovered(cycle: FaultCycle) -> str:
@@ -178,22 +177,16 @@ def why_not_recovered(cycle: FaultCycle) -> str:
     return ", ".join(filter(None, (cycle.overdue_reason, failure)))
 
 
-def left_down_label(cycle: FaultCycle) -> str:
-    """Return the verdict's short reason for a node that has not recovered."""
-    if not cycle.needs_undo:
-        return "recovery not observed"
-    return "fault not undone" if cycle.fault.kind.takes_amount else "node left down"
-
-
 def left_down(cycle: FaultCycle, advice_for: RecoveryAdvice) -> Statement:
     """State that a node has not recovered, with the command that brings it back."""
     advice = advice_for(cycle) if cycle.needs_undo else ""
     if failed_to_recover(cycle):
-        return _about(cycle, StatementKind.NOT_RECOVERED, why=why_not_recovered(cycle), advice=advice)
-    if cycle.effect_pending:
-        return _about(cycle, StatementKind.FAULT_UNCONFIRMED, advice=advice)
-    kind = StatementKind.FAULT_NOT_UNDONE if cycle.needs_undo else StatementKind.RECOVERY_NOT_OBSERVED
-    return _about(cycle, kind, advice=advice)
+        return NotRecovered(nodes=(cycle.node,), fault=cycle.fault.kind, why=why_not_recovered(cycle), advice=advice)
+    if cycle.effect_pending and cycle.needs_undo:
+        return FaultUnconfirmed(nodes=(cycle.node,), fault=cycle.fault.kind, advice=advice)
+    if cycle.needs_undo:
+        return FaultNotUndone(nodes=(cycle.node,), fault=cycle.fault.kind, advice=advice)
+    return RecoveryNotObserved(nodes=(cycle.node,), fault=cycle.fault.kind, advice=advice)
 
 
 def without_effect(cycle: FaultCycle) -> Statement:
@@ -202,13 +195,13 @@ def without_effect(cycle: FaultCycle) -> Statement:
     advice = (
         "a cut link shows only after an election timeout; a longer --wait allows for that" if may_show_later else ""
     )
-    return _about(cycle, StatementKind.FAULT_WITHOUT_EFFECT, why=cycle.no_effect_reason, advice=advice)
+    return FaultWithoutEffect(nodes=(cycle.node,), fault=cycle.fault.kind, why=cycle.no_effect_reason, advice=advice)
 
 
 def returned_early(cycle: FaultCycle) -> Statement:
     """State that something else ended a fault early, such as a supervisor that restarted the node."""
-    return _about(
-        cycle, StatementKind.RETURNED_EARLY, seconds=(cycle.returned_early_at or 0.0) - cycle.observed_fault.at
+    return ReturnedEarly(
+        nodes=(cycle.node,), fault=cycle.fault.kind, seconds=(cycle.returned_early_at or 0.0) - cycle.observed_fault.at
     )
 
 
@@ -226,15 +219,15 @@ def overlong(cycle: FaultCycle) -> Statement | None:
         ended_at = min(filter(None, (cycle.undo.command.seen, cycle.undo.command.returned)), default=ended_at)
     if ended_at - began_at - asked_s <= min(max(asked_s / 2, _MIN_OVERRUN_S), _MAX_OVERRUN_S):
         return None
-    return _about(cycle, StatementKind.FAULT_OVERLONG, seconds=ended_at - began_at, asked_s=asked_s)
+    return FaultOverlong(nodes=(cycle.node,), fault=cycle.fault.kind, seconds=ended_at - began_at, asked_s=asked_s)
 
 
 def undone_by_guard(cycle: FaultCycle) -> Statement:
-    return _about(cycle, StatementKind.FAULT_UNDONE_BY_GUARD)
+    return FaultUndoneByGuard(nodes=(cycle.node,), fault=cycle.fault.kind)
 
 
 def graceful_kill(election: Election) -> Statement | None:
     """State that the killed leader transferred its leadership, as in a graceful stop; None if it did not."""
     if election.fault is None or election.fault.kind is not FaultKind.KILL or not election.transfer:
         return None
-    return Statement.of(StatementKind.GRACEFUL_KILL, election.fault.node)
+    return GracefulKill(nodes=(election.fault.node,))

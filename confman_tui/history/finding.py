@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Literal
 
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_OK, ExitReason, Reason
-from confman_tui.history.statement import Statement
+from confman_tui.history.statement import SavedStatement, Statement, Value
 
 
 class FindingStatus(StrEnum):
@@ -74,23 +74,37 @@ class Finding:
     """A text that is shown as it is, if there are no ``statements``: an error's message, or what was saved."""
     exit_code: int = EXIT_OK
     """If the check failed or is inconclusive, a 0 is replaced by `EXIT_DATA_LOSS` or `EXIT_INCONCLUSIVE`."""
-    brief: str = ""
+    brief: Reason = Reason.NONE
     """The problem in a few words, for the headline. If empty, a warning is listed but does not affect the verdict."""
     metrics: dict[str, int | float | str | None] = field(default_factory=dict)
     """Results for JSON, by name. Integers are counts from 0 to 10^15."""
     evidence: Evidence = Evidence()
-    statements: tuple[Statement, ...] = ()
+    statements: tuple[SavedStatement, ...] = ()
     """What was found, the worst first."""
 
     @classmethod
-    def of_reason(cls, exit_code: int, word: Reason, what: Statement | str) -> Finding:
-        """Return a reason that is no check's result. ``what`` is a statement, or a text that is shown as it is."""
-        status = FindingStatus.FAILED if exit_code else FindingStatus.WARNING
-        if exit_code in (EXIT_INCONCLUSIVE, EXIT_INTERRUPTED):
-            status = FindingStatus.INCONCLUSIVE
-        if isinstance(what, str):
-            return cls("", status, what, exit_code, str(word))
-        return cls("", status, "", exit_code, str(word), statements=(what,))
+    def of_check(
+        cls,
+        check: str,
+        status: FindingStatus,
+        *statements: Statement,
+        exit_code: int = EXIT_OK,
+        metrics: Mapping[str, Value] | None = None,
+        evidence: Evidence | None = None,
+    ) -> Finding:
+        """Return a check's result. The first statement is the worst, and gives the verdict its reason."""
+        saved = tuple(statement.saved() for statement in statements)
+        return cls(check, status, "", exit_code, statements[0].word, dict(metrics or {}), evidence or Evidence(), saved)
+
+    @classmethod
+    def of_statement(cls, exit_code: int, statement: Statement) -> Finding:
+        """Return a reason that is no check's result; with exit code 0, a warning."""
+        return cls.of_check("", _status_of(exit_code), statement, exit_code=exit_code)
+
+    @classmethod
+    def of_reason(cls, exit_code: int, word: Reason, text: str) -> Finding:
+        """Return a reason that has only a text, such as an error's message, which is shown as it is."""
+        return cls("", _status_of(exit_code), text, exit_code, word)
 
     @classmethod
     def of_saved_reason(cls, reason: ExitReason) -> Finding:
@@ -108,7 +122,7 @@ class Finding:
 
     @property
     def kind(self) -> str:
-        """The `StatementKind` of what was found; empty if the finding has only its text."""
+        """The `Statement.kind` of what was found; empty if the finding has only its text."""
         return self.statements[0].kind if self.statements else ""
 
     @property
@@ -139,7 +153,13 @@ class Finding:
         return bool(self.statements or other.statements) or self.summary == other.summary
 
     def as_warning(self, word: Reason = Reason.NONE) -> Finding:
-        return replace(self, status=FindingStatus.WARNING, exit_code=EXIT_OK, brief=str(word or self.word))
+        return replace(self, status=FindingStatus.WARNING, exit_code=EXIT_OK, brief=word or self.word)
+
+
+def _status_of(exit_code: int) -> FindingStatus:
+    if exit_code in (EXIT_INCONCLUSIVE, EXIT_INTERRUPTED):
+        return FindingStatus.INCONCLUSIVE
+    return FindingStatus.FAILED if exit_code else FindingStatus.WARNING
 
 
 def worst_of_each(findings: Iterable[Finding]) -> tuple[Finding, ...]:

@@ -1,143 +1,113 @@
-"""`Statement`: one thing that a finding says, as data. `confman_tui.wording` puts it into words."""
+"""`Statement`: one thing that a finding says, as typed data, and `SavedStatement`, its form in files and events.
+
+Each kind is a small subclass beside the code that finds it, and has its label, sentence and advice in
+`confman_tui.wording`. A finding holds the saved form, so that it keeps a kind that only a later version knows::
+
+    saved = TwoLeaders(term=3, nodes=(a, b)).saved()  # SavedStatement("two_leaders", (a, b), {"term": 3})
+    TwoLeaders.read(saved)  # the statement again
+    NodeDown.read(saved)  # None
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field, fields
-from enum import StrEnum, auto
-from typing import Any
+from typing import Any, ClassVar, Self
+
+import msgspec
+
+from confman_tui.core.errors import Reason
 
 Value = int | float | str | None
 
 
-class StatementKind(StrEnum):
-    """What a statement says. Saved runs store the values, so a value never changes its meaning."""
-
-    QUOTE = auto()
-    """A sentence that was recorded as ``text``, such as a health finding."""
-    NOT_CHECKED_AGAIN = auto()
-
-    # the checks of a history
-    DURABILITY = auto()
-    READS = auto()
-    TWO_LEADERS = auto()
-    UNWRITTEN_VALUES = auto()
-    COUNTERS = auto()
-    WATCHES = auto()
-    LEASES = auto()
-    LINEARIZABILITY = auto()
-    HISTORY_TRUNCATED = auto()
-    NOTHING_TO_CHECK = auto()
-    CLAIM_LOST = auto()
-    CLAIM_EXPIRED = auto()
-    CLAIM_GONE = auto()
-    TIER_TAKEN = auto()
-    KEYS_REMOVED = auto()
-    KEYS_EXPIRED = auto()
-    REJECTED_WRITES_UNREAD = auto()
-
-    # what clients saw
-    DOWNTIME = auto()
-    CLIENT_STALL = auto()
-    FAILED_REQUESTS = auto()
-    THROTTLED = auto()
-    DENIED = auto()
-    PLUGIN_ERROR = auto()
-    LOCUSTFILE = auto()
-
-    # faults
-    FAULT_COUNTS = auto()
-    FAULT_COMMAND = auto()
-    FAULT_CUT_SHORT = auto()
-    FAULT_WITHOUT_EFFECT = auto()
-    FAULT_AFTER_LOAD = auto()
-    FAULT_UNCONFIRMED = auto()
-    FAULT_NOT_UNDONE = auto()
-    FAULT_OVERLONG = auto()
-    FAULT_UNDONE_BY_GUARD = auto()
-    GRACEFUL_KILL = auto()
-    RETURNED_EARLY = auto()
-    NOT_RECOVERED = auto()
-    RECOVERED_TOO_LATE = auto()
-    RECOVERED_AFTER_LOAD = auto()
-    RECOVERY_NOT_OBSERVED = auto()
-    DOWN_AGAIN = auto()
-
-    # the cluster
-    CRASH = auto()
-    NODE_DOWN = auto()
-    NODE_LOST = auto()
-    NODE_NOT_SERVING = auto()
-    NODE_OUT_OF_SERVICE = auto()
-    WRITES_DID_NOT_RESUME = auto()
-    NOT_OBSERVED = auto()
-    DATA_IN_MEMORY = auto()
-    ELECTION = auto()
-    OUTAGE = auto()
-    RECOVERY = auto()
-    MORE_INCIDENTS = auto()
-
-    # the files of demo and launched nodes
-    UNSYNCED_DATA_KEPT = auto()
-    UNSYNCED_DATA_LOST = auto()
-    UNSYNCED_DATA_NOT_DROPPED = auto()
-    NODE_LOST_DATA = auto()
-    FILE_LOST_DATA = auto()
-    MORE_FILES_LOST_DATA = auto()
-    NOTHING_WRITTEN = auto()
-    DEMO_WITHOUT_FSYNC = auto()
-    NODE_DATA_KEPT = auto()
-    NODE_DATA_CHANGING = auto()
-    NODE_DATA_TOO_LARGE = auto()
-    NODE_DATA_NOT_KEPT = auto()
-
-    # a run, a drill, a series or the command
-    THRESHOLD = auto()
-    NO_SUCCESS = auto()
-    NOTHING_MEASURED = auto()
-    STOPPED_EARLY = auto()
-    GENERATOR_BOUND = auto()
-    NOT_STEADY = auto()
-    RESULTS_INVALID = auto()
-    INTERRUPTED = auto()
-    KEYS_LEFT_BEHIND = auto()
-    DOWNTIME_WITHIN_LIMIT = auto()
-    DOWNTIME_OVER_LIMIT = auto()
-    DOWNTIME_OVER_LIMIT_BETWEEN_ROUNDS = auto()
-    DOWNTIME_NOT_CHECKED = auto()
-    ROUNDS_WITHOUT_WRITES = auto()
-    ROUNDS_NOT_CHECKED = auto()
-    HALTED = auto()
-    SERIES_STOPPED_EARLY = auto()
-    NO_TRIAL_COUNTED = "no_trial_counted"
-    PATTERNS_NOT_TRIED = "patterns_not_tried"
-    SEARCH_THROTTLED = auto()
-
-
 @dataclass(frozen=True, slots=True)
-class Statement:
+class SavedStatement:
     kind: str
-    """A `StatementKind`, or one that a later version has saved."""
+    """A `Statement.kind`, or one that a later version has saved."""
+    nodes: tuple[str, ...] = ()
+    values: dict[str, Value] = field(default_factory=dict)
+    """The statement's own fields, for `Statement.read` alone. Integers are counts from 0 to 10^15."""
+    subject: str = ""
+
+
+class Statement(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """A subclass adds numbers, texts, booleans and enums as its fields. They are saved by name, unless they have their
+    default. So a released field keeps its name, and a field that is added to a released kind needs a default."""
+
+    kind: ClassVar[str]
+    """The name under which it is saved, which never changes its meaning."""
+    model_field: ClassVar[str] = ""
+    """The name of a field that is a dataclass. Its `scalar_fields` are saved in its place."""
+
     nodes: tuple[str, ...] = ()
     """The base URLs of the nodes that it is about."""
-    values: dict[str, Value] = field(default_factory=dict)
-    """Integers are counts from 0 to 10^15."""
     subject: str = ""
     """What else it is about, such as a threshold, or a member's name."""
 
-    @classmethod
-    def of(cls, kind: StatementKind, *nodes: str, subject: str = "", **values: Value) -> Statement:
-        return cls(kind, nodes, values, subject)
+    @property
+    def word(self) -> Reason:
+        """The value that a verdict saves as its reason. If it is empty, a warning does not affect the verdict."""
+        return Reason(self.kind.replace("_", " "))
+
+    def saved(self) -> SavedStatement:
+        return SavedStatement(self.kind, self.nodes, self.saved_values(), self.subject)
+
+    def saved_values(self) -> dict[str, Value]:
+        own: Statement = msgspec.structs.replace(self, nodes=(), subject="")
+        of_model = {}
+        if self.model_field:
+            of_model = scalar_fields(getattr(self, self.model_field))
+            own = msgspec.structs.replace(own, **{self.model_field: ()})  # it may list a thousand keys
+        return of_model | _scalars_in(msgspec.to_builtins(own))
 
     @classmethod
-    def quote(cls, text: str) -> Statement:
-        return cls.of(StatementKind.QUOTE, text=text)
+    def read(cls, saved: SavedStatement) -> Self | None:
+        """Return the statement that was saved; None if it is of another kind, or damaged."""
+        if saved.kind != cls.kind:
+            return None
+        values = cls._loaded_values(saved)
+        by_name = {**values, "nodes": saved.nodes, "subject": saved.subject}
+        if cls.model_field:
+            by_name[cls.model_field] = values
+        try:
+            return msgspec.convert(by_name, cls, strict=False)
+        except msgspec.ValidationError:
+            return None
+
+    @classmethod
+    def _loaded_values(cls, saved: SavedStatement) -> dict[str, object]:
+        return dict(saved.values)
+
+
+class Note(Statement, frozen=True):
+    """A statement that is never a reason of a verdict, and so needs no advice."""
+
+    word = Reason.NONE
+
+
+class Quote(Statement, frozen=True):
+    """A sentence that was recorded, such as a health finding."""
+
+    kind = "quote"
+    text: str
+    reason: Reason = Reason.NONE
+
+    @property
+    def word(self) -> Reason:
+        return self.reason
+
+    def saved_values(self) -> dict[str, Value]:
+        return {"text": self.text}  # the finding saves the reason
 
 
 def scalar_fields(model: Any) -> dict[str, Value]:
-    """Return those fields of a dataclass that a statement can hold, by name. Booleans become 0 and 1."""
-    found = {item.name: getattr(model, item.name) for item in fields(model)}
-    scalars = {name: value for name, value in found.items() if isinstance(value, Value)}
+    """Return those fields of a dataclass that a saved statement can hold, by name. Booleans become 0 and 1."""
+    return _scalars_in({item.name: getattr(model, item.name) for item in fields(model)})
+
+
+def _scalars_in(values: dict[str, object]) -> dict[str, Value]:
+    scalars = {name: value for name, value in values.items() if isinstance(value, Value)}
     return {name: int(value) if isinstance(value, bool) else value for name, value in scalars.items()}
 
 

@@ -6,26 +6,45 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
-from confman_tui.core.errors import EXIT_OK, EXIT_USAGE
+from confman_tui.core.errors import EXIT_OK, EXIT_USAGE, Reason
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Statement
 from confman_tui.load.metrics.failure_rows import texts_of_cause
 from confman_tui.load.run_model import Cause, RunOutcome
 
 RATE_LIMIT_CHECK: Final = "rate limit"
 
 
+class RefusedRequests(Statement, frozen=True):
+    count: int
+    requests: int
+    error: str | None
+    """The most frequent error."""
+
+
+class RequestsThrottled(RefusedRequests, frozen=True):
+    kind = "throttled"
+
+
+class RequestsDenied(RefusedRequests, frozen=True):
+    kind = "denied"
+
+
+class RequestsFailedInPlugin(RefusedRequests, frozen=True):
+    kind = "plugin_error"
+    word = Reason("plug-in error")
+
+
 class _Check(NamedTuple):
     name: str
-    kind: StatementKind
-    brief: str
+    statement_class: type[RefusedRequests]
     exit_code: int = EXIT_OK
 
 
 _CHECKS: Final = {
-    Cause.THROTTLED: _Check(RATE_LIMIT_CHECK, StatementKind.THROTTLED, "throttled"),
-    Cause.DENIED: _Check("access", StatementKind.DENIED, "denied"),
-    Cause.PLUGIN_ERROR: _Check("plug-in", StatementKind.PLUGIN_ERROR, "plug-in error", EXIT_USAGE),
+    Cause.THROTTLED: _Check(RATE_LIMIT_CHECK, RequestsThrottled),
+    Cause.DENIED: _Check("access", RequestsDenied),
+    Cause.PLUGIN_ERROR: _Check("plug-in", RequestsFailedInPlugin, EXIT_USAGE),
 }
 
 
@@ -36,10 +55,6 @@ def client_findings(outcomes: Sequence[RunOutcome]) -> Iterator[Finding]:
         if not (count := sum(outcome.failures_by_cause.get(cause, 0) for outcome in outcomes)):
             continue
         texts = sum((Counter(texts_of_cause(cause, outcome)) for outcome in outcomes), Counter[str]())
-        statement = Statement.of(
-            check.kind, count=count, requests=requests, error=max(texts, key=texts.__getitem__, default=None)
-        )
+        statement = check.statement_class(count, requests, error=max(texts, key=texts.__getitem__, default=None))
         status = FindingStatus.FAILED if check.exit_code else FindingStatus.WARNING
-        yield Finding(
-            check.name, status, "", check.exit_code, check.brief, {cause.value: count}, statements=(statement,)
-        )
+        yield Finding.of_check(check.name, status, statement, exit_code=check.exit_code, metrics={cause.value: count})

@@ -7,6 +7,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from enum import StrEnum, auto
 
 from confman_tui.checks.client_stall import stall_finding
 from confman_tui.checks.downtime import CHECK as DOWNTIME
@@ -15,12 +16,13 @@ from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.failed_requests import FailedRequests
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.finding import reads_finding
-from confman_tui.core.errors import EXIT_NO_SUCCESS, EXIT_NOT_LINEARIZABLE
+from confman_tui.core.errors import EXIT_NO_SUCCESS, EXIT_NOT_LINEARIZABLE, Reason
 from confman_tui.history.finding import Evidence, Finding, FindingStatus, worst_of_each
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Statement
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.client_findings import client_findings
+from confman_tui.results.formatting import counted
 from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
@@ -112,6 +114,28 @@ _RESET_IGNORED = "stats reset ignored"
 _RESET_ADVICE = "the results keep the requests before the locustfile reset Locust's statistics; use --warmup"
 
 
+class LocustfileProblem(StrEnum):
+    EXCEPTION = auto()
+    OWN_EXIT_CODE = auto()
+    FAILED_REQUESTS = auto()
+    LOCUST_EXIT_CODE = auto()
+    STATS_RESET = auto()
+
+
+class LocustfileRan(Statement, frozen=True):
+    kind = "locustfile"
+    problem: str
+    """In a few words; empty if there is none."""
+    detail: str
+    is_complete: bool
+    cause: LocustfileProblem | None = None
+    """None without a problem, and in runs that 0.7.0 saved."""
+
+    @property
+    def word(self) -> Reason:
+        return Reason(self.problem)
+
+
 def locustfile_finding(
     outcome: RunOutcome, failures: Sequence[FailedRequests] = (), *, excused: bool = False
 ) -> Finding:
@@ -124,39 +148,38 @@ def locustfile_finding(
         for error in outcome.task_errors
         for line in (f"{error.count:,} × {error.message}", *(f"at {frame}" for frame in error.frames))
     ]
-    problem, detail = _locustfile_problem(outcome, failures, excused=excused)
+    cause, problem, detail = _locustfile_problem(outcome, failures, excused=excused)
     brief = problem
     if outcome.reset_ignored and problem:
         detail = "; ".join(filter(None, (detail, f"{_RESET_IGNORED}: {_RESET_ADVICE}")))
     elif outcome.reset_ignored:
+        cause = LocustfileProblem.STATS_RESET
         brief = _RESET_IGNORED
         detail = _RESET_ADVICE
-    statement = Statement.of(
-        StatementKind.LOCUSTFILE, problem=brief, detail=detail, is_complete=int(not outcome.invalid)
-    )
-    finding = Finding(LOCUSTFILE_CHECK, FindingStatus.PASSED, metrics=metrics, statements=(statement,))
+    statement = LocustfileRan(problem=brief, detail=detail, is_complete=not outcome.invalid, cause=cause)
+    finding = Finding.of_check(LOCUSTFILE_CHECK, FindingStatus.PASSED, statement, metrics=metrics)
     if brief:
         failed = replace(
-            finding,
-            status=FindingStatus.FAILED,
-            exit_code=EXIT_NO_SUCCESS,
-            brief=brief,
-            evidence=Evidence(tuple(notes)),
+            finding, status=FindingStatus.FAILED, exit_code=EXIT_NO_SUCCESS, evidence=Evidence(tuple(notes))
         )
         return failed.as_warning() if outcome.errors_accepted or not problem else failed
     return replace(finding, status=FindingStatus.WARNING, metrics={}) if outcome.invalid else finding
 
 
-def _locustfile_problem(outcome: RunOutcome, failures: Sequence[FailedRequests], *, excused: bool) -> tuple[str, str]:
-    """Return (the problem in a few words, its detail); empty texts without a problem."""
+def _locustfile_problem(
+    outcome: RunOutcome, failures: Sequence[FailedRequests], *, excused: bool
+) -> tuple[LocustfileProblem | None, str, str]:
+    """Return (the problem, a few words on it, its detail); None and empty texts without a problem."""
     if count := sum(error.count for error in outcome.task_errors):
-        return f"{count:,} exception{'' if count == 1 else 's'} in the locustfile", outcome.task_errors[0].message
+        brief = f"{counted(count, 'exception')} in the locustfile"
+        return LocustfileProblem.EXCEPTION, brief, outcome.task_errors[0].message
     if outcome.locustfile_exit_code:
-        return f"the locustfile set exit code {outcome.locustfile_exit_code}", ""
+        return LocustfileProblem.OWN_EXIT_CODE, f"the locustfile set exit code {outcome.locustfile_exit_code}", ""
     if outcome.locust_exit_code and (count := sum(one.count for one in failures)):
         texts = sum((Counter(one.error_texts) for one in failures), Counter[str]())
         brief = f"{count:,} failed request{'' if count == 1 else 's'} in the locustfile"
-        return brief, f"{max(texts, key=texts.__getitem__, default='no reason given')} (outside any fault or election)"
+        error = max(texts, key=texts.__getitem__, default="no reason given")
+        return LocustfileProblem.FAILED_REQUESTS, brief, f"{error} (outside any fault or election)"
     if outcome.locust_exit_code and not excused:
-        return f"Locust ended with exit code {outcome.locust_exit_code}", ""
-    return "", ""
+        return LocustfileProblem.LOCUST_EXIT_CODE, f"Locust ended with exit code {outcome.locust_exit_code}", ""
+    return None, "", ""

@@ -49,3 +49,8 @@ def with_run(result: _Result, run: ScenarioResult) -> _Result:
     else:
         changed = run
     return cast(_Result, changed)
+
+
+def ran_own_cluster(result: ScenarioResult) -> bool:
+    """Return whether the nodes were those of ``--demo`` or ``--launch``."""
+    return result.fsync is not None or bool(result.node_resources)

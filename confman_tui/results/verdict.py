@@ -45,8 +45,8 @@ _DISPLAY_LABELS: dict[str, str] = {
     Reason.RESULTS_INVALID: "results invalid",
     Reason.THRESHOLD_FAILED: "threshold failed",
     Reason.THRESHOLD_UNKNOWN: "threshold without data",
-    "reads unexplained": "not linearizable",
-    "node left down": "ended with a node down",
+    Reason.NOT_LINEARIZABLE: "not linearizable",
+    Reason.NODE_LEFT_DOWN: "ended with a node down",
     Reason.WRITES_NOT_CHECKED: "writes not checked",
     Reason.PROGRAM_KILLED: "aborted",
 }

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from confman_tui.core.clock import Clock
-from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError, Reason
+from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.history.finding import Finding
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.results.statements import KeysLeftBehind
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged, Sink
 from confman_tui.session.shutdown_deadline import ShutdownDeadline
@@ -48,8 +48,8 @@ async def clean_up(
         why = str(error)
     if not why:
         return None
-    statement = Statement.of(StatementKind.KEYS_LEFT_BEHIND, why=why, left=leftover_data_text(cluster))
-    return Finding.of_reason(EXIT_DATA_LEFT_BEHIND, Reason.KEYS_LEFT_BEHIND, statement)
+    statement = KeysLeftBehind(why=why, left=leftover_data_text(cluster))
+    return Finding.of_statement(EXIT_DATA_LEFT_BEHIND, statement)
 
 
 def leftover_data_text(connection: ClusterConnection | None) -> str:

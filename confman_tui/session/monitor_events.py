@@ -8,7 +8,7 @@ from enum import StrEnum
 
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.polling_mode import MonitoringIntervals
-from confman_tui.history.statement import Statement
+from confman_tui.history.statement import SavedStatement
 
 
 class Level(StrEnum):
@@ -30,7 +30,7 @@ class NoticeGiven:
     """If the notice is about a demo node that exited by itself, the node's base URL; else empty."""
     word: str = ""
     """A short reason for the exit of ``node``."""
-    statement: Statement | None = None
+    statement: SavedStatement | None = None
     """What ``text`` says, as data, for a front end that shows nodes by their names."""
 
 

@@ -11,9 +11,9 @@ from confman_tui.checks.durability.read_back import verify_again
 from confman_tui.checks.reads.finding import check_reads
 from confman_tui.checks.registry import run_checks
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.statements import NotCheckedAgain, NothingToCheck
 from confman_tui.settings.tiers import REGISTER_NAMESPACE
 from confman_tui.storage.files.history_file import HISTORY_CHECK, SavedHistory, read_history, truncation_finding
 from confman_tui.storage.files.output_folder import ResultsError
@@ -42,8 +42,8 @@ def _check_run(run: StoredRun) -> list[Finding]:
     checked = {one.check for one in findings}
     for recorded in findings_of(result) if result is not None else ():
         if recorded.exit_code and recorded.check not in checked:
-            statement = Statement(StatementKind.NOT_CHECKED_AGAIN, recorded.nodes, {"text": finding_text(recorded)})
-            findings.append(replace(recorded, statements=(statement,)))
+            statement = NotCheckedAgain(finding_text(recorded), nodes=recorded.nodes)
+            findings.append(replace(recorded, statements=(statement.saved(),)))
     return findings
 
 
@@ -63,5 +63,4 @@ def _check_history(saved: SavedHistory, result: ScenarioResult) -> list[Finding]
     # in part of a history, a missing operation would look like a violation
     findings += [truncation_finding(FindingStatus.INCONCLUSIVE)] if saved.truncated else run_checks(history)
     findings = without_accusations(findings, expired=expired) if is_disturbed else findings
-    nothing = Statement(StatementKind.NOTHING_TO_CHECK)
-    return findings or [Finding(HISTORY_CHECK, FindingStatus.INCONCLUSIVE, statements=(nothing,))]
+    return findings or [Finding.of_check(HISTORY_CHECK, FindingStatus.INCONCLUSIVE, NothingToCheck())]

@@ -1,29 +1,106 @@
-"""What the wordings of statements share."""
+"""`Wording`: the label, the sentence and the advice of one kind of statement."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from dataclasses import fields
-from types import SimpleNamespace
-from typing import Any, TypeVar
+from abc import ABC, abstractmethod
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any, Generic, TypeVar, get_args
 
-from confman_tui.history.statement import Statement
+from confman_tui.history.statement import Note, Statement
 from confman_tui.results.formatting import name_list
+from confman_tui.results.model import ScenarioResult
 from confman_tui.results.shown_names import NodeNames
 
-Wording = Callable[[Statement, NodeNames], str]
-_Model = TypeVar("_Model")
+_Statement = TypeVar("_Statement", bound=Statement)
+_Note = TypeVar("_Note", bound=Note)
+
+REPORT_IT = "keep the run's folder, and report it with the evidence"
+RUN_AGAIN = "run it again to its end"
+REMOVE_THE_CAUSE = "remove the cause that it names, and run it again"
 
 
-def values_of(statement: Statement) -> Any:
-    """Return the statement's values as attributes."""
-    return SimpleNamespace(**statement.values)
+@dataclass(frozen=True, slots=True)
+class Advice:
+    """What to do about one cause of a warning. Each is a row in the manual's troubleshooting page."""
+
+    label: str
+    """The warning's term in the glossary."""
+    text: str
+    when: str = ""
+    """The cause, for the manual; empty if the advice holds for the label in general."""
+    on_own_cluster: str = ""
+    """Replaces ``text`` for a demo or launched cluster."""
+    follows_from_fault: bool = False
+    """Whether an injected fault that was never undone explains the warning."""
+
+    @classmethod
+    def to_look_at_nodes(cls, label: str, *, when: str = "", follows_from_fault: bool = False) -> Advice:
+        # `status` can't reach a cluster that has ended
+        text = "run `confman-tui status`, and read the nodes' logs"
+        return cls(label, text, when, "read the nodes' logs in the run's folder", follows_from_fault)
+
+    def unless(self, when: str, text: str) -> Advice:
+        """Return the advice on a particular cause of the same warning."""
+        return Advice(self.label, text, when)
 
 
-def model_of(statement: Statement, model_class: type[_Model]) -> _Model:
-    """Return the dataclass whose `scalar_fields` are among the statement's values."""
-    known = {item.name for item in fields(model_class)}  # type: ignore[arg-type]
-    return model_class(**{name: value for name, value in statement.values.items() if name in known})
+@dataclass(frozen=True, slots=True)
+class AdviceContext:
+    """What advice is fitted to, so that it names no flag that is given already or does not apply."""
+
+    runs: Sequence[ScenarioResult] = ()
+    """The runs that have the finding."""
+    report_command: str = ""
+    """Empty unless one saved run has the finding."""
+
+    @property
+    def more_warmup(self) -> str:
+        return "a longer --warmup" if any(run.warmup_s for run in self.runs) else "--warmup"
+
+
+class Wording(ABC, Generic[_Statement]):
+    """A subclass of ``Wording[TwoLeaders]`` words that kind, and adds itself to `WORDINGS`. If the kind has several
+    causes, each has an `Advice` as a class attribute, and `advice_on` chooses among them."""
+
+    statement_class: type[_Statement]
+
+    def __init_subclass__(cls) -> None:
+        super().__init_subclass__()
+        (worded,) = get_args(vars(cls)["__orig_bases__"][0])
+        if not isinstance(worded, TypeVar):
+            cls.statement_class = worded
+            WORDINGS[worded.kind] = cls
+
+    @property
+    @abstractmethod
+    def advice(self) -> Advice:
+        """The label, and what to do if no more is known of the cause."""
+
+    @abstractmethod
+    def sentence(self, found: _Statement, names: NodeNames) -> str: ...
+
+    def advice_on(self, found: _Statement, context: AdviceContext) -> Advice:
+        return self.advice
+
+    @classmethod
+    def all_advice(cls) -> list[Advice]:
+        return [value for value in vars(cls).values() if isinstance(value, Advice)]
+
+
+class NoteWording(Wording[_Note]):
+    @property
+    @abstractmethod
+    def label(self) -> str:
+        """The note's term in the glossary."""
+
+    @property
+    def advice(self) -> Advice:
+        return Advice(self.label, "")
+
+
+WORDINGS: dict[str, type[Wording[Any]]] = {}
+"""By `Statement.kind`. It is complete once `finding_text` is imported."""
 
 
 def nodes_text(statement: Statement, names: NodeNames) -> str:
@@ -31,11 +108,6 @@ def nodes_text(statement: Statement, names: NodeNames) -> str:
     return (
         name_list(names.by_url.get(node) or statement.subject or node for node in statement.nodes) or statement.subject
     )
-
-
-def template(text: str) -> Wording:
-    """Return the wording that fills this text with the statement's values, and ``{nodes}`` with its nodes."""
-    return lambda statement, names: text.format_map({**statement.values, "nodes": nodes_text(statement, names)})
 
 
 def in_brackets(text: object) -> str:

@@ -4,34 +4,56 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
+from enum import StrEnum
 
 from confman_tui.history.finding import Finding
-from confman_tui.history.statement import Statement
+from confman_tui.history.statement import SavedStatement, Statement
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
-from confman_tui.wording import of_checks, of_cluster, of_node_data, of_runs
-from confman_tui.wording.base import Wording
+from confman_tui.wording import (  # noqa: F401 (they fill WORDINGS)
+    of_checks,
+    of_cluster,
+    of_drills,
+    of_faults,
+    of_messages,
+    of_node_data,
+    of_requests,
+    of_runs,
+    of_writes,
+)
+from confman_tui.wording.base import WORDINGS, Wording
 
-WORDINGS: dict[str, Wording] = {
-    **of_checks.WORDINGS,
-    **of_cluster.WORDINGS,
-    **of_node_data.WORDINGS,
-    **of_runs.WORDINGS,
-}
-_MALFORMED = (KeyError, IndexError, TypeError, ValueError, AttributeError)
-"""What a saved statement raises that is damaged, or of a kind that only a later version knows."""
+StatementKind = StrEnum("StatementKind", {kind.upper(): kind for kind in WORDINGS})  # type: ignore[misc]
+"""The saved names of all kinds, for code that was written against 0.7.0."""
+
+
+def read_statement(saved: SavedStatement) -> Statement | None:
+    """Return the typed statement; None if it is damaged, or of a kind that only a later version knows."""
+    if saved.kind not in WORDINGS:
+        return None
+    statement_class: type[Statement] = WORDINGS[saved.kind]().statement_class
+    return statement_class.read(saved)
+
+
+def wording_of(statement: Statement) -> Wording[Statement]:
+    return WORDINGS[statement.kind]()
 
 
 def statement_text(statement: Statement, names: NodeNames = NO_NAMES) -> str:
     """Return the statement as a sentence. Without ``names``, it has the nodes' addresses, as in JSON."""
-    return WORDINGS[statement.kind](statement, names)
+    return wording_of(statement).sentence(statement, names)
 
 
-def statements_text(statements: Iterable[Statement], names: NodeNames = NO_NAMES) -> str:
-    """Return the statements in one line; empty if one of them was saved and can't be worded."""
-    try:
-        return "; ".join(dict.fromkeys(statement_text(statement, names) for statement in statements))
-    except _MALFORMED:
-        return ""
+def statements_text(statements: Iterable[SavedStatement], names: NodeNames = NO_NAMES) -> str:
+    """Return the statements in one line; empty if one of them can't be worded."""
+    sentences = []
+    for statement in map(read_statement, statements):
+        if statement is None:
+            return ""
+        try:
+            sentences.append(statement_text(statement, names))
+        except (IndexError, ValueError):  # a damaged file lacks a node, or has a wrong address
+            return ""
+    return "; ".join(dict.fromkeys(sentences))
 
 
 def finding_text(finding: Finding, names: NodeNames = NO_NAMES) -> str:

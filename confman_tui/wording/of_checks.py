@@ -1,86 +1,70 @@
-"""The wordings of what the checks of a history, and of the load's requests, have found."""
+"""The wordings of what the checks of reads, leaders, watches and leases have found in a history."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from functools import partial
+from dataclasses import replace
 
-from confman_tui.checks.client_stall import ClientStall
-from confman_tui.checks.durability.finding import violations_text
-from confman_tui.checks.leases import LeaseLoss
+from confman_tui.checks.leaders import TwoLeaders
+from confman_tui.checks.leases import LeasesHeld
+from confman_tui.checks.linearizability import HistorySearched
 from confman_tui.checks.reads.analysis import ReadsVerdict
-from confman_tui.checks.reads.evidence import Anomaly, anomaly_text
-from confman_tui.checks.reads.finding import format_age
+from confman_tui.checks.reads.evidence import anomaly_text
+from confman_tui.checks.reads.finding import MAX_CHECKED_READS, RegisterReadsChecked, format_age
+from confman_tui.checks.values import UnwrittenValues
+from confman_tui.checks.watches import EventsDelivered
 from confman_tui.clients.node_names import short_names
-from confman_tui.history.statement import Statement, StatementKind
-from confman_tui.history.write_verdict import Verification
-from confman_tui.load.run_model import CAUSE_TEXT, Cause
 from confman_tui.results.formatting import counted
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.wording.base import Wording, in_brackets, model_of, nodes_text, template, values_of
+from confman_tui.results.statements import HistoryTruncated, NothingToCheck
+from confman_tui.wording.base import REPORT_IT, Advice, AdviceContext, Wording, in_brackets, nodes_text
 
-_KEYS_REMOVED = "somebody removed the run's keys"
-_KEYS_EXPIRED = "the store deleted the run's keys"
-_WATCH_VIOLATIONS = {
-    "missing": "missing",
-    "duplicated": "duplicated",
-    "out_of_order": "out of order",
-    "wrong": "with a wrong value",
-}
-_LEASE_LOSSES = {
-    LeaseLoss.REVOKED: "revoked despite an acknowledged renewal",
-    LeaseLoss.UNEXPLAINED: "ended early, perhaps with their node (the token needs node:read to tell)",
-    LeaseLoss.EXPIRED: "expired because renewals couldn't get through",
-    LeaseLoss.NODE_REMOVED: "ended because Consul removed their node",
-}
+_STRICTER_READS = "where clients need the newest value, use reads that the system promises to be linearizable"
 
 
-def _durability(statement: Statement, names: NodeNames) -> str:
-    v = model_of(statement, Verification)
-    note = names.resolve(v.note)
-    counts = _read_back_counts(v)
-    if v.inconclusive and not v.failed:
-        return f"acknowledged writes could not be checked: {note or 'nothing was read back'} ({counts})"
-    if v.failed or v.conclusive:
-        return "; ".join(filter(None, (f"{violations_text(v) or '0 lost'} ({counts})", note)))
-    return note or ("no acknowledged write to check" if v.asked else "not verified")
+class RegisterReadsCheckedWording(Wording[RegisterReadsChecked]):
+    advice = Advice("reads", "run for longer, so that there are enough reads to check")
+    too_many = advice.unless("there were too many", "run for less time, so that all reads can be checked")
+    stale = Advice("stale reads", _STRICTER_READS)
+    not_linearizable = Advice("not linearizable", _STRICTER_READS)
+    promised = not_linearizable.unless("the system promises that they are", REPORT_IT)
+    promise_unknown = not_linearizable.unless(
+        "only a plug-in knows the promise", "if the store promises linearizable reads, report it with the evidence"
+    )
+
+    def sentence(self, found: RegisterReadsChecked, names: NodeNames) -> str:
+        verdict = found.verdict
+        is_violated = verdict.unexplained
+        parts = list(_read_violations(verdict, names))
+        if is_violated and not parts:
+            # A register has one writer. If each read by itself is possible, two of them contradict each other.
+            reads = counted(verdict.reads, "read")
+            parts = [f"a read returned an older value after a newer one had been seen ({reads})"]
+        if not parts:
+            parts = [f"0 of {verdict.reads:,} reads stale"]
+        if verdict.refused:
+            parts.append(f"{counted(verdict.refused, 'read')} failed")
+        order = "not linearizable:" if is_violated else "linearizable," if verdict.conclusive else "undecided,"
+        promise = verdict.promise if is_violated or verdict.stale else ""
+        return "; ".join(filter(None, (f"{order} {', '.join(parts)}", verdict.note, promise)))
+
+    def advice_on(self, found: RegisterReadsChecked, context: AdviceContext) -> Advice:
+        verdict = found.verdict
+        if not (verdict.stale or verdict.unexplained):
+            has_too_many = verdict.enough or verdict.reads + verdict.refused >= MAX_CHECKED_READS
+            return self.too_many if has_too_many else self.advice
+        advice = self.stale if verdict.stale else self.not_linearizable
+        # No kind of read may return a value that nobody wrote.
+        if verdict.promised or verdict.wrong:
+            return replace(self.promised, label=advice.label)
+        if verdict.promised is None:
+            return replace(self.promise_unknown, label=advice.label)
+        return advice
 
 
-def _read_back_counts(v: Verification) -> str:
-    nodes = f" from {v.nodes_read} of {counted(v.nodes, 'node')}" if v.nodes else ""
-    rejected = f", {v.refused:,} rejected" if v.refused > 0 and v.checked > v.acknowledged else ""
-    keys = " keys" if v.conclusive and 1 < v.checked < v.acknowledged else ""  # overwrites share a key
-    counts = f"{v.acknowledged:,} acknowledged{rejected}, {v.checked:,}{keys} read back{nodes}"
-    more = {
-        "seeded": v.seeded,
-        "stale": v.stale,
-        "on too few nodes": v.unproven,
-        "not caught up": v.not_caught_up,
-        "late": v.late,
-    }
-    counts += "".join(f", {count:,} {what}" for what, count in more.items() if count)
-    return f"{counts}; {v.unknown:,} indeterminate, {v.recovered:,} applied" if v.unknown else counts
-
-
-def _reads(statement: Statement, names: NodeNames) -> str:
-    verdict = model_of(statement, ReadsVerdict)
-    is_violated = statement.values["linearizable"] == 0 or verdict.wrong > 0
-    parts = list(_read_violations(statement, verdict, names))
-    if is_violated and not parts:
-        # A register has one writer. If each read by itself is possible, two of them contradict each other.
-        parts = [f"a read returned an older value after a newer one had been seen ({counted(verdict.reads, 'read')})"]
-    if not parts:
-        parts = [f"0 of {verdict.reads:,} reads stale"]
-    if verdict.refused:
-        parts.append(f"{counted(verdict.refused, 'read')} failed")
-    order = "not linearizable:" if is_violated else "linearizable," if verdict.conclusive else "undecided,"
-    promise = verdict.promise if is_violated or verdict.stale else ""
-    return "; ".join(filter(None, (f"{order} {', '.join(parts)}", verdict.note, promise)))
-
-
-def _read_violations(statement: Statement, verdict: ReadsVerdict, names: NodeNames) -> Iterator[str]:
+def _read_violations(verdict: ReadsVerdict, names: NodeNames) -> Iterator[str]:
     """Yield what the reads that broke a guarantee have returned. The first clause has the number of all reads."""
-    details = in_brackets(", ".join(_stale_read_details(statement, verdict, names)))
+    details = in_brackets(", ".join(_stale_read_details(verdict, names)))
     violations = (
         (verdict.wrong, "returned a value that had not been written"),
         (verdict.stale, f"returned an overwritten value{details}"),
@@ -94,144 +78,137 @@ def _read_violations(statement: Statement, verdict: ReadsVerdict, names: NodeNam
             of_all = ""
 
 
-def _stale_read_details(statement: Statement, verdict: ReadsVerdict, names: NodeNames) -> Iterator[str]:
+def _stale_read_details(verdict: ReadsVerdict, names: NodeNames) -> Iterator[str]:
     if verdict.oldest_s:
         yield f"max age {format_age(verdict.oldest_s, verdict.oldest_uncertainty_s)}"
-    for node, short_name in short_names(statement.nodes).items():
-        yield f"{statement.values[f'stale@{node}']:,} from {names.by_url.get(node, short_name)}"
+    for node, short_name in short_names(verdict.stale_by_node).items():
+        yield f"{verdict.stale_by_node[node]:,} from {names.by_url.get(node, short_name)}"
     if verdict.stale_unready:
         yield f"{verdict.stale_unready:,} before the node was ready"
 
 
-def _unwritten_values(statement: Statement, names: NodeNames) -> str:
-    v = values_of(statement)
-    return f"{nodes_text(statement, names)} returned {counted(v.unwritten, 'value')} that nobody wrote to that key"
+class TwoLeadersWording(Wording[TwoLeaders]):
+    advice = Advice("two leaders", REPORT_IT)
+
+    def sentence(self, found: TwoLeaders, names: NodeNames) -> str:
+        return f"two leaders in term {found.term}: {nodes_text(found, names)} each claimed it, and acknowledged writes"
 
 
-def _counters(statement: Statement, names: NodeNames) -> str:
-    v = values_of(statement)
-    counts = f"({v.swapped:,} swapped, {v.conflicts:,} conflicts, {v.indeterminate:,} indeterminate)"
-    if v.lost or v.doubled or (v.is_complete and v.swapped):
-        return f"{v.lost:,} lost and {v.doubled:,} doubled updates {counts}"
-    return f"{'no swap succeeded' if v.is_complete else 'the final values were not read'} {counts}"
+class UnwrittenValuesWording(Wording[UnwrittenValues]):
+    advice = Advice("unwritten value", REPORT_IT)
+
+    def sentence(self, found: UnwrittenValues, names: NodeNames) -> str:
+        return f"{nodes_text(found, names)} returned {counted(found.unwritten, 'value')} that nobody wrote to that key"
 
 
-def _watches(statement: Statement, names: NodeNames) -> str:
-    v = values_of(statement)
-    events = f"{v.events:,} events"
-    if found := [f"{count:,} {text}" for name, text in _WATCH_VIOLATIONS.items() if (count := statement.values[name])]:
-        text = f"{events}: {', '.join(found)}"
-    elif v.unchecked:
-        text = f"{v.unchecked:,} of {v.watchers:,} watchers did not catch up after the run"
-    elif v.compacted:
-        text = f"{events}; {v.compacted:,} more were compacted before delivery"
-    elif v.moved_at_end:
-        text = f"{events}; the last ones came only after leaving a silent member"
-    elif v.every_event:
-        text = f"{events}, none missing, duplicated or out of order"
-    else:
-        text = f"{events}, all as written, newest delivered"
-    if v.p99_ms is None:
-        return text
-    return f"{text}; write-to-event p99 {v.p99_ms:,.1f} ms; longest silence {v.longest_silence_s:.2f} s"
+class EventsDeliveredWording(Wording[EventsDelivered]):
+    advice = Advice("watches", REPORT_IT)
+    unchecked = Advice(
+        "watches", "let the check finish, with every node up", "watchers did not catch up", follows_from_fault=True
+    )
+    compacted = Advice("events compacted", "compact less often, so that a watcher can resume after an outage")
+    silent = Advice("silent watch", "make your clients leave a member that sends no events")
+
+    def sentence(self, found: EventsDelivered, names: NodeNames) -> str:
+        violations = {
+            "missing": found.missing,
+            "duplicated": found.duplicated,
+            "out of order": found.out_of_order,
+            "with a wrong value": found.wrong,
+        }
+        events = f"{found.events:,} events"
+        if found.is_violated:
+            text = f"{events}: {', '.join(_counts_above_zero(violations))}"
+        elif found.unchecked:
+            text = f"{found.unchecked:,} of {found.watchers:,} watchers did not catch up after the run"
+        elif found.compacted:
+            text = f"{events}; {found.compacted:,} more were compacted before delivery"
+        elif found.moved_at_end:
+            text = f"{events}; the last ones came only after leaving a silent member"
+        elif found.every_event:
+            text = f"{events}, none missing, duplicated or out of order"
+        else:
+            text = f"{events}, all as written, newest delivered"
+        if found.p99_ms is None:
+            return text
+        return f"{text}; write-to-event p99 {found.p99_ms:,.1f} ms; longest silence {found.longest_silence_s:.2f} s"
+
+    def advice_on(self, found: EventsDelivered, context: AdviceContext) -> Advice:
+        if found.is_violated:
+            return self.advice
+        if found.unchecked:
+            return self.unchecked
+        if found.compacted:
+            return self.compacted
+        return self.silent if found.moved_at_end else self.advice
 
 
-def _leases(statement: Statement, names: NodeNames) -> str:
-    v = values_of(statement)
-    parts = [f"{count:,} {text}" for loss, text in _LEASE_LOSSES.items() if (count := statement.values.get(loss))]
-    if v.unchecked:
-        parts.append(f"{v.unchecked:,} could not be checked after the run")
-    if v.not_renewed_in_time:
-        parts.append(f"for {v.not_renewed_in_time:,} of them this program sent no renewal in time")
-    parts = parts or ["all kept alive", f"longest renewal gap {v.longest_renewal_gap_s:.2f} s"]
-    return f"{'; '.join(parts)} ({statement.subject} held: {v.leases:,}, TTL {v.ttl_s} s)"
+class LeasesHeldWording(Wording[LeasesHeld]):
+    advice = Advice("leases", REPORT_IT)
+    unchecked = Advice(
+        "leases", "let the check finish, with a leader", "they could not be checked", follows_from_fault=True
+    )
+    unexplained = advice.unless("they ended early, perhaps with their node", "give the token node:read")
+    not_renewed = advice.unless("this program renewed them too late", "hold fewer leases, or use an idle machine")
+    expired = advice.unless("renewals couldn't get through", "choose a TTL that outlasts the outage")
+    node_removed = advice.unless("Consul removed their node", "expect sessions to end with their node")
+
+    def sentence(self, found: LeasesHeld, names: NodeNames) -> str:
+        losses = {
+            "revoked despite an acknowledged renewal": found.revoked_early,
+            "ended early, perhaps with their node (the token needs node:read to tell)": found.unexplained,
+            "expired because renewals couldn't get through": found.expired,
+            "ended because Consul removed their node": found.node_removed,
+            "could not be checked after the run": found.unchecked,
+        }
+        parts = _counts_above_zero(losses)
+        if found.not_renewed_in_time:
+            parts.append(f"for {found.not_renewed_in_time:,} of them this program sent no renewal in time")
+        parts = parts or ["all kept alive", f"longest renewal gap {found.longest_renewal_gap_s:.2f} s"]
+        return f"{'; '.join(parts)} ({found.subject} held: {found.leases:,}, TTL {found.ttl_s} s)"
+
+    def advice_on(self, found: LeasesHeld, context: AdviceContext) -> Advice:
+        if found.revoked_early:
+            return self.advice
+        if found.unchecked:
+            return self.unchecked
+        if found.unexplained:
+            return self.unexplained
+        if found.not_renewed_in_time:
+            return self.not_renewed
+        return self.expired if found.expired else self.node_removed
 
 
-def _linearizability(statement: Statement, names: NodeNames) -> str:
-    v = values_of(statement)
-    size = f"{counted(v.operations, 'operation')} on {counted(v.registers, 'register')}"
-    if "line" in statement.values:
-        what = f": {anomaly_text(Anomaly(v.anomaly), is_cas=bool(v.is_cas))}" if "anomaly" in statement.values else ""
-        return f"not linearizable at line {v.line}{what} ({size})"
-    if "undecided" in statement.values:
-        return f"undecided: the search gave up on {v.undecided:,} after {v.steps:,} steps ({size})"
-    return f"linearizable ({size})"
+def _counts_above_zero(counts: dict[str, int]) -> list[str]:
+    return [f"{count:,} {what}" for what, count in counts.items() if count]
 
 
-def _downtime(statement: Statement, names: NodeNames) -> str:
-    v = values_of(statement)
-    if not v.gaps:
-        return "none"
-    text = f"{v.max_s:.2f} s"
-    if v.gaps > 1:
-        where = "one run of slow acknowledgements" if v.outages == 1 else f"{v.outages:,} outages"
-        text += f" max, {v.total_s:.2f} s total in {where}"
-    return f"{text}: {v.why}" if v.why else text
+class HistorySearchedWording(Wording[HistorySearched]):
+    advice = Advice("linearizability", "keep the history file, and report it with the evidence")
+    undecided = advice.unless("the search gave up", "check a shorter history")
+
+    def sentence(self, found: HistorySearched, names: NodeNames) -> str:
+        size = f"{counted(found.operations, 'operation')} on {counted(found.registers, 'register')}"
+        if found.line is not None:
+            what = f": {anomaly_text(found.anomaly, is_cas=bool(found.is_cas))}" if found.anomaly else ""
+            return f"not linearizable at line {found.line}{what} ({size})"
+        if found.undecided:
+            return f"undecided: the search gave up on {found.undecided:,} after {found.steps:,} steps ({size})"
+        return f"linearizable ({size})"
+
+    def advice_on(self, found: HistorySearched, context: AdviceContext) -> Advice:
+        return self.undecided if found.undecided else self.advice
 
 
-def _client_stall(statement: Statement, names: NodeNames) -> str:
-    v = values_of(statement)
-    return ClientStall(v.max_s, v.users).value_text
+class HistoryTruncatedWording(Wording[HistoryTruncated]):
+    advice = Advice("history", "run for less time to keep the whole history", "it is truncated")
+
+    def sentence(self, found: HistoryTruncated, names: NodeNames) -> str:
+        return f"truncated at {found.operations:,} operations, so the run can't be checked again in full"
 
 
-def _failed_requests(statement: Statement, names: NodeNames) -> str:
-    v = values_of(statement)
-    error = names.resolve(v.error or "")
-    example = f"most often {error}" if v.errors > 1 else error
-    return f"{v.count:,} of {v.requests:,} requests failed outside any fault or election{in_brackets(example)}"
+class NothingToCheckWording(Wording[NothingToCheck]):
+    advice = Advice("history", "run a scenario that writes, or add --check-reads", "there is nothing to check")
 
-
-def _refused_requests(cause: Cause, what_happened: str, statement: Statement, names: NodeNames) -> str:
-    v = values_of(statement)
-    example = names.resolve(v.error or "").removeprefix(f"{CAUSE_TEXT[cause]}: ")
-    return f"{v.count:,} of {v.requests:,} requests {what_happened}{in_brackets(example)}"
-
-
-def _locustfile(statement: Statement, names: NodeNames) -> str:
-    v = values_of(statement)
-    if v.problem:
-        return f"{v.problem}: {v.detail}" if v.detail else str(v.problem)
-    if v.is_complete:
-        return "no exceptions; the file's own writes are not verified"
-    return "a worker did not report to the end; the file's writes are not verified"
-
-
-WORDINGS: dict[str, Wording] = {
-    StatementKind.QUOTE: lambda statement, names: names.resolve(values_of(statement).text),
-    StatementKind.NOT_CHECKED_AGAIN: template("as recorded, not checked again: {text}"),
-    StatementKind.DURABILITY: _durability,
-    StatementKind.READS: _reads,
-    StatementKind.TWO_LEADERS: template("two leaders in term {term}: {nodes} each claimed it, and acknowledged writes"),
-    StatementKind.UNWRITTEN_VALUES: _unwritten_values,
-    StatementKind.COUNTERS: _counters,
-    StatementKind.WATCHES: _watches,
-    StatementKind.LEASES: _leases,
-    StatementKind.LINEARIZABILITY: _linearizability,
-    StatementKind.HISTORY_TRUNCATED: template(
-        "truncated at {saved:,} operations, so the run can't be checked again in full"
-    ),
-    StatementKind.NOTHING_TO_CHECK: template("nothing to check: the run wrote nothing, and --check-reads was off"),
-    StatementKind.CLAIM_LOST: template(
-        "the run's claim on its tier is gone: either the cluster lost acknowledged writes, as in a restore from a "
-        "snapshot, or somebody removed the run's keys without this version's `clean --force`"
-    ),
-    StatementKind.CLAIM_EXPIRED: template(
-        f"{_KEYS_EXPIRED}: it reports the run's claim as deleted, as it does after Vault's delete_version_after"
-    ),
-    StatementKind.CLAIM_GONE: template(f"{_KEYS_REMOVED} with `clean --force`"),
-    StatementKind.KEYS_EXPIRED: template(f"not checked: {_KEYS_EXPIRED}"),
-    StatementKind.TIER_TAKEN: template(f"{_KEYS_REMOVED}: {{by}} took over its tier"),
-    StatementKind.KEYS_REMOVED: template(f"not checked: {_KEYS_REMOVED}"),
-    StatementKind.REJECTED_WRITES_UNREAD: template("{unread:,} of {of:,} rejected writes could not be checked again"),
-    StatementKind.DOWNTIME: _downtime,
-    StatementKind.CLIENT_STALL: _client_stall,
-    StatementKind.FAILED_REQUESTS: _failed_requests,
-    StatementKind.THROTTLED: partial(
-        _refused_requests, Cause.THROTTLED, "were throttled, so the run measured the rate limit, not the cluster"
-    ),
-    StatementKind.DENIED: partial(
-        _refused_requests, Cause.DENIED, "were denied: check the credentials, their expiry and permissions"
-    ),
-    StatementKind.PLUGIN_ERROR: partial(_refused_requests, Cause.PLUGIN_ERROR, "failed in the plug-in"),
-    StatementKind.LOCUSTFILE: _locustfile,
-}
+    def sentence(self, found: NothingToCheck, names: NodeNames) -> str:
+        return "nothing to check: the run wrote nothing, and --check-reads was off"

@@ -2,60 +2,119 @@
 
 from __future__ import annotations
 
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.checks.data_location import DataInMemory
+from confman_tui.faults.unsynced_report import (
+    DemoWithoutFsync,
+    FileLostData,
+    MoreFilesLostData,
+    NodeLostData,
+    NothingWritten,
+    UnsyncedDataKept,
+    UnsyncedDataLost,
+    UnsyncedDataNotDropped,
+)
 from confman_tui.results.formatting import counted
 from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.statements import NodeDataChanging, NodeDataKept, NodeDataNotKept, NodeDataTooLarge
 from confman_tui.settings.values import format_size
-from confman_tui.wording.base import Wording, nodes_text, template, values_of
+from confman_tui.wording.base import Advice, NoteWording, Wording, nodes_text
 
 
-def _unsynced_data_lost(statement: Statement, names: NodeNames) -> str:
-    values = values_of(statement)
-    if not values.kills:
-        return "no node was killed, so fsync was not tested"
-    return f"{format_size(values.bytes) if values.bytes else 'none'} lost in {counted(values.kills, 'kill')} of a node"
+class DataInMemoryWording(Wording[DataInMemory]):
+    advice = Advice("data in memory", "set TMPDIR to a folder on a disk")
+
+    def sentence(self, found: DataInMemory, names: NodeNames) -> str:
+        return f"fsync costs nothing in RAM ({found.file_system}); put TMPDIR, or --demo-data, on a disk"
 
 
-def _node_lost_data(statement: Statement, names: NodeNames) -> str:
-    values = values_of(statement)
-    node = nodes_text(statement, names)
-    if not values.files:
-        return f"{node} had no unsynced data"
-    others = f" and {counted(values.files - 1, 'more file')}" if values.files > 1 else ""
-    return f"{node} lost {format_size(values.bytes)} of unsynced data, in {values.file}{others}"
+class NothingWrittenWording(Wording[NothingWritten]):
+    advice = Advice("fsync not tested", "keep the node's data in {dir}, in files that you may change")
+
+    def sentence(self, found: NothingWritten, names: NodeNames) -> str:
+        return f"fsync was not tested: nothing was written in the folder of {nodes_text(found, names)}"
 
 
-def _file_lost_data(statement: Statement, names: NodeNames) -> str:
-    values = values_of(statement)
-    return f"{nodes_text(statement, names)} lost {counted(values.bytes, 'byte')} of {values.file}"
+class UnsyncedDataNotDroppedWording(Wording[UnsyncedDataNotDropped]):
+    advice = NothingWrittenWording.advice
+
+    def sentence(self, found: UnsyncedDataNotDropped, names: NodeNames) -> str:
+        return f"fsync was not tested on a file of {nodes_text(found, names)} ({found.why})"
 
 
-def _node_data_kept(statement: Statement, names: NodeNames) -> str:
-    values = values_of(statement)
-    return f"{format_size(values.bytes)} kept in {values.path} (limit: {format_size(values.limit_bytes)})"
+class UnsyncedDataKeptWording(NoteWording[UnsyncedDataKept]):
+    label = "unsynced data"
+
+    def sentence(self, found: UnsyncedDataKept, names: NodeNames) -> str:
+        return "it survived the power cut, so fsync was not tested; --lose-unsynced drops it"
 
 
-def _node_data_too_large(statement: Statement, names: NodeNames) -> str:
-    values = values_of(statement)
-    earlier = f", of which earlier runs took {format_size(values.used_bytes)}" if values.used_bytes else ""
-    return f"not kept: it has {format_size(values.bytes)}, and the limit is {format_size(values.limit_bytes)}{earlier}"
+class UnsyncedDataLostWording(NoteWording[UnsyncedDataLost]):
+    label = "unsynced data"
+
+    def sentence(self, found: UnsyncedDataLost, names: NodeNames) -> str:
+        if not found.kills:
+            return "no node was killed, so fsync was not tested"
+        size = format_size(found.bytes) if found.bytes else "none"
+        return f"{size} lost in {counted(found.kills, 'kill')} of a node"
 
 
-WORDINGS: dict[str, Wording] = {
-    StatementKind.UNSYNCED_DATA_KEPT: template(
-        "it survived the power cut, so fsync was not tested; --lose-unsynced drops it"
-    ),
-    StatementKind.UNSYNCED_DATA_LOST: _unsynced_data_lost,
-    StatementKind.NODE_LOST_DATA: _node_lost_data,
-    StatementKind.FILE_LOST_DATA: _file_lost_data,
-    StatementKind.MORE_FILES_LOST_DATA: lambda statement, names: (
-        f"{counted(values_of(statement).count, 'more file')} lost data"
-    ),
-    StatementKind.NOTHING_WRITTEN: template("fsync was not tested: nothing was written in the folder of {nodes}"),
-    StatementKind.UNSYNCED_DATA_NOT_DROPPED: template("fsync was not tested on a file of {nodes} ({why})"),
-    StatementKind.DEMO_WITHOUT_FSYNC: template("the demo cluster does not fsync without --demo-fsync, so it failed"),
-    StatementKind.NODE_DATA_KEPT: _node_data_kept,
-    StatementKind.NODE_DATA_CHANGING: template("the files of {nodes} changed while they were copied"),
-    StatementKind.NODE_DATA_TOO_LARGE: _node_data_too_large,
-    StatementKind.NODE_DATA_NOT_KEPT: template("not kept: {why}"),
-}
+class NodeLostDataWording(NoteWording[NodeLostData]):
+    label = "unsynced data"
+
+    def sentence(self, found: NodeLostData, names: NodeNames) -> str:
+        node = nodes_text(found, names)
+        if not found.files:
+            return f"{node} had no unsynced data"
+        others = f" and {counted(found.files - 1, 'more file')}" if found.files > 1 else ""
+        return f"{node} lost {format_size(found.bytes)} of unsynced data, in {found.file}{others}"
+
+
+class FileLostDataWording(NoteWording[FileLostData]):
+    label = "unsynced data"
+
+    def sentence(self, found: FileLostData, names: NodeNames) -> str:
+        return f"{nodes_text(found, names)} lost {counted(found.bytes, 'byte')} of {found.file}"
+
+
+class MoreFilesLostDataWording(NoteWording[MoreFilesLostData]):
+    label = "unsynced data"
+
+    def sentence(self, found: MoreFilesLostData, names: NodeNames) -> str:
+        return f"{counted(found.count, 'more file')} lost data"
+
+
+class DemoWithoutFsyncWording(NoteWording[DemoWithoutFsync]):
+    label = "unsynced data"
+
+    def sentence(self, found: DemoWithoutFsync, names: NodeNames) -> str:
+        return "the demo cluster does not fsync without --demo-fsync, so it failed"
+
+
+class NodeDataKeptWording(NoteWording[NodeDataKept]):
+    label = "node data"
+
+    def sentence(self, found: NodeDataKept, names: NodeNames) -> str:
+        return f"{format_size(found.bytes)} kept in {found.path} (limit: {format_size(found.limit_bytes)})"
+
+
+class NodeDataChangingWording(NoteWording[NodeDataChanging]):
+    label = "node data"
+
+    def sentence(self, found: NodeDataChanging, names: NodeNames) -> str:
+        return f"the files of {nodes_text(found, names)} changed while they were copied"
+
+
+class NodeDataTooLargeWording(NoteWording[NodeDataTooLarge]):
+    label = "node data"
+
+    def sentence(self, found: NodeDataTooLarge, names: NodeNames) -> str:
+        earlier = f", of which earlier runs took {format_size(found.used_bytes)}" if found.used_bytes else ""
+        limit = format_size(found.limit_bytes)
+        return f"not kept: it has {format_size(found.bytes)}, and the limit is {limit}{earlier}"
+
+
+class NodeDataNotKeptWording(NoteWording[NodeDataNotKept]):
+    label = "node data"
+
+    def sentence(self, found: NodeDataNotKept, names: NodeNames) -> str:
+        return f"not kept: {found.why}"

@@ -1,63 +1,144 @@
-"""The wordings of what a run, a drill or a series has by itself, such as a failed threshold or an early stop."""
+"""The wordings of what a run, a series or a hunt has by itself, such as a failed threshold or an early stop."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
 from confman_tui.core.errors import Reason
-from confman_tui.history.statement import Statement, StatementKind
-from confman_tui.results.model import ThresholdOutcome, ThresholdState, Trend, Unit
+from confman_tui.results.model import ThresholdState
 from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.statements import (
+    GeneratorWasLimit,
+    NoRateSustained,
+    NothingMeasured,
+    NoTrialCounted,
+    NotSteady,
+    PatternsNotTried,
+    ResultsInvalid,
+    RunInterrupted,
+    SeriesStoppedEarly,
+    StoppedEarly,
+    ThresholdNotMet,
+)
 from confman_tui.results.statistics.trend import not_steady_text
 from confman_tui.results.thresholds.text import threshold_failure_text
-from confman_tui.wording.base import Wording, model_of, template, values_of
+from confman_tui.wording.base import RUN_AGAIN, Advice, AdviceContext, Wording
+
+SEARCH_AGAIN = "remove what ended the search, and search again"
+_STOPPED_EARLY = Advice("stopped early", RUN_AGAIN)
 
 
-def _threshold(statement: Statement, names: NodeNames) -> str:
-    threshold = model_of(statement, ThresholdOutcome)
-    return threshold_failure_text(replace(threshold, state=ThresholdState(threshold.state), unit=Unit(threshold.unit)))
+class ThresholdNotMetWording(Wording[ThresholdNotMet]):
+    advice = Advice("threshold failed", "look at the graphs of the run's report")
+    without_data = Advice("threshold without data", "choose a scenario that has such requests or elections")
+
+    def sentence(self, found: ThresholdNotMet, names: NodeNames) -> str:
+        return threshold_failure_text(found.threshold)
+
+    def advice_on(self, found: ThresholdNotMet, context: AdviceContext) -> Advice:
+        if found.threshold.state is ThresholdState.UNKNOWN:
+            return self.without_data
+        if context.report_command:
+            return replace(self.advice, text=f"look at the graphs of `{context.report_command}`")
+        return self.advice
 
 
-def _no_success(statement: Statement, names: NodeNames) -> str:
-    v = values_of(statement)
-    return Reason.NO_SUCCESS + (f" in {v.runs} of {v.of} runs" if v.runs < v.of else "")
+class GeneratorWasLimitWording(Wording[GeneratorWasLimit]):
+    advice = Advice("generator-bound", "add --workers, or use an idle machine")
+    with_workers = advice.unless("with --workers", "use more workers, or an idle machine")
+
+    def sentence(self, found: GeneratorWasLimit, names: NodeNames) -> str:
+        return f"the generator was the limit: {found.why}"
+
+    def advice_on(self, found: GeneratorWasLimit, context: AdviceContext) -> Advice:
+        if found.advice:
+            return replace(self.advice, text=f"try {found.advice}")
+        has_workers = any(run.generator is not None and run.generator.worker_cpu for run in context.runs)
+        return self.with_workers if has_workers else self.advice
 
 
-def _rounds_not_checked(statement: Statement, names: NodeNames) -> str:
-    v = values_of(statement)
-    return "no round could be checked" if v.rounds == v.of else f"{v.rounds} of {v.of} rounds could not be checked"
+class NotSteadyWording(Wording[NotSteady]):
+    advice = Advice("not steady", "look at the graphs of the run's report for when it changed")
+    climbed = advice.unless("throughput climbed", "leave the climb out with --warmup")
+    generator_bound = advice.unless("it fell in a generator-bound run", "remove the generator's limit first")
+    keys_piled_up = advice.unless("it fell as the run's keys piled up", "measure with a workload that adds no keys")
+
+    def sentence(self, found: NotSteady, names: NodeNames) -> str:
+        return not_steady_text(found.trend)
+
+    def advice_on(self, found: NotSteady, context: AdviceContext) -> Advice:
+        if found.trend.last_rps > found.trend.first_rps:
+            return replace(self.climbed, text=f"leave the climb out with {context.more_warmup}")
+        if any(run.generator_bound for run in context.runs):
+            return self.generator_bound
+        return self.keys_piled_up if found.trend.piled_up_keys else self.advice
 
 
-def _no_trial_counted(statement: Statement, names: NodeNames) -> str:
-    why = values_of(statement).why
-    return f"no trial counts; the last one does not, since {why}" if why else "no trial was run"
+class StoppedEarlyWording(Wording[StoppedEarly]):
+    advice = _STOPPED_EARLY
+    by_program = advice.unless("by the program", "remove the cause that the note names, or run for less time")
+
+    def sentence(self, found: StoppedEarly, names: NodeNames) -> str:
+        return f"stopped early, after {found.seconds:.1f} s"
+
+    def advice_on(self, found: StoppedEarly, context: AdviceContext) -> Advice:
+        return self.by_program if any(run.caveat for run in context.runs) else self.advice
 
 
-WORDINGS: dict[str, Wording] = {
-    StatementKind.THRESHOLD: _threshold,
-    StatementKind.NO_SUCCESS: _no_success,
-    StatementKind.NOTHING_MEASURED: template("{stop}, before any request was measured"),
-    StatementKind.STOPPED_EARLY: template("stopped early, after {seconds:.1f} s"),
-    StatementKind.GENERATOR_BOUND: template("the generator was the limit: {why}"),
-    StatementKind.NOT_STEADY: lambda statement, names: not_steady_text(model_of(statement, Trend)),
-    StatementKind.RESULTS_INVALID: template("the results are invalid: {why}"),
-    StatementKind.INTERRUPTED: template("the program was ended while it ran"),
-    StatementKind.KEYS_LEFT_BEHIND: template("cleaning failed ({why}): {left}"),
-    StatementKind.DOWNTIME_WITHIN_LIMIT: template("within the limit of {limit_s:g} s in every round"),
-    StatementKind.DOWNTIME_OVER_LIMIT: template("the limit of {limit_s:g} s was exceeded in {rounds} of {of} rounds"),
-    StatementKind.DOWNTIME_OVER_LIMIT_BETWEEN_ROUNDS: template(
-        "the limit of {limit_s:g} s was exceeded between two rounds ({seconds:.2f} s)"
-    ),
-    StatementKind.DOWNTIME_NOT_CHECKED: template(
-        "the limit of {limit_s:g} s could not be checked in {rounds} of {of} rounds"
-    ),
-    StatementKind.ROUNDS_WITHOUT_WRITES: template(
-        "writes did not come back within {limit_s:g} s in {rounds} of {of} rounds"
-    ),
-    StatementKind.ROUNDS_NOT_CHECKED: _rounds_not_checked,
-    StatementKind.HALTED: template("halted after {rounds} of {of} rounds"),
-    StatementKind.SERIES_STOPPED_EARLY: template("stopped early, after {steps} of {of} steps"),
-    StatementKind.NO_TRIAL_COUNTED: _no_trial_counted,
-    StatementKind.PATTERNS_NOT_TRIED: template("not tried: {nodes}, since {why}"),
-    StatementKind.SEARCH_THROTTLED: template("requests were throttled, so the search measured the rate limit"),
-}
+class NothingMeasuredWording(Wording[NothingMeasured]):
+    advice = _STOPPED_EARLY
+    in_warmup = Advice("stopped in warm-up", "let it run past the warm-up")
+
+    def sentence(self, found: NothingMeasured, names: NodeNames) -> str:
+        return f"{found.stop}, before any request was measured"
+
+    def advice_on(self, found: NothingMeasured, context: AdviceContext) -> Advice:
+        if any(run.caveat for run in context.runs):
+            return StoppedEarlyWording.by_program
+        return self.in_warmup if found.stop is Reason.STOPPED_IN_WARMUP else self.advice
+
+
+class SeriesStoppedEarlyWording(Wording[SeriesStoppedEarly]):
+    advice = _STOPPED_EARLY
+
+    def sentence(self, found: SeriesStoppedEarly, names: NodeNames) -> str:
+        return f"stopped early, after {found.steps} of {found.of} steps"
+
+
+class RunInterruptedWording(Wording[RunInterrupted]):
+    advice = Advice("interrupted", RUN_AGAIN)
+
+    def sentence(self, found: RunInterrupted, names: NodeNames) -> str:
+        return "the program was ended while it ran"
+
+
+class ResultsInvalidWording(Wording[ResultsInvalid]):
+    advice = Advice("results invalid", "read the worker's output, and run it again")
+
+    def sentence(self, found: ResultsInvalid, names: NodeNames) -> str:
+        return f"the results are invalid: {found.why}"
+
+
+class NoRateSustainedWording(Wording[NoRateSustained]):
+    advice = Advice("no rate sustained", "start lower with --rate, or relax --threshold")
+    not_measured = advice.unless("the search ended early", SEARCH_AGAIN)
+
+    def sentence(self, found: NoRateSustained, names: NodeNames) -> str:
+        return found.text
+
+    def advice_on(self, found: NoRateSustained, context: AdviceContext) -> Advice:
+        return self.advice if found.is_measured else self.not_measured
+
+
+class NoTrialCountedWording(Wording[NoTrialCounted]):
+    advice = Advice("no trial counted", "see why with `confman-tui runs show`, and a trial's ID")
+
+    def sentence(self, found: NoTrialCounted, names: NodeNames) -> str:
+        return f"no trial counts; the last one does not, since {found.why}" if found.why else "no trial was run"
+
+
+class PatternsNotTriedWording(Wording[PatternsNotTried]):
+    advice = Advice("patterns not tried", "hunt again without that cause; --pattern tries only these")
+
+    def sentence(self, found: PatternsNotTried, names: NodeNames) -> str:
+        return f"not tried: {found.subject}, since {found.why}"

@@ -10,12 +10,12 @@ from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.history.finding import Finding
-from confman_tui.history.statement import StatementKind
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded, Trend
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
+from confman_tui.results.statements import GeneratorWasLimit, NodeLost, ResultsInvalid
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.trend import not_steady_text
 from confman_tui.results.thresholds.text import pass_fail_count_text
@@ -24,7 +24,7 @@ from confman_tui.wording.finding_text import finding_text
 
 _SAID_AT_ONCE = (Reason.ABORTED, Reason.INTERRUPTED, Reason.UNHEALTHY)
 """The reasons that the user has been told of when they arose."""
-_IN_A_DRILLS_SENTENCE = (StatementKind.RESULTS_INVALID, StatementKind.GENERATOR_BOUND)
+_IN_A_DRILLS_SENTENCE = (ResultsInvalid.kind, GeneratorWasLimit.kind)
 
 
 def reason_text(reason: VerdictReason, names: NodeNames = NO_NAMES) -> str:
@@ -76,7 +76,7 @@ def drill_sentence(drill: DrillEnded) -> str:
     progress, *parts = (metric.text for metric in drill_headline_metrics(drill.rounds))
     checks = {finding.check: finding for finding in findings_of(drill)}
     reasons = [reason.finding for reason in verdict_of(drill).reasons]
-    parts += [finding_text(finding) for finding in drill.own_findings if finding.kind == StatementKind.NODE_LOST]
+    parts += [finding_text(finding) for finding in drill.own_findings if finding.kind == NodeLost.kind]
     parts += [finding_text(finding) for finding in reasons if finding.check == FAULTS_CHECK_NAME]
     parts += [finding_text(finding) for finding in drill.own_findings if finding.check == DOWNTIME]
     parts.append(_verification_text(drill.measured.verification))

@@ -41,7 +41,7 @@ def problems(role, since, evidence=None, **options):
     view = view_of("Lfn" if role is Role.NOT_READY else "Lff", since)
     member = MemberHealth("n3", URLS[2], role, True, evidence=evidence or MemberEvidence(responds=True))
     found = member_problems(ClusterHealth(100.0, (member,)), replace(view, at=100.0), 90.0, **options)
-    return [brief for brief, _ in found]
+    return [said.word for said in found]
 
 
 def test_a_member_that_serves_nothing_is_named():
@@ -68,4 +68,4 @@ def test_a_gray_failure_during_the_run_is_named_once(kind, lasts, expected):
     record, findings = HealthRecord(), (HealthFinding(kind, Severity.DEGRADED, "text", "advice"),)
     record.add(ClusterHealth(1.0, (), findings))
     record.add(ClusterHealth(2.0, (), findings * lasts))
-    assert [(word, statement_text(said)) for word, said in gray_failures(record)] == expected
+    assert [(said.word, statement_text(said)) for said in gray_failures(record)] == expected

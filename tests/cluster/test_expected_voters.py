@@ -36,7 +36,7 @@ def test_the_largest_size_that_was_seen_counts_until_the_voters_are_back():
     assert tracker.assess(view_of("Lffff")).state == "healthy"
     health = tracker.assess(view := view_of("Lffll"))
     assert (health.state, health.findings[0].text) == ("degraded", "only 3 voters, but there were 5")
-    assert [brief for brief, _ in member_problems(health, view, 90.0)] == ["voters missing"]
+    assert [said.word for said in member_problems(health, view, 90.0)] == ["voters missing"]
     assert tracker.assess(view_of("Lffff")).state == "healthy"
 
 

@@ -5,8 +5,8 @@ import pytest
 
 from confman_tui.core.errors import UsageError
 from confman_tui.demo.supervisor import DemoCluster
-from confman_tui.history.statement import StatementKind
 from confman_tui.launch.launched import LaunchedCluster
+from confman_tui.results.statements import NodeDataChanging
 from confman_tui.session.saving.node_data import NodeDataKeeper
 from confman_tui.settings.local_cluster.launch_file import load_launch
 from tests.support.launches import write_program
@@ -134,7 +134,7 @@ def test_the_copy_of_a_node_that_never_rests_shows_one_moment_or_says_that_it_do
         path, note = NodeDataKeeper().keep(cluster, tmp_path, lambda: False)
         assert path == str(tmp_path / "node-data")
         first, second = (int((tmp_path / "node-data" / "node-1" / name).read_text()) for name in ("first", "second"))
-        assert first - second in (0, 1) or note.statements[-1].kind == StatementKind.NODE_DATA_CHANGING
+        assert first - second in (0, 1) or note.statements[-1].kind == NodeDataChanging.kind
         before = (folder / "first").read_text()
         wait_for(lambda: (folder / "first").read_text() != before)
         assert psutil.Process(cluster.pids[node]).status() != psutil.STATUS_STOPPED

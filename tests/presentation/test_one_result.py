@@ -15,7 +15,6 @@ from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import Cause
-from confman_tui.presentation.building.advice import KINDS
 from confman_tui.presentation.building.comparisons import comparison_page, experiment_page
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.building.saved import saved_page
@@ -211,5 +210,5 @@ def words_of(page):
 @pytest.mark.heavy
 def test_each_tile_column_and_kind_of_warning_is_in_the_glossary(stored_pages):
     pages = [*stored_pages.values(), *map(generated_page, GENERATED)]
-    words = {*KINDS, *(word for page in pages for word in words_of(page))}
+    words = {word for page in pages for word in words_of(page)}
     assert sorted(word for word in words - ORDINARY_WORDS if docs.explain(word) is None) == []

@@ -4,12 +4,16 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.checks.claim import ClaimLost
+from confman_tui.checks.durability.finding import WritesReadBack
 from confman_tui.checks.run_history import RunHistory, period_text
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, Reason
+from confman_tui.faults.statements import WritesDidNotResume
 from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import OpeningSeconds
 from confman_tui.presentation.building.advice import kind_and_advice
@@ -18,9 +22,11 @@ from confman_tui.presentation.graphs.chart_data import time_chart_data
 from confman_tui.presentation.graphs.time_charts import time_charts
 from confman_tui.presentation.html.drawing import draw_swimlanes
 from confman_tui.presentation.tables import result_notes, run_tables
+from confman_tui.results.client_findings import RequestsThrottled
 from confman_tui.results.disruptions import RunFault
 from confman_tui.results.model import Trend
 from confman_tui.results.number import duration, format_number
+from confman_tui.results.statements import DowntimeNotChecked, RoundsNotChecked
 from confman_tui.results.statistics.repeats import repeated, spread_by_metric
 from confman_tui.results.timeline.cluster_events import ClusterChanged
 from confman_tui.results.timeline.run_timeline import RunTimeline, outages_from_elections
@@ -86,15 +92,17 @@ def test_a_wide_interval_is_shown_from_zero_and_saved_as_computed():
     assert format_number(duration(0.3, 0.45)) == "0.30 s (0 to 0.75)"
 
 
-def advice_on(word, run, exit_code=EXIT_OK):
-    return kind_and_advice(Finding.of_reason(exit_code, word, "text"), [run])[1]
+def advice_on(statement, run, exit_code=EXIT_OK):
+    return kind_and_advice(Finding.of_statement(exit_code, statement), [run])[1]
 
 
-@pytest.mark.parametrize("word", [Reason.NO_ROUND_CHECKED, Reason.ROUNDS_NOT_CHECKED, Reason.DOWNTIME_NOT_CHECKED])
-def test_more_users_are_advised_only_where_they_help(word):
-    assert "more users" in advice_on(word, calm())
-    assert "users" not in advice_on(word, calm(generator_bound=BOUND))
-    assert "users" not in advice_on(word, calm(rate=5.0))
+@pytest.mark.parametrize(
+    "statement", [RoundsNotChecked(2, of=2), RoundsNotChecked(1, of=2), DowntimeNotChecked(1.0, of=2, rounds=1)]
+)
+def test_more_users_are_advised_only_where_they_help(statement):
+    assert "more users" in advice_on(statement, calm())
+    assert "users" not in advice_on(statement, calm(generator_bound=BOUND))
+    assert "users" not in advice_on(statement, calm(rate=5.0))
 
 
 def test_unsent_requests_need_more_users_only_without_another_cause():
@@ -130,16 +138,16 @@ def test_advice_names_no_flag_that_is_given_or_does_not_apply():
     assert on_trend(calm(trend=Trend(10, 100))).endswith("with --warmup")
     assert on_trend(calm(trend=Trend(10, 100), warmup_s=2.0)).endswith("a longer --warmup")
     assert "--warmup" not in on_trend(calm(trend=Trend(100, 10)))
-    assert "--rate" in advice_on(Reason.THROTTLED, calm(rate=5.0))
-    assert "--rate" not in advice_on(Reason.THROTTLED, calm())
-    assert "status" in advice_on(Reason.WRITES_DID_NOT_RESUME, calm())
-    assert "status" not in advice_on(Reason.WRITES_DID_NOT_RESUME, calm(fsync=False))
+    assert "--rate" in advice_on(RequestsThrottled(1, 2, None), calm(rate=5.0))
+    assert "--rate" not in advice_on(RequestsThrottled(1, 2, None), calm())
+    assert "status" in advice_on(WritesDidNotResume(3.0, None), calm())
+    assert "status" not in advice_on(WritesDidNotResume(3.0, None), calm(fsync=False))
 
 
 def test_a_fault_that_was_never_undone_is_the_advice_for_its_effects():
-    assert "injected" in advice_on(Reason.WRITES_NOT_CHECKED, killed(), EXIT_INCONCLUSIVE)
+    assert "injected" in advice_on(WritesReadBack(Verification(acknowledged=5)), killed(), EXIT_INCONCLUSIVE)
     undone = replace(killed(), faults=(KILL, replace(KILL, kind=FaultKind.RESTART, offset_s=8.0)))
-    assert "injected" not in advice_on(Reason.WRITES_NOT_CHECKED, undone, EXIT_INCONCLUSIVE)
+    assert "injected" not in advice_on(WritesReadBack(Verification(acknowledged=5)), undone, EXIT_INCONCLUSIVE)
 
 
 def test_the_legend_has_each_of_nine_leaders_in_its_own_colour():
@@ -160,5 +168,5 @@ def test_a_run_that_ends_with_its_schedule_says_so():
 def test_a_claim_that_our_fault_took_with_other_writes_is_not_blamed_on_a_restore():
     run = killed()
     with_losses = replace(run, verification=replace(run.verification, lost=3))
-    assert "restored" in advice_on(Reason("claim lost"), replace(with_losses, faults=()))
-    assert "lost writes" in advice_on(Reason("claim lost"), with_losses)
+    assert "restored" in advice_on(ClaimLost(), replace(with_losses, faults=()))
+    assert "lost writes" in advice_on(ClaimLost(), with_losses)

@@ -10,8 +10,9 @@ from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_SAVE_FAILED, EXIT_UNAVAILABLE, ExitReason
+from confman_tui.faults.statements import DownAgain
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Quote
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.presentation.building.command_pages import command_pages
@@ -207,8 +208,8 @@ def test_colour_needs_a_terminal_and_honours_no_color(stream, variables, expecte
 
 def test_a_node_that_has_a_name_is_called_by_it_everywhere():
     names = {node: f"node-{number}" for number, node in enumerate(NODES, 1)}
-    said = Statement.quote(f"1 from :6200, 2 from {NODES[2]}, none from db:6200 or :62001")
-    stale = Finding("order", FindingStatus.WARNING, statements=(said,))
+    said = Quote(f"1 from :6200, 2 from {NODES[2]}, none from db:6200 or :62001")
+    stale = Finding("order", FindingStatus.WARNING, statements=(said.saved(),))
     run = result(findings=(stale,), node_names=names, returns=(node_return(),))
     text = on_terminal(run, verbose=True)
     assert "1 from node-2, 2 from node-3, none from db:6200 or :62001" in text
@@ -221,7 +222,7 @@ def test_a_command_keeps_its_addresses():
     command = f"`etcdctl --endpoints {NODES[0]} alarm disarm`"
     assert names.resolve(f"{NODES[0]} is down {command}; {NODES[1]} too") == f"n1 is down {command}; n2 too"
     advice = f"to restart it, run: up {NODES[0]}"
-    down = Statement.of(StatementKind.DOWN_AGAIN, NODES[0], advice=advice)
+    down = DownAgain(nodes=(NODES[0],), advice=advice)
     assert statement_text(down, names) == f"n1 came back, but is down again ({advice})"
 
 

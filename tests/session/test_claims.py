@@ -6,8 +6,8 @@ from dataclasses import asdict, replace
 
 import pytest
 
+from confman_tui.checks.claim import ClaimGone, ClaimLost, TierTaken
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_OK
-from confman_tui.history.statement import StatementKind
 from confman_tui.session.events import ScenarioStarted
 from confman_tui.settings.tiers import PROBE_NAMESPACE, marks_namespace, owner_namespace
 from confman_tui.workloads.data import claims
@@ -88,7 +88,7 @@ async def test_a_restore_is_a_loss_and_both_causes_are_named(cluster, line):
         restore(cluster)
 
     ended = await run_during(line, cluster, disturb)
-    assert (ended.exit_code, claim_of(ended)) == (EXIT_DATA_LOSS, StatementKind.CLAIM_LOST)
+    assert (ended.exit_code, claim_of(ended)) == (EXIT_DATA_LOSS, ClaimLost.kind)
     said = " ".join(ended.stdout.split())
     assert "restore from a snapshot" in said
     assert "somebody removed the run's keys" in said
@@ -110,7 +110,7 @@ async def test_a_claim_that_comes_back_with_a_restore_excuses_nothing(cluster, s
         put_claim(cluster, "owner-other", far_owner(since=since) if since else far_owner())
 
     ended = await run_during(WRITE, cluster, disturb)
-    assert (ended.exit_code, claim_of(ended)) == (EXIT_DATA_LOSS, StatementKind.CLAIM_LOST)
+    assert (ended.exit_code, claim_of(ended)) == (EXIT_DATA_LOSS, ClaimLost.kind)
 
 
 async def test_a_newer_claim_that_is_renewed_excuses_the_loss(cluster):
@@ -122,7 +122,7 @@ async def test_a_newer_claim_that_is_renewed_excuses_the_loss(cluster):
             await asyncio.sleep(claims.RENEW_EVERY_S)
 
     ended = await run_during(WRITE, cluster, disturb)
-    assert (ended.exit_code, claim_of(ended)) == (EXIT_INCONCLUSIVE, StatementKind.TIER_TAKEN)
+    assert (ended.exit_code, claim_of(ended)) == (EXIT_INCONCLUSIVE, TierTaken.kind)
 
 
 @pytest.mark.parametrize("then", ["", "clean --yes", "clean --yes --force"])
@@ -133,7 +133,7 @@ async def test_the_mark_of_clean_force_excuses_the_loss_and_goes_with_the_run(cl
             assert marks_namespace("small") in stored_namespaces(cluster)
 
     ended = await run_during(WRITE.replace("8", "20"), cluster, disturb)
-    assert (ended.exit_code, claim_of(ended)) == (EXIT_INCONCLUSIVE, StatementKind.CLAIM_GONE)
+    assert (ended.exit_code, claim_of(ended)) == (EXIT_INCONCLUSIVE, ClaimGone.kind)
     assert stored_namespaces(cluster) <= {PROBE_NAMESPACE}
 
 

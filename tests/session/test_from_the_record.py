@@ -5,11 +5,13 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.checks.end_state import NodeOutOfService
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import errors
 from confman_tui.core.errors import ClusterError, Reason
-from confman_tui.history.statement import StatementKind
+from confman_tui.faults.statements import RecoveredAfterLoad
 from confman_tui.presentation.building.command_pages import command_pages
+from confman_tui.results.timeline.between_runs import ElectionBetweenRuns
 from confman_tui.session.events import ScenarioEnded, ScenarioStarted
 from confman_tui.session.running import runs
 from confman_tui.session.running.series import run_scenarios_in_turn
@@ -64,7 +66,7 @@ async def test_a_follower_that_is_not_ready_without_a_fault_is_a_warning():
     async with SimulatedCluster() as cluster:
         events = AfterTheStart({1.0: not_ready(cluster, NODES[2], 3.0)})
         ended = await run_command(f"{WRITE} --duration 6", cluster, events)
-    (statement,) = statements_of(ended.session.result, StatementKind.NODE_OUT_OF_SERVICE)
+    (statement,) = statements_of(ended.session.result, NodeOutOfService.kind)
     (time,) = ended.result.node_times
     assert (statement.nodes, time.node, ended.exit_code) == ((NODES[2],), NODES[2], 0)
     assert (time.not_ready_s, time.down_s) == (pytest.approx(3.0, abs=0.6), 0.0)
@@ -74,7 +76,7 @@ async def test_a_node_that_falls_out_again_after_its_recovery_is_a_warning():
     async with SimulatedCluster() as cluster:
         events = AfterTheStart({at: not_ready(cluster, NODES[2], 1.5) for at in (5.0, 8.0)})
         ended = await run_command(f"{WRITE} --duration 11 --faults 'kill node:3 @1s for 1s'", cluster, events)
-    (statement,) = statements_of(ended.session.result, StatementKind.NODE_OUT_OF_SERVICE)
+    (statement,) = statements_of(ended.session.result, NodeOutOfService.kind)
     assert (statement.nodes, statement.values["times"]) == ((NODES[2],), 2)
 
 
@@ -82,7 +84,7 @@ async def test_a_node_that_falls_out_again_after_its_recovery_is_a_warning():
 async def test_the_time_of_a_fault_is_counted_but_is_no_warning(fault):
     async with SimulatedCluster() as cluster:
         ended = await run_command(f"{WRITE} --duration 8 --faults '{fault} @1s for 3s'", cluster)
-    assert statements_of(ended.session.result, StatementKind.NODE_OUT_OF_SERVICE) == []
+    assert statements_of(ended.session.result, NodeOutOfService.kind) == []
     assert max(time.down_s for time in ended.result.node_times) == pytest.approx(3.5, abs=0.7)
 
 
@@ -93,7 +95,7 @@ async def test_a_recovery_that_ends_after_the_load_is_in_the_summary():
         statement
         for finding in ended.result.findings
         for statement in finding.statements
-        if statement.kind == StatementKind.RECOVERED_AFTER_LOAD
+        if statement.kind == RecoveredAfterLoad.kind
     )
     assert (late.nodes, ended.exit_code) == ((NODES[2],), 0)
     assert "after the load" in " ".join(ended.stdout.split())
@@ -107,7 +109,7 @@ async def test_an_election_between_two_runs_belongs_to_the_command():
         await asyncio.sleep(8.0)
         await run_scenarios_in_turn(session, ["write-1u"])
     (between,) = session.result.own_findings
-    assert (between.kind, between.nodes[0]) == (StatementKind.ELECTION, cluster.leader)
+    assert (between.kind, between.nodes[0]) == (ElectionBetweenRuns.kind, cluster.leader)
     assert [run.elections for run in session.result.runs] == [(), ()]
 
 

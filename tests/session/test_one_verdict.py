@@ -17,7 +17,6 @@ from confman_tui.core import errors
 from confman_tui.core.errors import EXIT_CODES, ExitReason, Reason
 from confman_tui.faults.control import EndedNode
 from confman_tui.history.finding import Finding
-from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.presentation.building.command_pages import command_pages
@@ -28,12 +27,12 @@ from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.model import ThresholdOutcome, ThresholdState, Unit
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
+from confman_tui.results.statements import RejectedWritesUnread
 from confman_tui.results.verdict import label_of
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import resolve
 from confman_tui.storage.runs.run_store import RunStore
-from confman_tui.wording.finding_text import WORDINGS
 from tests.support.experiments import drifting_pairs, experiment_of, keep_experiment
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.model import NODES
@@ -44,7 +43,7 @@ FILES = {HTML: "all.html", MARKDOWN: "all.md", JUNIT: "all.xml"}
 SLOW = ThresholdOutcome("write.p(99)<1ms", ThresholdState.FAILED, Unit.MICROSECONDS, 1000, 110_400)
 BOUND = GeneratorBound(3, "the load thread used 97 % of a core", "--workers 1 or more")
 CRASH = crashes_finding([EndedNode(NODES[0], "", "", cause="a bad log")], 3, launched=True)
-UNREAD = Statement.of(StatementKind.REJECTED_WRITES_UNREAD, unread=2, of=3)
+UNREAD = RejectedWritesUnread(unread=2, of=3)
 
 
 def changing(**changes):
@@ -87,7 +86,7 @@ IN_A_RUN = {
     "an interruption": (130, with_finding(INTERRUPTION)),
 }
 OF_THE_COMMAND = {
-    "a check cut short": Finding.of_reason(0, Reason.LATE_CHECK_CUT_SHORT, UNREAD),
+    "a check cut short": Finding.of_statement(0, UNREAD),
     "a refused step": Finding.of_reason(errors.EXIT_USAGE, Reason.ABORTED, "the quota is too small"),
     "a lost cluster": Finding.of_reason(errors.EXIT_NO_CLUSTER, Reason.ABORTED, "no leader"),
     "an unsaved file": unsaved_file_finding("the disk is full"),
@@ -243,7 +242,3 @@ def experiment_views_agree(experiment, folder):
 def test_no_exit_code_is_left_out():
     planted = {code for code, _ in IN_A_RUN.values()} | {finding.exit_code for finding in OF_THE_COMMAND.values()}
     assert set(EXIT_CODES) - planted == {errors.EXIT_REGRESSION, errors.EXIT_UNHEALTHY}, "only `ab` and `watch`"
-
-
-def test_every_kind_of_statement_has_its_words():
-    assert set(WORDINGS) == set(StatementKind)

@@ -2,31 +2,39 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind, scalar_fields
+from confman_tui.history.statement import Statement
 from confman_tui.history.write_verdict import Verification
 
 CHECK = "durability"
 
 
+class WritesReadBack(Statement, frozen=True):
+    kind = "durability"
+    model_field = "verification"
+    verification: Verification
+
+    @property
+    def word(self) -> Reason:
+        if self.verification.failed:
+            return Reason(_violation_phrases(self.verification, "write", "different")[0])
+        return Reason.WRITES_NOT_CHECKED if self.verification.inconclusive else Reason.NONE
+
+
 def durability_finding(verification: Verification) -> Finding:
     v = verification
-    statements = (Statement(StatementKind.DURABILITY, values=scalar_fields(v)),)
+    statement = WritesReadBack(verification)
     if v.failed:
-        finding = Finding(CHECK, FindingStatus.FAILED, brief=_violation_phrases(v, "write", "different")[0])
+        status = FindingStatus.FAILED
     elif v.inconclusive:
-        finding = Finding(CHECK, FindingStatus.INCONCLUSIVE, brief=Reason.WRITES_NOT_CHECKED)
+        status = FindingStatus.INCONCLUSIVE
     elif v.conclusive:
-        finding = Finding(
-            CHECK, FindingStatus.WARNING if v.stale or v.without or v.read_errors else FindingStatus.PASSED
-        )
+        status = FindingStatus.WARNING if v.stale or v.without or v.read_errors else FindingStatus.PASSED
     else:
-        return Finding(CHECK, FindingStatus.WARNING, statements=statements)
+        return Finding.of_check(CHECK, FindingStatus.WARNING, statement)
     names = ("acknowledged", "checked", "lost", "diverged", "phantom")
-    return replace(finding, metrics={name: getattr(v, name) for name in names}, statements=statements)
+    return Finding.of_check(CHECK, status, statement, metrics={name: getattr(v, name) for name in names})
 
 
 def violations_text(result: Verification) -> str:

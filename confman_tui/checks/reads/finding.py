@@ -10,10 +10,10 @@ from confman_tui.checks.reads.analysis import ReadGuarantee, ReadsVerdict, Stale
 from confman_tui.checks.reads.evidence import violation_evidence
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.node_names import short_names
-from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
+from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE, Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.statement import Statement, StatementKind, Value, scalar_fields
+from confman_tui.history.statement import SavedStatement, Statement, Value
 from confman_tui.systems.interface import Facts
 
 CHECK = "reads"
@@ -21,6 +21,22 @@ CHECK = "reads"
 UNKNOWN_PROMISE = (None, "whether the system promises linearizable reads is not known")
 MAX_CHECKED_READS = 250_000
 """Reads beyond this number are not checked. It is enough for a run of some hours."""
+
+
+class RegisterReadsChecked(Statement, frozen=True):
+    """Its nodes are those that returned stale reads."""
+
+    kind = "reads"
+    word = Reason.NONE  # it depends on ``--check-reads strict``, so `reads_finding` sets it
+    model_field = "verdict"
+    verdict: ReadsVerdict
+
+    def saved_values(self) -> dict[str, Value]:
+        return super().saved_values() | {f"stale@{node}": count for node, count in self.verdict.stale_by_node.items()}
+
+    @classmethod
+    def _loaded_values(cls, saved: SavedStatement) -> dict[str, object]:
+        return {**saved.values, "stale_by_node": {node: saved.values.get(f"stale@{node}") for node in saved.nodes}}
 
 
 def read_promise(facts: Facts, consistency: str, *, demo: bool = False) -> tuple[bool | None, str]:
@@ -67,18 +83,19 @@ def check_reads(
 
 def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:
     """Return the finding. A violation is a warning in the verdict, and a failure only if ``strict``."""
-    stale_by_node = {f"stale@{node}": count for node, count in verdict.stale_by_node.items()}
-    statement = Statement(StatementKind.READS, tuple(verdict.stale_by_node), scalar_fields(verdict) | stale_by_node)
+    statement = RegisterReadsChecked(verdict, nodes=tuple(verdict.stale_by_node))
     metrics: dict[str, Value] = {"reads": verdict.reads, "stale": verdict.stale}
-    finding = Finding(CHECK, FindingStatus.WARNING, metrics=metrics, statements=(statement,))
+    finding = Finding.of_check(CHECK, FindingStatus.WARNING, statement, metrics=metrics)
     violated = verdict.unexplained or verdict.stale > 0
     if verdict.unexplained and strict:
-        return replace(finding, status=FindingStatus.FAILED, exit_code=EXIT_NOT_LINEARIZABLE, brief="reads unexplained")
+        return replace(
+            finding, status=FindingStatus.FAILED, exit_code=EXIT_NOT_LINEARIZABLE, brief=Reason.NOT_LINEARIZABLE
+        )
     if violated and verdict.promise:  # runs saved up to 0.3.0 have none, and keep their verdict
-        return replace(finding, brief="stale reads" if verdict.stale else "reads unexplained")
+        return replace(finding, brief=Reason.STALE_READS if verdict.stale else Reason.NOT_LINEARIZABLE)
     if verdict.conclusive and not verdict.unexplained:
         return replace(finding, status=FindingStatus.PASSED)
-    return replace(finding, brief=("reads undecided" if strict else ""))
+    return replace(finding, brief=Reason.READS_UNDECIDED if strict else Reason.NONE)
 
 
 def format_age(age_s: float | None, uncertainty_s: float) -> str:

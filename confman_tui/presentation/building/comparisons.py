@@ -9,7 +9,6 @@ from itertools import compress
 
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_REGRESSION
 from confman_tui.core.text.shell_line import shell_line
-from confman_tui.presentation.building.advice import advice_on
 from confman_tui.presentation.building.ci_cases import cases_of_failures
 from confman_tui.presentation.building.headline import TONE_BY_STATE
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
@@ -25,6 +24,8 @@ from confman_tui.results.comparison.model import ComparisonVerdict, RunCompariso
 from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.verdict import State, label_of, verdict_from_reasons
+from confman_tui.wording.base import Advice
+from confman_tui.wording.of_messages import ON_FAILED_RUN, ON_UNLIKE_RUNS
 
 _DIFFERENCE_KIND_LABELS = {
     DifferenceKind.CLUSTER: "cluster",
@@ -77,23 +78,24 @@ def _comparison_title(comparisons: Sequence[RunComparison]) -> str:
 
 
 def _comparison_warnings(comparisons: Sequence[RunComparison], problems: Sequence[str]) -> list[Remark]:
-    doubts = [("failed", comparison.name, text) for comparison in comparisons for text in comparison.failures]
+    on_failure = _advice_on_failed_run(comparisons)
+    doubts = [(on_failure, comparison.name, text) for comparison in comparisons for text in comparison.failures]
     doubts += [
-        ("not comparable", comparison.name, f"{words.NOT_COMPARABLE_WARNING}: {'; '.join(comparison.not_comparable)}")
+        (ON_UNLIKE_RUNS, comparison.name, f"{words.NOT_COMPARABLE_WARNING}: {'; '.join(comparison.not_comparable)}")
         for comparison in comparisons
         if comparison.not_comparable
     ]
-    doubts += [("not comparable", "", text) for text in problems]
+    doubts += [(ON_UNLIKE_RUNS, "", text) for text in problems]
     return [
-        Remark(kind, "warning", text, _advice(kind, comparisons), where=where if len(comparisons) > 1 else "")
-        for kind, where, text in doubts
+        Remark(advice.label, "warning", text, advice.text, where=where if len(comparisons) > 1 else "")
+        for advice, where, text in doubts
     ]
 
 
-def _advice(kind: str, comparisons: Sequence[RunComparison]) -> str:
+def _advice_on_failed_run(comparisons: Sequence[RunComparison]) -> Advice:
     runs = (run for comparison in comparisons for side in (comparison.new, comparison.old) for run in side.manifests)
     failed = next((run.id for run in runs if run.metrics.state == State.FAILED), None)
-    return f"`confman-tui runs show {failed}` says why" if kind == "failed" and failed else advice_on(kind)
+    return replace(ON_FAILED_RUN, text=f"`confman-tui runs show {failed}` says why") if failed else ON_FAILED_RUN
 
 
 def _metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, with_graphs: bool = True) -> Section:

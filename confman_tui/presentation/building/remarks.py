@@ -11,7 +11,7 @@ from confman_tui.checks.client_stall import CHECK as STALL
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.presentation.building.advice import advice_for_run, kind_and_advice
+from confman_tui.presentation.building.advice import kind_and_advice
 from confman_tui.presentation.building.checks import shown_finding
 from confman_tui.presentation.page import STATUS_MARKS, Remark, Status
 from confman_tui.presentation.tables import result_notes
@@ -119,13 +119,12 @@ def _reason_remark(
     reason: VerdictReason, consequences: Sequence[VerdictReason], context: RemarkContext, *, with_part: bool
 ) -> Remark:
     status = min((_status_of(found.code) for found in (reason, *consequences)), key=list(STATUS_MARKS).index)
-    remark = _finding_remark(shown_finding(reason.finding, context.results, context.names), status, context.runs)
+    runs = [run for run in context.runs if run.run_id == reason.run_id] or context.runs
+    remark = _finding_remark(shown_finding(reason.finding, context.results, context.names), status, runs)
     repeats = f"run {name_list(map(str, reason.repeats))}" if reason.repeats else ""
-    run = next((run for run in context.runs if run.run_id == reason.run_id), None)
     return replace(
         remark,
         where=", ".join(filter(None, (reason.part if with_part else "", repeats))),
-        advice=advice_for_run(reason.finding, run) or remark.advice,
         consequences=tuple(dict.fromkeys(label_of(consequence.word) for consequence in consequences)),
     )
 

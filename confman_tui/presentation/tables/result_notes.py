@@ -25,6 +25,7 @@ from confman_tui.results.statistics.noise import relative_margin_text
 from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.timeline.run_timeline import NodeNamer
+from confman_tui.results.tree import ran_own_cluster
 from confman_tui.settings.payload_kinds import PAYLOAD_KIND_LABELS, PayloadKind
 from confman_tui.settings.scenarios import DRILL_NAME, ReadRouting
 
@@ -99,11 +100,6 @@ def unsent_requests_note(result: ScenarioResult) -> str:
 
 def _was_disrupted(result: ScenarioResult) -> bool:
     return bool(result.elections or result.outages or any(not fault.not_done for fault in result.faults))
-
-
-def ran_own_cluster(result: ScenarioResult) -> bool:
-    """Return whether the nodes were those of ``--demo`` or ``--launch``."""
-    return result.fsync is not None or bool(result.node_resources)
 
 
 def users_note(result: ScenarioResult) -> str:

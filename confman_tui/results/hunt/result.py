@@ -6,14 +6,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
-from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_OK, Reason
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_OK
 from confman_tui.history.finding import Finding
-from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.results.hunt.model import Hunt, HuntTrial, Violation, ViolationKind
+from confman_tui.results.statements import NoTrialCounted, PatternsNotTried
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 
-NO_TRIAL_COUNTED = Reason("no trial counted")
-PATTERNS_NOT_TRIED = Reason("patterns not tried")
 HUNT_WAS_STOPPED = "the hunt was stopped"
 """Why the running trial does not count, and why the patterns after it were not tried."""
 
@@ -86,8 +84,7 @@ class HuntResult:
         hunt = self.hunt
         if not self.counted_trials:
             latest = hunt.trials[-1].why_not_counted if hunt.trials else None
-            statement = Statement.of(StatementKind.NO_TRIAL_COUNTED, trials=len(hunt.trials), why=latest)
-            yield Finding.of_reason(EXIT_INCONCLUSIVE, NO_TRIAL_COUNTED, statement)
+            yield Finding.of_statement(EXIT_INCONCLUSIVE, NoTrialCounted(trials=len(hunt.trials), why=latest))
             return
         names_by_reason: dict[str, list[str]] = {}
         for name in self.patterns_without_trial:
@@ -98,5 +95,4 @@ class HuntResult:
             if not left_out.is_by_request:
                 names_by_reason.setdefault(left_out.why, []).extend(left_out.patterns)
         for why, names in names_by_reason.items():
-            statement = Statement.of(StatementKind.PATTERNS_NOT_TRIED, subject=", ".join(names), why=why)
-            yield Finding.of_reason(EXIT_OK, PATTERNS_NOT_TRIED, statement)
+            yield Finding.of_statement(EXIT_OK, PatternsNotTried(subject=", ".join(names), why=why))

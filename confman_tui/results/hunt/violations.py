@@ -10,14 +10,14 @@ from confman_tui.checks.leaders import CHECK as LEADERS
 from confman_tui.checks.values import CHECK as VALUES
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE, EXIT_OK, EXIT_SAVE_FAILED, Reason
 from confman_tui.faults.report import FAULTS_CHECK_NAME, NOT_INJECTED_LABEL
+from confman_tui.faults.statements import NotRecovered, RecoveredTooLate, WritesDidNotResume
 from confman_tui.history.finding import Finding
-from confman_tui.history.statement import StatementKind
 from confman_tui.results.hunt.model import ViolationKind
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.verdict import verdict_of
 
 MIN_ACKNOWLEDGED_WRITES = 50
-_OF_NO_RECOVERY = (StatementKind.NOT_RECOVERED, StatementKind.RECOVERED_TOO_LATE, StatementKind.WRITES_DID_NOT_RESUME)
+_OF_NO_RECOVERY = (NotRecovered.kind, RecoveredTooLate.kind, WritesDidNotResume.kind)
 """What the check of the faults says only after the whole time for a recovery."""
 _KIND_BY_METRIC = {"lost": ViolationKind.LOST, "diverged": ViolationKind.DIVERGED, "phantom": ViolationKind.PHANTOM}
 _KIND_BY_CHECK = {COUNTERS: ViolationKind.SWAPS, LEADERS: ViolationKind.TWO_LEADERS, VALUES: ViolationKind.PHANTOM}

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from confman_tui.checks.crashes import NodeCrashed
+from confman_tui.checks.end_state import NodeDown, NodeOutOfService
 from confman_tui.core.errors import Reason
 from confman_tui.core.quorum import quorum_of
+from confman_tui.faults.statements import DownAgain, NotRecovered
 from confman_tui.history.finding import Finding
-from confman_tui.history.statement import StatementKind
+from confman_tui.results.statements import NodeLost, NoSuccess
 
 _OF_A_LOST_QUORUM = frozenset(
     {
@@ -27,18 +30,18 @@ _OF_A_LOST_QUORUM = frozenset(
 """What follows when most nodes are gone. A lost write or a failed threshold is never among these."""
 _OF_A_LOST_NODE = frozenset(
     {
-        StatementKind.NOT_RECOVERED,
-        StatementKind.DOWN_AGAIN,
-        StatementKind.NODE_DOWN,
-        StatementKind.NODE_LOST,
-        StatementKind.NODE_OUT_OF_SERVICE,
+        NotRecovered.kind,
+        DownAgain.kind,
+        NodeDown.kind,
+        NodeLost.kind,
+        NodeOutOfService.kind,
     }
 )
 
 
 def cause_of(finding: Finding, findings: Sequence[Finding]) -> Finding | None:
     """Return the one of ``findings`` from which this finding follows; None if it stands by itself."""
-    crash = next((other for other in findings if other.kind == StatementKind.CRASH), None)
+    crash = next((other for other in findings if other.kind == NodeCrashed.kind), None)
     if crash is not None and finding is not crash and _follows_from_crash(finding, crash):
         return crash
     power_cut = next((other for other in findings if other.brief == Reason.NOT_RESTARTED), None)
@@ -46,9 +49,9 @@ def cause_of(finding: Finding, findings: Sequence[Finding]) -> Finding | None:
 
 
 def _follows_from_crash(finding: Finding, crash: Finding) -> bool:
-    node_count = crash.statements[0].values.get("node_count")
-    is_quorum_lost = isinstance(node_count, int) and node_count - len(crash.nodes) < quorum_of(node_count)
-    if is_quorum_lost and (finding.brief in _OF_A_LOST_QUORUM or finding.kind == StatementKind.NO_SUCCESS):
+    crashed = NodeCrashed.read(crash.statements[0])
+    is_quorum_lost = crashed is not None and crashed.node_count - len(crash.nodes) < quorum_of(crashed.node_count)
+    if is_quorum_lost and (finding.brief in _OF_A_LOST_QUORUM or finding.kind == NoSuccess.kind):
         return True
     return bool(finding.statements) and all(
         statement.kind in _OF_A_LOST_NODE and statement.nodes and set(statement.nodes) <= set(crash.nodes)

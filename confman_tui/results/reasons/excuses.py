@@ -14,9 +14,9 @@ from confman_tui.core.errors import (
     Reason,
 )
 from confman_tui.history.finding import Finding
-from confman_tui.history.statement import StatementKind
 from confman_tui.results.findings import LOCUSTFILE_CHECK, findings_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdState
+from confman_tui.results.statements import NothingMeasured
 
 OVERLOAD_CODES = (EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND)
 """The exit codes of a run whose request rate was too high."""
@@ -45,7 +45,7 @@ def _is_fruitless_load_of_a_drill(parent: object, part: object, finding: Finding
 
 
 def _is_stop_before_a_further_repeat(parent: object, part: object, finding: Finding) -> bool:
-    if not (isinstance(parent, ScenarioResult) and finding.kind == StatementKind.NOTHING_MEASURED):
+    if not (isinstance(parent, ScenarioResult) and finding.kind == NothingMeasured.kind):
         return False
     lacks_data = any(threshold.state is ThresholdState.UNKNOWN for threshold in parent.thresholds)
     return any(repeat.outcome.requests for repeat in parent.parts) and not lacks_data

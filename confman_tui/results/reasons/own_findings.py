@@ -17,14 +17,27 @@ from confman_tui.core.errors import (
     Reason,
 )
 from confman_tui.history.finding import Finding
-from confman_tui.history.statement import Statement, StatementKind, scalar_fields
+from confman_tui.history.statement import Statement
 from confman_tui.load.run_model import Cause
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState
+from confman_tui.results.statements import (
+    GeneratorWasLimit,
+    NoRateSustained,
+    NoSuccess,
+    NothingMeasured,
+    NotSteady,
+    ResultsInvalid,
+    RunInterrupted,
+    SearchThrottled,
+    SeriesStoppedEarly,
+    StoppedEarly,
+    ThresholdNotMet,
+)
 from confman_tui.results.statistics.repeats import repetitions_of
 
-INTERRUPTION = Finding.of_reason(EXIT_INTERRUPTED, Reason.INTERRUPTED, Statement(StatementKind.INTERRUPTED))
+INTERRUPTION = Finding.of_statement(EXIT_INTERRUPTED, RunInterrupted())
 
 
 def unsaved_file_finding(error_message: str) -> Finding:
@@ -45,44 +58,34 @@ def run_findings(run: ScenarioResult) -> Iterator[Finding]:
     yield from troubles
     yield from findings_of(run)
     if outcome.invalid:
-        invalid = Statement.of(StatementKind.RESULTS_INVALID, why=outcome.invalid)
-        yield Finding.of_reason(EXIT_WORKER_FAILED, Reason.RESULTS_INVALID, invalid)
+        yield Finding.of_statement(EXIT_WORKER_FAILED, ResultsInvalid(why=outcome.invalid))
     repeats = repetitions_of(run)
     unmeasured = 0 if run.aborted else sum(repeat.stopped_early and not repeat.requests for repeat in repeats)
     lacks_data = any(threshold.state is ThresholdState.UNKNOWN for threshold in run.thresholds)
     if unmeasured == len(repeats) or (unmeasured and lacks_data):
         word = Reason.STOPPED_IN_WARMUP if run.warmup_s else Reason.STOPPED_EARLY
-        yield Finding.of_reason(EXIT_INCONCLUSIVE, word, Statement.of(StatementKind.NOTHING_MEASURED, stop=str(word)))
+        yield Finding.of_statement(EXIT_INCONCLUSIVE, NothingMeasured(stop=word))
     if fruitless := sum(repeat.requests == repeat.failures for repeat in repeats) - unmeasured:
-        word = Reason(
-            Reason.NO_SUCCESS + (f" in {fruitless} of {len(repeats)} runs" if fruitless < len(repeats) else "")
-        )
-        statement = Statement.of(StatementKind.NO_SUCCESS, runs=fruitless, of=len(repeats))
-        yield Finding.of_reason(EXIT_NO_SUCCESS, word, statement)
+        yield Finding.of_statement(EXIT_NO_SUCCESS, NoSuccess(runs=fruitless, of=len(repeats)))
     yield from _threshold_findings(run, has_unmeasured_run=unmeasured > 0)
     if (bound := run.generator_bound) is not None:
-        statement = Statement.of(
-            StatementKind.GENERATOR_BOUND, why=bound.reason, seconds=bound.seconds, advice=bound.advice
-        )
-        yield Finding.of_reason(EXIT_GENERATOR_BOUND if run.strict else EXIT_OK, Reason.GENERATOR_BOUND, statement)
+        statement = GeneratorWasLimit(why=bound.reason, seconds=bound.seconds, advice=bound.advice)
+        yield Finding.of_statement(EXIT_GENERATOR_BOUND if run.strict else EXIT_OK, statement)
     if outcome.stopped_early and not run.aborted and not troubles and unmeasured < len(repeats):
-        statement = Statement.of(StatementKind.STOPPED_EARLY, seconds=run.duration_s)
-        yield Finding.of_reason(EXIT_OK, Reason.STOPPED_EARLY, statement)
+        yield Finding.of_statement(EXIT_OK, StoppedEarly(seconds=run.duration_s))
     if run.trend is not None:
-        statement = Statement(StatementKind.NOT_STEADY, values=scalar_fields(run.trend))
-        yield Finding.of_reason(EXIT_OK, Reason.NOT_STEADY, statement)
+        yield Finding.of_statement(EXIT_OK, NotSteady(run.trend))
 
 
 def _threshold_findings(run: ScenarioResult, *, has_unmeasured_run: bool) -> Iterator[Finding]:
     for threshold in run.thresholds:
         lacks_data = threshold.state is ThresholdState.UNKNOWN
         if threshold.failed and not (has_unmeasured_run and lacks_data):
-            word = Reason.THRESHOLD_UNKNOWN if lacks_data else Reason.THRESHOLD_FAILED
-            yield Finding.of_reason(EXIT_THRESHOLD, word, threshold_statement(threshold))
+            yield Finding.of_statement(EXIT_THRESHOLD, threshold_statement(threshold))
 
 
 def threshold_statement(threshold: ThresholdOutcome) -> Statement:
-    return Statement(StatementKind.THRESHOLD, values=scalar_fields(threshold), subject=threshold.expression)
+    return ThresholdNotMet(threshold, subject=threshold.expression)
 
 
 def series_findings(series: RunSeries) -> Iterator[Finding]:
@@ -91,18 +94,18 @@ def series_findings(series: RunSeries) -> Iterator[Finding]:
     if series.capacity is not None:
         yield from _capacity_findings(series, series.capacity)
     elif series.stopped_early:
-        statement = Statement.of(StatementKind.SERIES_STOPPED_EARLY, steps=len(series.points), of=len(series.wanted))
-        yield Finding.of_reason(EXIT_OK, Reason.STOPPED_EARLY, statement)
+        statement = SeriesStoppedEarly(steps=len(series.points), of=len(series.wanted))
+        yield Finding.of_statement(EXIT_OK, statement)
 
 
 def _capacity_findings(series: RunSeries, capacity: Capacity) -> Iterator[Finding]:
     yield from (Finding.of_reason(EXIT_THRESHOLD, Reason.THRESHOLD_FAILED, text) for text in capacity.unmet)
     if any(run.outcome.failures_by_cause.get(Cause.THROTTLED) for run in series.results):
-        yield Finding.of_reason(EXIT_OK, Reason.THROTTLED, Statement(StatementKind.SEARCH_THROTTLED))
+        yield Finding.of_statement(EXIT_OK, SearchThrottled())
     if capacity.rps is None:
         measured = capacity.lowest_failed_trial is not None and not (capacity.generator_bound or series.stopped_early)
         code = EXIT_THRESHOLD if measured else EXIT_INCONCLUSIVE
-        yield Finding.of_reason(code, Reason.NO_RATE_SUSTAINED, capacity.result_text)
+        yield Finding.of_statement(code, NoRateSustained(capacity.result_text, is_measured=measured))
     elif capacity.generator_bound:
         code = EXIT_GENERATOR_BOUND if series.points[0].results[0].strict else EXIT_OK
         yield Finding.of_reason(code, Reason.GENERATOR_BOUND, capacity.result_text)

@@ -6,24 +6,58 @@ from collections.abc import Iterator, Sequence
 from math import inf
 from operator import itemgetter
 
+from msgspec import structs
+
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind, Value
+from confman_tui.history.statement import Note, Statement
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.run_timeline import RunTimeline, elected_at
+from confman_tui.settings.faults.kinds import FaultKind
 
 CHECK = "between runs"
 _MAX_LISTED = 10
+
+
+class IncidentBetweenRuns(Note, frozen=True, kw_only=True):
+    downtime_s: float | None
+    uncertainty_s: float
+    is_lasting: bool
+    cause: str
+    fault: FaultKind | None
+    """The injected fault that caused it. Its node is the statement's last one."""
+    by: str | None = None
+
+
+class OutageBetweenRuns(IncidentBetweenRuns, frozen=True):
+    kind = "outage"
+
+
+class ElectionBetweenRuns(IncidentBetweenRuns, frozen=True):
+    """Its first node is the new leader."""
+
+    kind = "election"
+    term: int | None
+
+
+class RecoveryBetweenRuns(Note, frozen=True):
+    kind = "recovery"
+    seconds: float
+
+
+class MoreIncidents(Note, frozen=True):
+    kind = "more_incidents"
+    count: int
 
 
 def between_runs_finding(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float) -> Finding | None:
     """Return the latest elections, write downtime and recoveries that none of the runs has; None without any."""
     incidents = [statement for _, statement in sorted(_incidents(timeline, runs, now), key=itemgetter(0))]
     if len(incidents) > _MAX_LISTED:
-        earlier = Statement.of(StatementKind.MORE_INCIDENTS, count=len(incidents) - _MAX_LISTED)
+        earlier = MoreIncidents(count=len(incidents) - _MAX_LISTED)
         incidents = [*incidents[-_MAX_LISTED:], earlier]
-    return Finding(CHECK, FindingStatus.WARNING, statements=tuple(incidents)) if incidents else None
+    return Finding.of_check(CHECK, FindingStatus.WARNING, *incidents) if incidents else None
 
 
 def _incidents(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float) -> Iterator[tuple[float, Statement]]:
@@ -38,7 +72,7 @@ def _incidents(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float
     known_recoveries = {(recovery.node, recovery.at) for run in runs for recovery in run.returns}
     for recovery in timeline.recoveries:
         if (recovery.node, recovery.at) not in known_recoveries and recovery.total_s is not None:
-            yield recovery.at, Statement.of(StatementKind.RECOVERY, recovery.node, seconds=recovery.total_s)
+            yield recovery.at, RecoveryBetweenRuns(nodes=(recovery.node,), seconds=recovery.total_s)
 
 
 def _elections_outside(timeline: RunTimeline, runs: Sequence[ScenarioResult]) -> list[tuple[Election, str]]:
@@ -56,13 +90,14 @@ def _overlaps(outage: Outage, election: Election) -> bool:
 
 
 def _outage_statement(outage: Outage) -> Statement:
-    values: dict[str, Value] = {
-        "downtime_s": outage.seconds,
-        "uncertainty_s": outage.uncertainty_s,
-        "is_lasting": int(outage.lasting),
-        "cause": outage.reason.text if outage.reason is not None else "",
-    }
-    return _statement(StatementKind.OUTAGE, (), outage.fault, values)
+    statement = OutageBetweenRuns(
+        downtime_s=outage.seconds,
+        uncertainty_s=outage.uncertainty_s,
+        is_lasting=outage.lasting,
+        cause=outage.reason.text if outage.reason is not None else "",
+        fault=None,
+    )
+    return _with_fault(statement, outage.fault)
 
 
 def _is_in_run(outage: Outage, run: ScenarioResult) -> bool:
@@ -70,17 +105,19 @@ def _is_in_run(outage: Outage, run: ScenarioResult) -> bool:
 
 
 def _election_statement(election: Election, new_leader: str) -> Statement:
-    values: dict[str, Value] = {
-        "term": election.term_after,
-        "downtime_s": election.without_writes_s,
-        "uncertainty_s": election.write_uncertainty_s,
-        "is_lasting": 0,
-        "cause": election.cause.text if election.cause is not None else "",
-    }
-    return _statement(StatementKind.ELECTION, (new_leader,), election.fault, values)
+    statement = ElectionBetweenRuns(
+        nodes=(new_leader,),
+        term=election.term_after,
+        downtime_s=election.without_writes_s,
+        uncertainty_s=election.write_uncertainty_s,
+        is_lasting=False,
+        cause=election.cause.text if election.cause is not None else "",
+        fault=None,
+    )
+    return _with_fault(statement, election.fault)
 
 
-def _statement(kind: StatementKind, nodes: tuple[str, ...], fault: Fault | None, values: dict[str, Value]) -> Statement:
+def _with_fault(incident: IncidentBetweenRuns, fault: Fault | None) -> Statement:
     if fault is None:
-        return Statement(kind, nodes, {**values, "fault": None})
-    return Statement(kind, (*nodes, fault.node), {**values, "fault": str(fault.kind), "by": fault.by})
+        return incident
+    return structs.replace(incident, nodes=(*incident.nodes, fault.node), fault=fault.kind, by=fault.by)

@@ -8,9 +8,9 @@ from itertools import pairwise
 from math import inf
 from typing import NamedTuple
 
+from confman_tui.checks.end_state import NodeOutOfService
 from confman_tui.checks.failed_requests import Period, election_periods
 from confman_tui.cluster.states import FAILED_STATES, NodeState
-from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.results.disruptions import NodeTime
 from confman_tui.results.timeline.run_timeline import RunTimeline
 
@@ -51,7 +51,7 @@ def node_times(timeline: RunTimeline, start: float, end: float) -> tuple[NodeTim
 
 def unexplained_absences(
     timeline: RunTimeline, start: float, end: float, faults_affecting: Callable[[str], Sequence[Period]]
-) -> list[Statement]:
+) -> list[NodeOutOfService]:
     """Return a statement on each node that was long out of service while the cluster had a leader, outside the periods
     of the faults that affect it."""
     leaderless = [(since, until) for since, until, leader in timeline.roles.leader.between(start, end) if not leader]
@@ -63,8 +63,11 @@ def unexplained_absences(
         if sum(spell.end - spell.start for spell in spells) < enough_s:
             continue
         times = 1 + sum(later.start > earlier.end for earlier, later in pairwise(spells))
-        values = {**_seconds_by_condition(spells), "times": times, "is_lasting": int(spells[-1].end >= end)}
-        statements.append(Statement(StatementKind.NODE_OUT_OF_SERVICE, (node,), {**values}))
+        time = NodeTime(node, **_seconds_by_condition(spells))
+        is_lasting = spells[-1].end >= end
+        statements.append(
+            NodeOutOfService(time.down_s, time.not_ready_s, time.behind_s, times, is_lasting, nodes=(node,))
+        )
     return statements
 
 

@@ -10,10 +10,9 @@ from msgspec import structs
 
 from confman_tui.checks.crashes import crashes_finding
 from confman_tui.faults.unsynced_report import CHECK as UNSYNCED_DATA
-from confman_tui.faults.unsynced_report import POWER_CUT_KEPT_UNSYNCED
+from confman_tui.faults.unsynced_report import POWER_CUT_KEPT_UNSYNCED, DemoWithoutFsync
 from confman_tui.history.finding import Finding
-from confman_tui.history.statement import StatementKind
-from confman_tui.presentation.building.advice import advice_for_run, kind_and_advice
+from confman_tui.presentation.building.advice import advice_for_run
 from confman_tui.presentation.building.checks import shown_finding
 from confman_tui.results.formatting import name_list
 from confman_tui.results.hunt.model import Happening, HuntTrial, Violation, ViolationKind
@@ -62,8 +61,7 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -
 def _violation(kind: ViolationKind, finding: Finding, run: ScenarioResult | None, names: NodeNames) -> Violation:
     runs = [] if run is None else [run]
     shown = shown_finding(finding, runs, names)
-    _, advice = kind_and_advice(finding, runs)
-    return Violation(kind, replace(shown, statements=()), advice_for_run(finding, run) or advice)
+    return Violation(kind, replace(shown, statements=()), advice_for_run(finding, run))
 
 
 def _why_not_counted(trial: HuntTrial, fresh: FreshRun, run: ScenarioResult | None, names: NodeNames) -> str:
@@ -89,7 +87,7 @@ def _notes_on_files(run: ScenarioResult, violation: ViolationKind, names: NodeNa
 
 
 def _without_blame_on_demo(finding: Finding) -> Finding:
-    kept = (statement for statement in finding.statements if statement.kind != StatementKind.DEMO_WITHOUT_FSYNC)
+    kept = (statement for statement in finding.statements if statement.kind != DemoWithoutFsync.kind)
     return replace(finding, statements=tuple(kept))
 
 

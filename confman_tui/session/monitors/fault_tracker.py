@@ -10,7 +10,7 @@ from confman_tui.cluster.downtime.causes import why_no_leader_is_seen
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import DowntimeReason, Fault, FaultKind
 from confman_tui.cluster.states import ClusterView
-from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
+from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE
 from confman_tui.faults import report
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.faults.deadlines import UndoDeadlines
@@ -19,8 +19,9 @@ from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle, FaultDuration, FaultTransition
 from confman_tui.faults.power_cut import cut_power
 from confman_tui.faults.recovery_timer import RecoveryTimer
+from confman_tui.faults.statements import FaultCommandStarted
 from confman_tui.history.finding import Finding
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Statement
 from confman_tui.session.events import FaultCaused, Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings.faults.kinds import ALL_FAULTS, UNDONE_BY
@@ -166,7 +167,7 @@ class FaultTracker:
     def cut_short_findings(self) -> list[Finding]:
         """Return a finding for each fault that was cut short outside any run, as after a key press."""
         return [
-            Finding.of_reason(EXIT_UNAVAILABLE, Reason(report.cut_short_label(cycle)), report.cut_short(cycle))
+            Finding.of_statement(EXIT_UNAVAILABLE, report.cut_short(cycle))
             for cycle in self.log.cycles
             if cycle.leaderless_s is not None and not cycle.is_cut_short_in_verdict
         ]
@@ -174,9 +175,8 @@ class FaultTracker:
     def left_down_findings(self) -> list[Finding]:
         """Return a finding for each node whose process this program ended and that is not running again."""
         return [
-            Finding.of_reason(
+            Finding.of_statement(
                 EXIT_UNAVAILABLE if report.failed_to_recover(cycle) else EXIT_OK,
-                Reason.NOT_RECOVERED if report.failed_to_recover(cycle) else Reason(report.left_down_label(cycle)),
                 report.left_down(cycle, self.injector.recovery_advice),
             )
             for cycle in self.log.unrecovered()
@@ -190,8 +190,8 @@ class FaultTracker:
             self._on_fault_took_effect(request)
             return
         name = self.injector.short_name(request.node)
-        running = Statement.of(
-            StatementKind.FAULT_COMMAND, request.node, subject=name, action=str(request.kind), line=request.command.line
+        running = FaultCommandStarted(
+            nodes=(request.node,), subject=name, action=str(request.kind), line=request.command.line
         )
         self._emit_statement(running, Level.INFO)
         if any(cycle.undo is request for cycle in self.log.unrecovered()):
@@ -230,7 +230,7 @@ class FaultTracker:
                     self._emit_statement(report.left_down(cycle, self.injector.recovery_advice))
 
     def _emit_statement(self, statement: Statement, level: Level = Level.WARNING) -> None:
-        self._emit(NoticeGiven(level, statement_text(statement), self._monitor.view.at, statement=statement))
+        self._emit(NoticeGiven(level, statement_text(statement), self._monitor.view.at, statement=statement.saved()))
 
     def _emit_notice(self, text: str, *, warn: bool = False) -> None:
         self._emit(NoticeGiven(Level.WARNING if warn else Level.INFO, text, self._monitor.view.at))

@@ -166,7 +166,9 @@ class IncidentTracker(ChangeListener):
             if (warning := graceful_kill(election)) and all(
                 known.origin != election.origin for known in self.elections
             ):
-                self._emit(NoticeGiven(Level.WARNING, statement_text(warning), self._clock(), statement=warning))
+                self._emit(
+                    NoticeGiven(Level.WARNING, statement_text(warning), self._clock(), statement=warning.saved())
+                )
             known_stall = any(one.origin == election.origin and one.client_stall_s for one in self.elections)
             if known_stall:
                 election = self.stalls.with_client_stall(election, final=True)

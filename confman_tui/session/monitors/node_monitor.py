@@ -107,9 +107,9 @@ class NodeMonitor:
         self._reported_losses += len(losses)
         for loss in losses:
             for statement in untested_statements([loss]):
-                self._emit(NoticeGiven(Level.WARNING, statement_text(statement), loss.at, statement=statement))
+                self._emit(NoticeGiven(Level.WARNING, statement_text(statement), loss.at, statement=statement.saved()))
             statement = kill_statement(loss)
-            self._emit(NoticeGiven(Level.INFO, statement_text(statement), loss.at, statement=statement))
+            self._emit(NoticeGiven(Level.INFO, statement_text(statement), loss.at, statement=statement.saved()))
 
     def _on_reading(self, reading: NodeReading) -> None:
         self._emit(NodesSampled(reading.at, reading.usage, reading.lines, reading.skipped_lines))

@@ -149,8 +149,8 @@ def _note_what_was_written(dataset: Dataset, plan: RunPlan, outcome: RunOutcome,
 
 def _member_problems(
     cluster: ClusterConnection, run: ScenarioRun, load_started_at: float, *, had_faults: bool = False
-) -> list[tuple[str, Statement]]:
-    """Return (short reason, statement) for each current problem of a member, except problems from injected faults."""
+) -> list[Statement]:
+    """Return a statement for each current problem of a member, except problems from injected faults."""
     view, unrecovered = cluster.monitor.view, cluster.incidents.fault_tracker.log.unrecovered()
     faulted = {
         node for cycle in (*unrecovered, *run.faults.cycles) if not cycle.no_effect_reason for node in cycle.fault.nodes
@@ -160,7 +160,7 @@ def _member_problems(
 
 
 def _cluster_findings(
-    run: ScenarioRun, started: float, ended: float, now: float, members: list[tuple[str, Statement]]
+    run: ScenarioRun, started: float, ended: float, now: float, members: list[Statement]
 ) -> list[Finding | None]:
     """Return the findings that come from monitoring the cluster rather than from the operations."""
     # If our own faults took every node away, we know what the cluster did meanwhile.
@@ -183,7 +183,7 @@ def _cluster_findings(
     ]
 
 
-def _end_state_finding(run: ScenarioRun, ended: float, members: list[tuple[str, Statement]]) -> Finding | None:
+def _end_state_finding(run: ScenarioRun, ended: float, members: list[Statement]) -> Finding | None:
     down = run.faults.unexplained_down_nodes()
     last = next((outage for outage in run.outages if outage.lasting or outage.latest_end > ended + _LATE_ACK_S), None)
     if last is None:

@@ -27,8 +27,9 @@ from confman_tui.faults.report import (
     why_not_recovered,
     without_effect,
 )
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Statement
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.statements import NodeLost
 from confman_tui.session.events import DrillEnded, DrillRound
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
 from confman_tui.session.running.drill_rules import (
@@ -204,7 +205,7 @@ class _RoundRunner:
         for node in nodes_down(self._log.view):
             down_s = self._host.now() - max(wait_began_at, node.since or wait_began_at)
             if down_s >= self._plan.down_limit_s:
-                return Statement.of(StatementKind.NODE_LOST, node.node, state=STATE_TEXT[node.state], seconds=down_s)
+                return NodeLost(nodes=(node.node,), state=STATE_TEXT[node.state], seconds=down_s)
         return None
 
     async def _restart_after_power_cut(self, cycles: list[FaultCycle]) -> bool:

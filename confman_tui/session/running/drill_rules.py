@@ -11,11 +11,20 @@ from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import Election, FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeView
-from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE, Reason
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE
 from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind, Value
+from confman_tui.history.statement import Statement
 from confman_tui.results.findings import findings_of
+from confman_tui.results.statements import (
+    DowntimeNotChecked,
+    DowntimeOverLimit,
+    DowntimeOverLimitBetweenRounds,
+    DowntimeWithinLimit,
+    Halted,
+    RoundsNotChecked,
+    RoundsWithoutWrites,
+)
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.session.events import DrillEnded, DrillRound
 
@@ -113,22 +122,21 @@ def drill_findings(
     rounds = drill.rounds
     findings = []
     if lost_node is not None:
-        findings.append(Finding.of_reason(EXIT_UNAVAILABLE, Reason.NOT_RECOVERED, lost_node))
+        findings.append(Finding.of_statement(EXIT_UNAVAILABLE, lost_node))
     findings += filter(
         None, [downtime_limit_finding(rounds, plan, unrecovered_rounds, _longest_between_rounds_s(drill))]
     )
     unchecked = sum(not round_.judged for round_ in rounds)
-    statement = Statement.of(StatementKind.ROUNDS_NOT_CHECKED, rounds=unchecked, of=len(rounds))
+    statement = RoundsNotChecked(rounds=unchecked, of=len(rounds), was_stopped=drill.stopped)
     if unchecked == len(rounds):
         code = EXIT_INCONCLUSIVE if drill.stopped else EXIT_NO_SUCCESS
-        findings.append(Finding.of_reason(code, Reason.NO_ROUND_CHECKED, statement))
+        findings.append(Finding.of_statement(code, statement))
     elif unchecked and not drill.stopped:
-        findings.append(Finding.of_reason(EXIT_OK, Reason.ROUNDS_NOT_CHECKED, statement))
+        findings.append(Finding.of_statement(EXIT_OK, statement))
     of_faults = [finding for finding in findings_of(drill) if finding.check == FAULTS_CHECK_NAME]
     is_explained = drill.stopped or any(finding.exit_code for finding in (*findings, *of_faults))
     if len(rounds) < plan.rounds and not is_explained:
-        statement = Statement.of(StatementKind.HALTED, rounds=len(rounds), of=plan.rounds)
-        findings.append(Finding.of_reason(EXIT_INCONCLUSIVE, Reason.HALTED, statement))
+        findings.append(Finding.of_statement(EXIT_INCONCLUSIVE, Halted(rounds=len(rounds), of=plan.rounds)))
     return tuple(findings)
 
 
@@ -148,21 +156,17 @@ def downtime_limit_finding(
     limit_s = plan.max_unavailable_s
     gaps = downtimes(rounds)
 
-    def failed(kind: StatementKind, brief: Reason = Reason.DOWNTIME_OVER_LIMIT, **values: Value) -> Finding:
-        statement = Statement(kind, values={"limit_s": limit_s, "of": len(rounds), **values})
-        return Finding(DOWNTIME, FindingStatus.FAILED, exit_code=EXIT_UNAVAILABLE, brief=brief, statements=(statement,))
+    def failed(statement: Statement) -> Finding:
+        return Finding.of_check(DOWNTIME, FindingStatus.FAILED, statement, exit_code=EXIT_UNAVAILABLE)
 
     if limit_s is None:
-        return (
-            failed(StatementKind.ROUNDS_WITHOUT_WRITES, rounds=unrecovered_rounds, limit_s=plan.recovery_limit_s)
-            if unrecovered_rounds
-            else None
-        )
+        if not unrecovered_rounds:
+            return None
+        return failed(RoundsWithoutWrites(plan.recovery_limit_s, rounds=unrecovered_rounds, of=len(rounds)))
     if exceeded := sum(gap > limit_s for gap in gaps) + unrecovered_rounds:
-        return failed(StatementKind.DOWNTIME_OVER_LIMIT, rounds=exceeded)
+        return failed(DowntimeOverLimit(limit_s, rounds=exceeded, of=len(rounds)))
     if between_rounds_s > limit_s:
-        return failed(StatementKind.DOWNTIME_OVER_LIMIT_BETWEEN_ROUNDS, seconds=between_rounds_s)
+        return failed(DowntimeOverLimitBetweenRounds(limit_s, seconds=between_rounds_s, of=len(rounds)))
     if len(gaps) < len(rounds) or not gaps:
-        return failed(StatementKind.DOWNTIME_NOT_CHECKED, Reason.DOWNTIME_NOT_CHECKED, rounds=len(rounds) - len(gaps))
-    passed = Statement.of(StatementKind.DOWNTIME_WITHIN_LIMIT, limit_s=limit_s)
-    return Finding(DOWNTIME, FindingStatus.PASSED, statements=(passed,))
+        return failed(DowntimeNotChecked(limit_s, rounds=len(rounds) - len(gaps), of=len(rounds)))
+    return Finding.of_check(DOWNTIME, FindingStatus.PASSED, DowntimeWithinLimit(limit_s))

@@ -17,10 +17,10 @@ from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.core.text.plural import plural_s
 from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
-from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.history.write_verdict import BrokenKey
 from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
+from confman_tui.results.statements import RejectedWritesUnread
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Event, LateWritesFound, Phase, PhaseChanged, RunAmended
 from confman_tui.session.result_tree import ResultTree
@@ -100,8 +100,8 @@ class LateWriteCheck:
                 self._amend(self._runs[name], keys)
             unread = reading.write_count - reading.read_count
             if unread > 0 and not all(map(self._was_not_read_back, self._runs.values())):
-                statement = Statement.of(StatementKind.REJECTED_WRITES_UNREAD, unread=unread, of=reading.write_count)
-                self._session.report_finding(Finding.of_reason(EXIT_OK, Reason.LATE_CHECK_CUT_SHORT, statement))
+                statement = RejectedWritesUnread(unread=unread, of=reading.write_count)
+                self._session.report_finding(Finding.of_statement(EXIT_OK, statement))
 
     def _result_of(self, run: ScenarioRun) -> ScenarioResult | None:
         return None if run.outcome is None else self._session.tree.run_begun_at(run.outcome.started)

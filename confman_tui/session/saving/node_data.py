@@ -13,8 +13,9 @@ from confman_tui.core.errors import FAILURES_OF_NODES
 from confman_tui.core.machine.folder_copy import CopyStoppedError, FolderCopy
 from confman_tui.faults.control import DemoControl
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.history.statement import Statement
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.statements import NodeDataChanging, NodeDataKept, NodeDataNotKept, NodeDataTooLarge
 from confman_tui.results.verdict import Verdict
 from confman_tui.storage.files.output_folder import os_error_text
 
@@ -32,7 +33,7 @@ def is_failure_of_nodes(verdict: Verdict) -> bool:
 
 
 def not_kept_finding(why: str) -> Finding:
-    return _note(Statement.of(StatementKind.NODE_DATA_NOT_KEPT, why=why))
+    return _note(NodeDataNotKept(why=why))
 
 
 def with_note_on_late_failure(result: ScenarioResult) -> ScenarioResult:
@@ -43,7 +44,7 @@ def with_note_on_late_failure(result: ScenarioResult) -> ScenarioResult:
 
 
 def _note(*statements: Statement) -> Finding:
-    return Finding(CHECK, FindingStatus.WARNING, statements=statements)
+    return Finding.of_check(CHECK, FindingStatus.WARNING, *statements)
 
 
 class NodeDataKeeper:
@@ -76,16 +77,15 @@ class NodeDataKeeper:
             shutil.rmtree(target, ignore_errors=True)
             return "", not_kept_finding(os_error_text(error) if isinstance(error, OSError) else _ENDING_TEXT)
         self._used_bytes += size
-        kept = Statement.of(StatementKind.NODE_DATA_KEPT, path=str(target), bytes=size, limit_bytes=self._limit_bytes)
-        caveats = [Statement.of(StatementKind.NODE_DATA_CHANGING, *changing)] if changing else []
+        kept = NodeDataKept(path=str(target), bytes=size, limit_bytes=self._limit_bytes)
+        caveats = [NodeDataChanging(nodes=tuple(changing))] if changing else []
         return str(target), _note(kept, *caveats)
 
     def _refusal(self, size: int, run_folder: Path) -> Finding | None:
         if not size:
             return not_kept_finding("the nodes have written no file in their folders")
         if self._used_bytes + size > self._limit_bytes:
-            kind = StatementKind.NODE_DATA_TOO_LARGE
-            return _note(Statement.of(kind, bytes=size, limit_bytes=self._limit_bytes, used_bytes=self._used_bytes))
+            return _note(NodeDataTooLarge(bytes=size, limit_bytes=self._limit_bytes, used_bytes=self._used_bytes))
         if shutil.disk_usage(run_folder).free < size + self._limit_bytes:
             return not_kept_finding("the disk is nearly full")
         return None

@@ -6,10 +6,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 from math import inf
 
+from confman_tui.checks.end_state import NodeOutOfService
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle
-from confman_tui.faults.report import failed_to_recover, faults_finding, left_down, left_down_label
+from confman_tui.faults.report import failed_to_recover, faults_finding, left_down
 from confman_tui.history.finding import Finding
 from confman_tui.history.statement import Statement
 from confman_tui.results.disruptions import CommandRun, RunFault
@@ -61,7 +62,9 @@ class RunFaults:
             if not cycle.no_effect_reason and (node in cycle.fault.nodes or cycle.fault.kind.affects_links)
         ]
 
-    def relapses_among(self, absences: Sequence[Statement]) -> tuple[list[Statement], list[Statement]]:
+    def relapses_among(
+        self, absences: Sequence[NodeOutOfService]
+    ) -> tuple[list[NodeOutOfService], list[NodeOutOfService]]:
         """Divide the statements on nodes that were out of service: (those that had recovered from a fault, others)."""
         recovered = {cycle.node for cycle in self.cycles if cycle.recovered_at is not None}
         relapses = [absence for absence in absences if absence.nodes[0] in recovered]
@@ -73,10 +76,10 @@ class RunFaults:
         faulted = {one.node for one in cycles if one.fault.at <= at <= (one.recovered_at or inf)}
         return all(node.node in faulted for node in self._injector.log.view.present)
 
-    def left_down_before(self) -> list[tuple[str, Statement]]:
-        """Return (short reason, statement) for each node that an earlier fault has kept down throughout the run."""
+    def left_down_before(self) -> list[Statement]:
+        """Return a statement for each node that an earlier fault has kept down throughout the run."""
         advice = self._injector.recovery_advice
-        return [(left_down_label(cycle), left_down(cycle, advice)) for cycle in self._inherited_cycles if cycle.open]
+        return [left_down(cycle, advice) for cycle in self._inherited_cycles if cycle.open]
 
     def record_scheduled_request(self, request: Fault, step: FaultStep, planned_s: float) -> None:
         """Record that the fault ``request`` was made for this ``step`` of the schedule."""

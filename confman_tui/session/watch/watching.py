@@ -20,7 +20,7 @@ from confman_tui.core.errors import (
     UsageError,
 )
 from confman_tui.history.finding import Finding
-from confman_tui.history.statement import Statement
+from confman_tui.history.statement import Quote
 from confman_tui.presentation.building.saved import watch_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.results.command import WatchResult
@@ -69,13 +69,13 @@ def health_findings(watched: WatchSummary, now: float) -> Iterator[Finding]:
         passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY)
         said = gaps is not None and finding.kind is Problem.UNREACHABLE
         unchecked = finding.kind is Problem.NOT_CHECKED and finding.severity is Severity.WARNING
-        quote = Statement.quote(finding.text + (", since cleared" if seen.cleared else ""))
+        text = finding.text + (", since cleared" if seen.cleared else "")
         if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
-            yield Finding.of_reason(EXIT_UNHEALTHY, Reason(f"{finding.subject} alarm"), quote)
+            yield Finding.of_statement(EXIT_UNHEALTHY, Quote(text, Reason(f"{finding.subject} alarm")))
         elif finding.kind in CONTRADICTIONS:
-            yield Finding.of_reason(EXIT_UNHEALTHY, word, quote)
+            yield Finding.of_statement(EXIT_UNHEALTHY, Quote(text, word))
         elif unchecked or (finding.severity in (Severity.CRITICAL, Severity.DEGRADED) and not (passing or said)):
-            yield Finding.of_reason(EXIT_OK, word, quote)
+            yield Finding.of_statement(EXIT_OK, Quote(text, word))
     yield from filter(None, [gaps and replace(gaps, check="")])
 
 
@@ -142,7 +142,7 @@ class WatchSession(Session):
         view = self.cluster.monitor.view
         if view.leader_is_hidden or (view.majority_refuses and thresholds_for_watch(self.settings)):
             text = f"the nodes refuse the polls: {self.cluster.monitor.describe_cluster_state()}"
-            yield Finding.of_reason(EXIT_NO_CLUSTER, Reason("polls refused"), text)
+            yield Finding.of_reason(EXIT_NO_CLUSTER, Reason.POLLS_REFUSED, text)
         elif view.leader is None and (thresholds_for_watch(self.settings) or not self.watched.leader_ever_seen):
             hint = "" if self.watched.leader_ever_seen else ignored_variables_hint(self.settings)
             what = "no leader"
@@ -160,7 +160,8 @@ class WatchSession(Session):
                 continue  # none of them took too long
             result = check_value(threshold, value, "no election showed this step")
             if result.state is not ThresholdState.PASSED:
-                yield Finding.of_reason(EXIT_THRESHOLD, Reason.THRESHOLD_FAILED, threshold_statement(result))
+                finding = Finding.of_statement(EXIT_THRESHOLD, threshold_statement(result))
+                yield replace(finding, brief=Reason.THRESHOLD_FAILED)  # a watch saves this word without data too
 
     def requests_sent(self) -> int:
         """Return the number of requests sent to all nodes so far: polls, scrapes and liveness checks."""

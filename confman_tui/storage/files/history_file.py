@@ -18,7 +18,7 @@ from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import MAX_SAVED_OPERATIONS, RECORD, OperationLog
 from confman_tui.history.operation import Kind
-from confman_tui.history.statement import Statement, StatementKind
+from confman_tui.results.statements import HistoryTruncated
 from confman_tui.storage.files.output_folder import ResultsError, replacing
 
 HISTORY_FILE_NAME = "history.bin.gz"
@@ -69,8 +69,8 @@ class SavedHistory:
 
 def truncation_finding(status: FindingStatus) -> Finding:
     """Return the check result that says that the history had too many operations to be saved in full."""
-    statement = Statement.of(StatementKind.HISTORY_TRUNCATED, saved=MAX_SAVED_OPERATIONS)
-    return Finding(HISTORY_CHECK, status, metrics=statement.values, statements=(statement,))
+    statement = HistoryTruncated(operations=MAX_SAVED_OPERATIONS)
+    return Finding.of_check(HISTORY_CHECK, status, statement, metrics=statement.saved_values())
 
 
 def save_history(folder: Path, history: RunHistory) -> bool:

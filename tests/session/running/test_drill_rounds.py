@@ -6,10 +6,10 @@ import pytest
 
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.core.errors import ClusterError
-from confman_tui.history.statement import Statement, StatementKind
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.tables.drill_table import rounds_table
+from confman_tui.results.statements import NodeLost
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import DrillRound
@@ -475,7 +475,7 @@ def measured(gap, judged=True):
 ONE = replace(PLAN, rounds=1)
 LIMIT = replace(ONE, max_unavailable_s=1.0)
 LOST = replace(KEPT, lost=2)
-GONE = Statement.of(StatementKind.NODE_LOST, "http://x:1", state="down", seconds=10.0)
+GONE = NodeLost(nodes=("http://x:1",), state="down", seconds=10.0)
 NOTHING = Verification(unknown=5, note="nothing to check: no write was acknowledged")
 
 

@@ -12,8 +12,9 @@ from confman_tui.cluster.elections import BY_USER, FaultKind
 from confman_tui.core import errors
 from confman_tui.core.errors import Reason
 from confman_tui.faults.control import UnsyncedLoss
-from confman_tui.history.statement import StatementKind
+from confman_tui.faults.unsynced_report import DemoWithoutFsync, UnsyncedDataKept
 from confman_tui.presentation.building.advice import advice_for_run
+from confman_tui.results.statements import NodeDataKept, NodeDataNotKept, NodeDataTooLarge
 from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.running.series import run_scenarios_in_turn
@@ -68,7 +69,7 @@ def kinds_of(result, check):
 async def test_a_power_cut_without_the_flag_has_a_note_and_passes():
     async with ClusterWithFolders() as cluster:
         ended = await run_command(POWER_CUT, cluster)
-    assert kinds_of(ended.result, "unsynced data") == [StatementKind.UNSYNCED_DATA_KEPT]
+    assert kinds_of(ended.result, "unsynced data") == [UnsyncedDataKept.kind]
     assert not verdict_of(ended.result).reasons
     assert (ended.result.node_data, "confman-tui --headless" in ended.stdout) == ("", False)
 
@@ -98,7 +99,7 @@ async def test_only_a_demo_without_fsync_is_excused(flag):
     async with ClusterWithFolders(is_buggy=True) as cluster:
         ended = await run_command(f"{POWER_CUT} --lose-unsynced {flag}", cluster)
     assert ended.exit_code == errors.EXIT_DATA_LOSS
-    assert (StatementKind.DEMO_WITHOUT_FSYNC in kinds_of(ended.result, "unsynced data")) == (not flag)
+    assert (DemoWithoutFsync.kind in kinds_of(ended.result, "unsynced data")) == (not flag)
     (run,) = runs_in(ended.result)
     advice = [advice_for_run(reason.finding, run) for reason in verdict_of(ended.result).reasons]
     assert any("--demo-fsync" in text for text in advice) == (not flag)
@@ -184,8 +185,8 @@ async def test_the_limit_is_for_all_runs_of_a_session_and_keeping_can_be_turned_
         session.saver.node_data.is_enabled = False
         (turned_off,) = await run_scenarios_in_turn(session, ["write-10u"])
     assert [kinds_of(run, "node data") for run in (kept, too_much, turned_off)] == [
-        [StatementKind.NODE_DATA_KEPT],
-        [StatementKind.NODE_DATA_TOO_LARGE],
+        [NodeDataKept.kind],
+        [NodeDataTooLarge.kind],
         [],
     ]
     assert list(Path("results/runs").glob("*/node-data")) == [Path(kept.node_data)]
@@ -194,5 +195,5 @@ async def test_the_limit_is_for_all_runs_of_a_session_and_keeping_can_be_turned_
 async def test_a_copy_that_is_cut_off_leaves_nothing(tmp_path):
     async with ClusterWithFolders() as cluster:
         path, note = NodeDataKeeper().keep(cluster, tmp_path, lambda: True)
-    assert (path, note.kind) == ("", StatementKind.NODE_DATA_NOT_KEPT)
+    assert (path, note.kind) == ("", NodeDataNotKept.kind)
     assert not (tmp_path / "node-data").exists()

@@ -1,0 +1,233 @@
+"""What can be stated about a run, a drill, a series or the command, apart from the checks of the cluster."""
+
+from __future__ import annotations
+
+from msgspec import field
+
+from confman_tui.core.errors import Reason
+from confman_tui.history.statement import Note, Quote, Statement
+from confman_tui.results.model import ThresholdOutcome, ThresholdState, Trend
+
+# -- a run
+
+
+class ThresholdNotMet(Statement, frozen=True):
+    """Its subject is the threshold's expression."""
+
+    kind = "threshold"
+    model_field = "threshold"
+    threshold: ThresholdOutcome
+
+    @property
+    def word(self) -> Reason:
+        return Reason.THRESHOLD_UNKNOWN if self.threshold.state is ThresholdState.UNKNOWN else Reason.THRESHOLD_FAILED
+
+
+class NoSuccess(Statement, frozen=True):
+    kind = "no_success"
+    runs: int
+    of: int
+
+    @property
+    def word(self) -> Reason:
+        if self.runs < self.of:
+            return Reason(f"{Reason.NO_SUCCESS} in {self.runs} of {self.of} runs")
+        return Reason.NO_SUCCESS
+
+
+class NothingMeasured(Statement, frozen=True):
+    kind = "nothing_measured"
+    stop: Reason
+
+    @property
+    def word(self) -> Reason:
+        return self.stop
+
+
+class StoppedEarly(Statement, frozen=True):
+    kind = "stopped_early"
+    seconds: float
+
+
+class GeneratorWasLimit(Statement, frozen=True):
+    kind = "generator_bound"
+    word = Reason.GENERATOR_BOUND
+    why: str
+    seconds: int
+    advice: str
+
+
+class NotSteady(Statement, frozen=True):
+    kind = "not_steady"
+    model_field = "trend"
+    trend: Trend
+
+
+class ResultsInvalid(Statement, frozen=True):
+    kind = "results_invalid"
+    word = Reason.RESULTS_INVALID
+    why: str
+
+
+class RunInterrupted(Statement, frozen=True):
+    kind = "interrupted"
+
+
+# -- a drill
+
+
+class DowntimeWithinLimit(Note, frozen=True):
+    kind = "downtime_within_limit"
+    limit_s: float
+
+
+class DowntimeOverLimit(Statement, frozen=True):
+    kind = "downtime_over_limit"
+    word = Reason.DOWNTIME_OVER_LIMIT
+    limit_s: float
+    of: int
+    rounds: int
+
+
+class DowntimeOverLimitBetweenRounds(Statement, frozen=True):
+    kind = "downtime_over_limit_between_rounds"
+    word = Reason.DOWNTIME_OVER_LIMIT
+    limit_s: float
+    of: int
+    seconds: float
+
+
+class DowntimeNotChecked(Statement, frozen=True):
+    kind = "downtime_not_checked"
+    word = Reason.DOWNTIME_NOT_CHECKED
+    limit_s: float
+    of: int
+    rounds: int
+
+
+class RoundsWithoutWrites(Statement, frozen=True):
+    kind = "rounds_without_writes"
+    word = Reason.DOWNTIME_OVER_LIMIT
+    limit_s: float
+    of: int
+    rounds: int
+
+
+class RoundsNotChecked(Statement, frozen=True):
+    kind = "rounds_not_checked"
+    rounds: int
+    of: int
+    was_stopped: bool = False
+
+    @property
+    def word(self) -> Reason:
+        return Reason.NO_ROUND_CHECKED if self.rounds == self.of else Reason.ROUNDS_NOT_CHECKED
+
+
+class Halted(Statement, frozen=True):
+    kind = "halted"
+    rounds: int
+    of: int
+
+
+class NodeLost(Statement, frozen=True):
+    """The node went down without an injected fault, and stayed down."""
+
+    kind = "node_lost"
+    word = Reason.NOT_RECOVERED
+    state: str
+    seconds: float
+
+
+# -- a series, a capacity search or a hunt
+
+
+class SeriesStoppedEarly(Statement, frozen=True):
+    kind = "series_stopped_early"
+    word = Reason.STOPPED_EARLY
+    steps: int
+    of: int
+
+
+class SearchThrottled(Statement, frozen=True):
+    kind = "search_throttled"
+    word = Reason.THROTTLED
+
+
+class NoRateSustained(Statement, frozen=True):
+    kind = "no_rate_sustained"
+    text: str
+    is_measured: bool
+    """Whether the cluster failed at the lowest rate. If not, something else ended the search."""
+
+
+class NoTrialCounted(Statement, frozen=True):
+    kind = "no_trial_counted"
+    trials: int
+    why: str | None
+    """Why the last trial does not count."""
+
+
+class PatternsNotTried(Statement, frozen=True):
+    """Its subject is the patterns' names."""
+
+    kind = "patterns_not_tried"
+    why: str
+
+
+# -- the end of the command
+
+
+class RejectedWritesUnread(Statement, frozen=True):
+    kind = "rejected_writes_unread"
+    word = Reason.LATE_CHECK_CUT_SHORT
+    unread: int
+    of: int
+
+
+class KeysLeftBehind(Statement, frozen=True):
+    kind = "keys_left_behind"
+    why: str
+    left: str
+
+
+# -- a saved run
+
+
+class HistoryTruncated(Statement, frozen=True):
+    kind = "history_truncated"
+    word = Reason.NONE
+    operations: int = field(name="saved")
+
+
+class NothingToCheck(Statement, frozen=True):
+    kind = "nothing_to_check"
+    word = Reason.NONE
+
+
+class NotCheckedAgain(Quote, frozen=True):
+    kind = "not_checked_again"
+
+
+class NodeDataKept(Note, frozen=True):
+    kind = "node_data_kept"
+    path: str
+    bytes: int
+    limit_bytes: int
+
+
+class NodeDataChanging(Note, frozen=True):
+    kind = "node_data_changing"
+
+
+class NodeDataTooLarge(Note, frozen=True):
+    kind = "node_data_too_large"
+    bytes: int
+    limit_bytes: int
+    used_bytes: int
+    """How much of the limit earlier runs took."""
+
+
+class NodeDataNotKept(Note, frozen=True):
+    kind = "node_data_not_kept"
+    why: str

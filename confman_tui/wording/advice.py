@@ -1,0 +1,72 @@
+"""The advice on a finding: that of its first statement, unless something else in its run explains it."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import cache
+
+from confman_tui.checks.crashes import NodeCrashed
+from confman_tui.checks.durability.finding import CHECK as DURABILITY
+from confman_tui.core.errors import EXIT_DATA_LOSS, FAILURES_OF_NODES
+from confman_tui.faults.unsynced_report import DemoWithoutFsync
+from confman_tui.history.finding import Finding
+from confman_tui.history.statement import Quote
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.tree import ran_own_cluster
+from confman_tui.results.verdict import label_of
+from confman_tui.settings.faults.kinds import ALL_FAULTS
+from confman_tui.wording.base import WORDINGS, Advice, AdviceContext
+from confman_tui.wording.finding_text import read_statement, wording_of
+from confman_tui.wording.of_messages import ON_ANY_REASON, ON_MESSAGES
+from confman_tui.wording.of_writes import WritesReadBackWording
+
+
+def advice_on_finding(finding: Finding, context: AdviceContext) -> Advice:
+    advice = _own_advice(finding, context)
+    is_of_nodes = finding.exit_code in FAILURES_OF_NODES or finding.kind == NodeCrashed.kind
+    if is_of_nodes and any(map(_has_failed_without_fsync, context.runs)):
+        return replace(advice, text="add --demo-fsync: without it, the demo cluster does not survive --lose-unsynced")
+    if advice.follows_from_fault and any(map(_has_lasting_fault, context.runs)):
+        return replace(advice, text="undo the injected fault before the run ends")
+    if advice.on_own_cluster and any(map(ran_own_cluster, context.runs)):
+        return replace(advice, text=advice.on_own_cluster)
+    return advice
+
+
+def all_advice() -> list[Advice]:
+    of_statements = (advice for wording in WORDINGS.values() for advice in wording.all_advice())
+    return list(dict.fromkeys((*of_statements, *ON_MESSAGES)))
+
+
+def _own_advice(finding: Finding, context: AdviceContext) -> Advice:
+    statement = read_statement(finding.statements[0]) if finding.statements else None
+    if statement is None:
+        return _general_advice(finding) or ON_ANY_REASON
+    advice = wording_of(statement).advice_on(statement, context)
+    if isinstance(statement, Quote):
+        return _general_advice(finding) or advice
+    return advice
+
+
+def _general_advice(finding: Finding) -> Advice | None:
+    """Return what holds for the finding's reason or check, whatever the cause. No more is known of a finding that was
+    saved as text, as in an experiment's sample and by releases up to 0.6.0, or by a later version."""
+    if finding.check == DURABILITY and finding.exit_code == EXIT_DATA_LOSS:
+        return WritesReadBackWording.lost
+    by_label = _general_advice_by_label()
+    return by_label.get(label_of(finding.brief)) or by_label.get(finding.check)
+
+
+@cache
+def _general_advice_by_label() -> dict[str, Advice]:
+    return {advice.label: advice for advice in all_advice() if not advice.when}
+
+
+def _has_failed_without_fsync(run: ScenarioResult) -> bool:
+    statements = (statement for finding in run.findings for statement in finding.statements)
+    return any(statement.kind == DemoWithoutFsync.kind for statement in statements)
+
+
+def _has_lasting_fault(run: ScenarioResult) -> bool:
+    latest_by_node = {fault.node: fault for fault in run.faults if not fault.not_done}
+    return any(fault.kind in ALL_FAULTS and fault.returned_early_s is None for fault in latest_by_node.values())

@@ -1,0 +1,203 @@
+"""The wordings of injected faults, and of their nodes' recovery."""
+
+from __future__ import annotations
+
+from confman_tui.cluster.elections import DowntimeKind
+from confman_tui.faults.statements import (
+    DownAgain,
+    FaultAfterLoad,
+    FaultCommandStarted,
+    FaultCounts,
+    FaultCutShort,
+    FaultNotUndone,
+    FaultOverlong,
+    FaultUnconfirmed,
+    FaultUndoneByGuard,
+    FaultWithoutEffect,
+    GracefulKill,
+    NotRecovered,
+    RecoveredAfterLoad,
+    RecoveredTooLate,
+    RecoveryNotObserved,
+    ReturnedEarly,
+)
+from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.statements import NodeLost
+from confman_tui.results.tree import ran_own_cluster
+from confman_tui.settings.faults.kinds import PAST_TENSE
+from confman_tui.wording.base import (
+    REMOVE_THE_CAUSE,
+    Advice,
+    AdviceContext,
+    NoteWording,
+    Wording,
+    in_brackets,
+    nodes_text,
+)
+
+_NOT_INJECTED = Advice("fault not injected", REMOVE_THE_CAUSE)
+_LEFT_DOWN = Advice("ended with a node down", "bring the node back before the run ends")
+_NOT_RECOVERED = Advice("node did not come back", "read the node's log; raise --wait for a slow start")
+
+
+class FaultCountsWording(NoteWording[FaultCounts]):
+    label = "fault"
+
+    def sentence(self, found: FaultCounts, names: NodeNames) -> str:
+        return f"{found.confirmed} of {found.requested} took effect, {found.recovered} recovered"
+
+
+class FaultCommandStartedWording(NoteWording[FaultCommandStarted]):
+    label = "fault"
+
+    def sentence(self, found: FaultCommandStarted, names: NodeNames) -> str:
+        return f"{found.action} {nodes_text(found, names)}: running {found.line}"
+
+
+class FaultCutShortWording(Wording[FaultCutShort]):
+    advice = Advice("fault cut short", "read the other nodes' logs for why they did not take over")
+    with_leader = advice.unless("there was a leader", "read the leader's log for why it acknowledged no write")
+    unreachable = advice.unless(
+        "the nodes were unreachable", "check that the fault leaves this machine's route to the other nodes open"
+    )
+
+    def sentence(self, found: FaultCutShort, names: NodeNames) -> str:
+        during = f"for {found.seconds:.0f} s while {nodes_text(found, names)} was {PAST_TENSE[found.fault]}"
+        advice = "" if found.downtime == DowntimeKind.REFUSED else "; a longer --wait allows a longer election"
+        if found.downtime == DowntimeKind.NO_LEADER:
+            return f"the cluster had no working leader {during}, so the fault was cut short{advice}"
+        why = f": {found.why}" if found.why else ""
+        return f"no write was acknowledged {during}, so the fault was cut short{why}{advice}"
+
+    def advice_on(self, found: FaultCutShort, context: AdviceContext) -> Advice:
+        if found.downtime in (DowntimeKind.REFUSED, DowntimeKind.SLOW):
+            return self.with_leader
+        return self.unreachable if found.downtime is DowntimeKind.UNREACHABLE else self.advice
+
+
+class FaultWithoutEffectWording(Wording[FaultWithoutEffect]):
+    advice = _NOT_INJECTED
+    by_command = advice.unless("its command had no effect", "run the fault's command by hand")
+
+    def sentence(self, found: FaultWithoutEffect, names: NodeNames) -> str:
+        why = found.why or "the run ended before any effect was seen"
+        return f"{nodes_text(found, names)} was not {PAST_TENSE[found.fault]}: {why}{in_brackets(found.advice)}"
+
+    def advice_on(self, found: FaultWithoutEffect, context: AdviceContext) -> Advice:
+        has_command = any(fault.command is not None for run in context.runs for fault in run.faults)
+        return self.by_command if has_command and found.why else self.advice
+
+
+class FaultAfterLoadWording(Wording[FaultAfterLoad]):
+    advice = _NOT_INJECTED.unless("it took effect after the load", "inject it earlier, or run for longer")
+
+    def sentence(self, found: FaultAfterLoad, names: NodeNames) -> str:
+        return f"{nodes_text(found, names)} was {PAST_TENSE[found.fault]} only after the load had ended"
+
+
+class FaultUnconfirmedWording(Wording[FaultUnconfirmed]):
+    advice = _LEFT_DOWN.unless("the fault was not confirmed", "check the node, and undo the fault if it took effect")
+
+    def sentence(self, found: FaultUnconfirmed, names: NodeNames) -> str:
+        return f"{nodes_text(found, names)} may have been {PAST_TENSE[found.fault]}{in_brackets(found.advice)}"
+
+
+class FaultNotUndoneWording(Wording[FaultNotUndone]):
+    advice = _LEFT_DOWN
+    of_links = Advice("fault not undone", "undo the fault, with the printed command if there is one")
+
+    def sentence(self, found: FaultNotUndone, names: NodeNames) -> str:
+        state = "left down" if found.fault.ends_process else f"still {PAST_TENSE[found.fault]}"
+        return f"{nodes_text(found, names)} is {state}{in_brackets(found.advice)}"
+
+    def advice_on(self, found: FaultNotUndone, context: AdviceContext) -> Advice:
+        return self.of_links if found.fault.takes_amount else self.advice
+
+
+class FaultOverlongWording(Wording[FaultOverlong]):
+    advice = Advice(
+        "fault lasted too long", "keep this program running, and make the command that undoes the fault quick"
+    )
+
+    def sentence(self, found: FaultOverlong, names: NodeNames) -> str:
+        how_long = f"for {found.seconds:.1f} s instead of {found.asked_s:g} s"
+        return f"{nodes_text(found, names)} was {PAST_TENSE[found.fault]} {how_long}"
+
+
+class FaultUndoneByGuardWording(NoteWording[FaultUndoneByGuard]):
+    label = "fault"
+
+    def sentence(self, found: FaultUndoneByGuard, names: NodeNames) -> str:
+        during = f"while {nodes_text(found, names)} was {PAST_TENSE[found.fault]}"
+        return f"this program was held up {during}, so its guard process ended the fault"
+
+
+class GracefulKillWording(Wording[GracefulKill]):
+    advice = Advice("kill was graceful", "make --kill-cmd send SIGKILL")
+
+    def sentence(self, found: GracefulKill, names: NodeNames) -> str:
+        return (
+            f"the kill of {nodes_text(found, names)} behaved like a graceful stop, with a leadership transfer: the "
+            "command probably sends SIGTERM, and a crash would cost more"
+        )
+
+
+class ReturnedEarlyWording(Wording[ReturnedEarly]):
+    advice = Advice("node returned early", "turn its supervisor off for the run")
+    resumed = advice.unless("its process had not ended", "find out what else undid the fault")
+
+    def sentence(self, found: ReturnedEarly, names: NodeNames) -> str:
+        when = f"{found.seconds:.1f} s after it was {PAST_TENSE[found.fault]}"
+        who = "a supervisor may have restarted it" if found.fault.ends_process else "someone else resumed it"
+        return f"{nodes_text(found, names)} returned early, {when}: {who}"
+
+    def advice_on(self, found: ReturnedEarly, context: AdviceContext) -> Advice:
+        return self.advice if found.fault.ends_process else self.resumed
+
+
+class NotRecoveredWording(Wording[NotRecovered]):
+    advice = _NOT_RECOVERED
+    not_undone = advice.unless("its fault could not be undone", "read the node's log, and bring it back by hand")
+
+    def sentence(self, found: NotRecovered, names: NodeNames) -> str:
+        return f"{nodes_text(found, names)} did not come back: {found.why}{in_brackets(found.advice)}"
+
+    def advice_on(self, found: NotRecovered, context: AdviceContext) -> Advice:
+        is_users_cluster = not any(map(ran_own_cluster, context.runs))
+        return self.not_undone if found.advice and is_users_cluster else self.advice
+
+
+class RecoveredTooLateWording(Wording[RecoveredTooLate]):
+    advice = _NOT_RECOVERED
+
+    def sentence(self, found: RecoveredTooLate, names: NodeNames) -> str:
+        return f"{nodes_text(found, names)} did not come back in time: {found.why}"
+
+
+class DownAgainWording(Wording[DownAgain]):
+    advice = _NOT_RECOVERED.unless("it went down by itself", "read the node's log for why it went down")
+
+    def sentence(self, found: DownAgain, names: NodeNames) -> str:
+        return f"{nodes_text(found, names)} came back, but is down again{in_brackets(found.advice)}"
+
+
+class NodeLostWording(Wording[NodeLost]):
+    advice = DownAgainWording.advice
+
+    def sentence(self, found: NodeLost, names: NodeNames) -> str:
+        return f"{nodes_text(found, names)} did not come back: {found.state} for {found.seconds:.0f} s"
+
+
+class RecoveredAfterLoadWording(NoteWording[RecoveredAfterLoad]):
+    label = "node recovery"
+
+    def sentence(self, found: RecoveredAfterLoad, names: NodeNames) -> str:
+        when = f"{found.after_load_s:.1f} s after the load had ended"
+        return f"{nodes_text(found, names)} recovered after {found.seconds:.1f} s, {when}"
+
+
+class RecoveryNotObservedWording(Wording[RecoveryNotObserved]):
+    advice = Advice("recovery not observed", "let the program run until the node has caught up")
+
+    def sentence(self, found: RecoveryNotObserved, names: NodeNames) -> str:
+        return f"{nodes_text(found, names)} was not yet seen to recover{in_brackets(found.advice)}"

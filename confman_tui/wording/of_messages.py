@@ -1,0 +1,42 @@
+"""The wordings of what was recorded only as text: an error's message, a health finding, or a comparison's doubt."""
+
+from __future__ import annotations
+
+from confman_tui.history.statement import Quote
+from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.statements import NotCheckedAgain
+from confman_tui.wording.base import REMOVE_THE_CAUSE, Advice, Wording
+from confman_tui.wording.of_runs import SEARCH_AGAIN
+
+ON_ANY_REASON = Advice("verdict", REMOVE_THE_CAUSE)
+ON_FAILED_RUN = Advice("failed", "see why with `confman-tui runs show`, and a failed run's ID")
+ON_UNLIKE_RUNS = Advice("not comparable", "run both sides with the same settings")
+ON_MESSAGES = (
+    Advice("aborted", REMOVE_THE_CAUSE),
+    Advice("files not written", "free some space, or choose another --output-dir"),
+    Advice("limit not found", SEARCH_AGAIN),
+    Advice("no leader", "start a majority of the voters"),
+    Advice("polls refused", "check the credentials, and the rate limit for this client"),
+    Advice("alarms", "free space in the cluster, and disarm the alarm"),
+    Advice.to_look_at_nodes("end state"),
+    Advice("unplanned incident", "run it again on an idle machine"),
+    Advice("no results", "wait for the run, or run it again"),
+    Advice("history", "run it again, and keep all files of its folder"),
+    ON_FAILED_RUN,
+    ON_UNLIKE_RUNS,
+)
+"""For the reasons and checks that no kind of statement has."""
+
+
+class QuoteWording(Wording[Quote]):
+    advice = Advice.to_look_at_nodes("verdict", when="a health finding")
+
+    def sentence(self, found: Quote, names: NodeNames) -> str:
+        return names.resolve(found.text)
+
+
+class NotCheckedAgainWording(Wording[NotCheckedAgain]):
+    advice = ON_ANY_REASON
+
+    def sentence(self, found: NotCheckedAgain, names: NodeNames) -> str:
+        return f"as recorded, not checked again: {found.text}"

@@ -1,0 +1,133 @@
+"""The wordings of what the load's users saw."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from confman_tui.checks.client_stall import ClientStall, LongestStall
+from confman_tui.checks.downtime import WriteDowntime
+from confman_tui.checks.failed_requests import UnexplainedFailures
+from confman_tui.load.run_model import CAUSE_TEXT, Cause
+from confman_tui.results.client_findings import (
+    RefusedRequests,
+    RequestsDenied,
+    RequestsFailedInPlugin,
+    RequestsThrottled,
+)
+from confman_tui.results.findings import LocustfileProblem, LocustfileRan
+from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.statements import NoSuccess, SearchThrottled
+from confman_tui.wording.base import (
+    REMOVE_THE_CAUSE,
+    Advice,
+    AdviceContext,
+    NoteWording,
+    Wording,
+    in_brackets,
+)
+
+
+class WriteDowntimeWording(NoteWording[WriteDowntime]):
+    label = "write downtime"
+
+    def sentence(self, found: WriteDowntime, names: NodeNames) -> str:
+        if not found.gaps:
+            return "none"
+        text = f"{found.max_s:.2f} s"
+        if found.gaps > 1:
+            where = "one run of slow acknowledgements" if found.outages == 1 else f"{found.outages:,} outages"
+            text += f" max, {found.total_s:.2f} s total in {where}"
+        return f"{text}: {found.why}" if found.why else text
+
+
+class LongestStallWording(NoteWording[LongestStall]):
+    label = "client stall"
+
+    def sentence(self, found: LongestStall, names: NodeNames) -> str:
+        return ClientStall(found.max_s, found.users).value_text
+
+
+class UnexplainedFailuresWording(Wording[UnexplainedFailures]):
+    advice = Advice("requests failed", "look up their cause, and read the nodes' logs")
+
+    def sentence(self, found: UnexplainedFailures, names: NodeNames) -> str:
+        error = names.resolve(found.error or "")
+        example = in_brackets(f"most often {error}" if found.errors > 1 else error)
+        return f"{found.count:,} of {found.requests:,} requests failed outside any fault or election{example}"
+
+
+class NoSuccessWording(Wording[NoSuccess]):
+    advice = Advice.to_look_at_nodes("no request succeeded", follows_from_fault=True)
+
+    def sentence(self, found: NoSuccess, names: NodeNames) -> str:
+        return str(found.word)
+
+
+class RequestsThrottledWording(Wording[RequestsThrottled]):
+    advice = Advice("throttled", "raise the rate limit for this client")
+    in_open_loop = advice.unless("with --rate", "raise the rate limit, or lower --rate")
+
+    def sentence(self, found: RequestsThrottled, names: NodeNames) -> str:
+        what_happened = "were throttled, so the run measured the rate limit, not the cluster"
+        return _refused_requests(found, Cause.THROTTLED, what_happened, names)
+
+    def advice_on(self, found: RequestsThrottled, context: AdviceContext) -> Advice:
+        if context.runs and all(run.rate is not None and not run.is_trial for run in context.runs):
+            return self.in_open_loop
+        return self.advice
+
+
+class SearchThrottledWording(Wording[SearchThrottled]):
+    advice = RequestsThrottledWording.advice
+
+    def sentence(self, found: SearchThrottled, names: NodeNames) -> str:
+        return "requests were throttled, so the search measured the rate limit"
+
+
+class RequestsDeniedWording(Wording[RequestsDenied]):
+    advice = Advice("denied", "renew the credentials, with access to bench-")
+
+    def sentence(self, found: RequestsDenied, names: NodeNames) -> str:
+        what_happened = "were denied: check the credentials, their expiry and permissions"
+        return _refused_requests(found, Cause.DENIED, what_happened, names)
+
+
+class RequestsFailedInPluginWording(Wording[RequestsFailedInPlugin]):
+    advice = Advice("plug-in error", "fix the method that it names")
+
+    def sentence(self, found: RequestsFailedInPlugin, names: NodeNames) -> str:
+        return _refused_requests(found, Cause.PLUGIN_ERROR, "failed in the plug-in", names)
+
+
+def _refused_requests(found: RefusedRequests, cause: Cause, what_happened: str, names: NodeNames) -> str:
+    example = names.resolve(found.error or "").removeprefix(f"{CAUSE_TEXT[cause]}: ")
+    return f"{found.count:,} of {found.requests:,} requests {what_happened}{in_brackets(example)}"
+
+
+class LocustfileRanWording(Wording[LocustfileRan]):
+    advice = Advice("locustfile", REMOVE_THE_CAUSE)
+    exception = advice.unless("it raised an exception", "fix the line that raised the exception, or catch it there")
+    own_exit_code = advice.unless("it set an exit code", "see why the locustfile sets process_exit_code")
+    failed_requests = advice.unless(
+        "requests failed", "look up why they failed, or allow some with a threshold on failures"
+    )
+    stats_reset = Advice("stats reset ignored", "leave the first seconds out with --warmup")
+
+    def sentence(self, found: LocustfileRan, names: NodeNames) -> str:
+        if found.problem:
+            return f"{found.problem}: {found.detail}" if found.detail else found.problem
+        if found.is_complete:
+            return "no exceptions; the file's own writes are not verified"
+        return "a worker did not report to the end; the file's writes are not verified"
+
+    def advice_on(self, found: LocustfileRan, context: AdviceContext) -> Advice:
+        match found.cause:
+            case LocustfileProblem.EXCEPTION:
+                return self.exception
+            case LocustfileProblem.OWN_EXIT_CODE:
+                return self.own_exit_code
+            case LocustfileProblem.FAILED_REQUESTS:
+                return self.failed_requests
+            case LocustfileProblem.STATS_RESET:
+                return replace(self.stats_reset, text=f"leave the first seconds out with {context.more_warmup}")
+        return self.advice

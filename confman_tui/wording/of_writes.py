@@ -1,0 +1,169 @@
+"""The wordings of what became of a run's writes, and of its claim on its keys."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from confman_tui.checks.claim import ClaimExpired, ClaimGone, ClaimLost, KeysExpired, KeysRemoved, TierTaken
+from confman_tui.checks.counters import SwapsCounted
+from confman_tui.checks.durability.finding import WritesReadBack, violations_text
+from confman_tui.history.write_verdict import Verification
+from confman_tui.results.formatting import counted
+from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.statements import KeysLeftBehind, RejectedWritesUnread
+from confman_tui.wording.base import (
+    REMOVE_THE_CAUSE,
+    REPORT_IT,
+    Advice,
+    AdviceContext,
+    Wording,
+)
+
+_KEYS_REMOVED = "somebody removed the run's keys"
+_KEYS_EXPIRED = "the store deleted the run's keys"
+_SEE_THE_KEYS = "keep the run's folder: _lost.csv has the keys"
+_USE_ANOTHER_TIER = Advice("keys removed", "use another tier than other runs on this cluster")
+_USE_LASTING_KEYS = Advice("keys expired", "use a mount or prefix whose keys outlast the run")
+
+
+class WritesReadBackWording(Wording[WritesReadBack]):
+    advice = Advice("durability", "check that every node is up and has caught up", follows_from_fault=True)
+    lost = Advice("lost writes", _SEE_THE_KEYS)
+    diverged = Advice("diverged writes", _SEE_THE_KEYS)
+    phantom = Advice("refused writes present", _SEE_THE_KEYS)
+    not_checked = Advice("writes not checked", REMOVE_THE_CAUSE, follows_from_fault=True)
+    nodes_missing = replace(not_checked, when="nodes could not be read", text="bring the nodes back, or raise --wait")
+    behind = replace(not_checked, when="a node had not caught up", text="raise --wait, so that every node catches up")
+    none_acknowledged = replace(not_checked, when="no write was acknowledged", text="look up why the writes failed")
+
+    def sentence(self, found: WritesReadBack, names: NodeNames) -> str:
+        v = found.verification
+        note = names.resolve(v.note)
+        counts = _read_back_counts(v)
+        if v.inconclusive and not v.failed:
+            return f"acknowledged writes could not be checked: {note or 'nothing was read back'} ({counts})"
+        if v.failed or v.conclusive:
+            return "; ".join(filter(None, (f"{violations_text(v) or '0 lost'} ({counts})", note)))
+        return note or ("no acknowledged write to check" if v.asked else "not verified")
+
+    def advice_on(self, found: WritesReadBack, context: AdviceContext) -> Advice:
+        v = found.verification
+        if v.lost:
+            return self.lost
+        if v.diverged:
+            return self.diverged
+        if v.phantom:
+            return self.phantom
+        if not v.inconclusive:
+            return self.advice
+        if any(run.verification is not None and run.verification.without for run in context.runs):
+            return self.nodes_missing
+        if v.not_caught_up:
+            return self.behind
+        return self.none_acknowledged if v.has_writes and not v.acknowledged else self.not_checked
+
+
+def _read_back_counts(v: Verification) -> str:
+    nodes = f" from {v.nodes_read} of {counted(v.nodes, 'node')}" if v.nodes else ""
+    rejected = f", {v.refused:,} rejected" if v.refused > 0 and v.checked > v.acknowledged else ""
+    keys = " keys" if v.conclusive and 1 < v.checked < v.acknowledged else ""  # overwrites share a key
+    counts = f"{v.acknowledged:,} acknowledged{rejected}, {v.checked:,}{keys} read back{nodes}"
+    more = {
+        "seeded": v.seeded,
+        "stale": v.stale,
+        "on too few nodes": v.unproven,
+        "not caught up": v.not_caught_up,
+        "late": v.late,
+    }
+    counts += "".join(f", {count:,} {what}" for what, count in more.items() if count)
+    return f"{counts}; {v.unknown:,} indeterminate, {v.recovered:,} applied" if v.unknown else counts
+
+
+class RejectedWritesUnreadWording(Wording[RejectedWritesUnread]):
+    advice = Advice("late check cut short", "let the program end by itself, with every node up")
+
+    def sentence(self, found: RejectedWritesUnread, names: NodeNames) -> str:
+        return f"{found.unread:,} of {found.of:,} rejected writes could not be checked again"
+
+
+class SwapsCountedWording(Wording[SwapsCounted]):
+    advice = Advice("counters", REPORT_IT)
+    not_read = Advice(
+        "counters", "let the check finish, with a leader", "the final values were not read", follows_from_fault=True
+    )
+    no_swap = advice.unless("no swap succeeded", "look up why the swaps failed")
+
+    def sentence(self, found: SwapsCounted, names: NodeNames) -> str:
+        counts = f"({found.swapped:,} swapped, {found.conflicts:,} conflicts, {found.indeterminate:,} indeterminate)"
+        if found.lost or found.doubled or (found.is_complete and found.swapped):
+            return f"{found.lost:,} lost and {found.doubled:,} doubled updates {counts}"
+        return f"{'no swap succeeded' if found.is_complete else 'the final values were not read'} {counts}"
+
+    def advice_on(self, found: SwapsCounted, context: AdviceContext) -> Advice:
+        if found.lost or found.doubled:
+            return self.advice
+        return self.no_swap if found.is_complete else self.not_read
+
+
+class ClaimLostWording(Wording[ClaimLost]):
+    advice = Advice(
+        "claim lost", "find out whether the cluster was restored, or keys that begin with bench- were deleted"
+    )
+    with_writes = advice.unless(
+        "a fault lost other writes too", "see to the lost writes first: the claim was written like them"
+    )
+
+    def sentence(self, found: ClaimLost, names: NodeNames) -> str:
+        return (
+            "the run's claim on its tier is gone: either the cluster lost acknowledged writes, as in a restore from a "
+            "snapshot, or somebody removed the run's keys without this version's `clean --force`"
+        )
+
+    def advice_on(self, found: ClaimLost, context: AdviceContext) -> Advice:
+        had_fault = any(not fault.not_done for run in context.runs for fault in run.faults)
+        has_losses = any(run.verification is not None and run.verification.lost for run in context.runs)
+        return self.with_writes if had_fault and has_losses else self.advice
+
+
+class ClaimExpiredWording(Wording[ClaimExpired]):
+    advice = _USE_LASTING_KEYS
+
+    def sentence(self, found: ClaimExpired, names: NodeNames) -> str:
+        return f"{_KEYS_EXPIRED}: it reports the run's claim as deleted, as it does after Vault's delete_version_after"
+
+
+class KeysExpiredWording(Wording[KeysExpired]):
+    advice = _USE_LASTING_KEYS
+
+    def sentence(self, found: KeysExpired, names: NodeNames) -> str:
+        return f"not checked: {_KEYS_EXPIRED}"
+
+
+class TierTakenWording(Wording[TierTaken]):
+    advice = _USE_ANOTHER_TIER
+
+    def sentence(self, found: TierTaken, names: NodeNames) -> str:
+        return f"{_KEYS_REMOVED}: {found.by} took over its tier"
+
+
+class ClaimGoneWording(Wording[ClaimGone]):
+    advice = _USE_ANOTHER_TIER.unless("by `clean --force`", "clean only while no run uses the cluster")
+
+    def sentence(self, found: ClaimGone, names: NodeNames) -> str:
+        return f"{_KEYS_REMOVED} with `clean --force`"
+
+
+class KeysRemovedWording(Wording[KeysRemoved]):
+    advice = _USE_ANOTHER_TIER
+
+    def sentence(self, found: KeysRemoved, names: NodeNames) -> str:
+        return f"not checked: {_KEYS_REMOVED}"
+
+
+class KeysLeftBehindWording(Wording[KeysLeftBehind]):
+    advice = Advice(
+        "keys left behind", "run `confman-tui clean` when the cluster serves, with credentials that may delete"
+    )
+
+    def sentence(self, found: KeysLeftBehind, names: NodeNames) -> str:
+        return f"cleaning failed ({found.why}): {found.left}"
