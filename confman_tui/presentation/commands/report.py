@@ -21,7 +21,8 @@ from confman_tui.presentation.commands.report_files import (
     save_report_text,
 )
 from confman_tui.settings import Settings
-from confman_tui.settings.setting import PROGRAM, REPORT
+from confman_tui.settings.command_table import REPORT
+from confman_tui.settings.setting import PROGRAM
 from confman_tui.storage.runs.run_store import RunStore
 
 _MAX_RUNS_PER_REPORT = 20

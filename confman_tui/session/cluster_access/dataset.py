@@ -19,7 +19,6 @@ from confman_tui.session.cluster_access.survey import mark_live_claims, survey_d
 from confman_tui.session.events import LeftoversFound, Level, NoticeGiven, Phase, ProgressMade, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings import Settings
-from confman_tui.settings.setting import CLEAN
 from confman_tui.settings.tiers import (
     PROBE_NAMESPACE,
     SHARED_NAMESPACES,
@@ -228,14 +227,14 @@ class Dataset:
 
     async def remove_leftovers(self) -> None:
         """Remove the unreserved namespaces found by `find_benchmark_data`, except this program's own seeded data."""
-        if self.settings.command != CLEAN:
+        if not self.settings.traits.removes_leftovers:
             # The dashboard may have been open for hours: this or another program may use some of them by now.
             announced = set(self._leftover_namespaces) - {self._lease.namespace if self._lease is not None else ""}
             unclaimed = (await self.find_benchmark_data()).unclaimed_namespaces
             self._leftover_namespaces = tuple(sorted(announced.intersection(unclaimed)))
         own = set(self.namespaces) if self.seeded else set()
         removed = tuple(name for name in self._leftover_namespaces if name not in own)
-        if self.settings.command == CLEAN and self.settings.force:
+        if self.settings.traits.removes_leftovers and self.settings.force:
             await mark_live_claims(self._client, LeaderRequests(self._leader, self._stop), removed, self._notice)
         await self._remove_namespaces(removed, self._stop)
         if self._stop.is_set():

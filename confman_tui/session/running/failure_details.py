@@ -18,11 +18,11 @@ from confman_tui.session.saving.node_data import is_failure_of_nodes, not_kept_f
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
+from confman_tui.settings.command_table import BENCH, DRILL, SWEEP
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.faults.schedule import ALL, FOLLOWER, LEADER, FaultStep, format_schedule, waits_for_events
 from confman_tui.settings.repeat_command import repeat_command
 from confman_tui.settings.scenarios import DRILL_NAME
-from confman_tui.settings.setting import BENCH, DRILL, SWEEP
 
 _MIN_FAULT_S = 0.1
 """Also the precision with which the faults from keys are written into a schedule."""

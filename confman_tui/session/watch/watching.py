@@ -44,7 +44,6 @@ from confman_tui.session.events import (
 from confman_tui.session.session import CLEANUP_TIMEOUT_S, Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.settings import Settings
-from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.storage.files.output_folder import check_writable
 
 LONGEST_ELECTION_S = 30.0
@@ -54,7 +53,7 @@ LONGEST_ELECTION_S = 30.0
 def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, **options: Any) -> Session:
     """Create a `WatchSession` for the commands that only monitor, and a full `Session` for all others. ``options``
     are the keywords of `Session`."""
-    kind = WatchSession if settings.command in MONITORING_COMMANDS else Session
+    kind = WatchSession if settings.traits.only_monitors else Session
     return kind(settings, emit, make_demo, **options)
 
 

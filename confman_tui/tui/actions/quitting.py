@@ -19,7 +19,7 @@ from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import Phase, ProgressMade
 from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.session.hunt.plan import HuntPlan
-from confman_tui.settings.setting import RUNS
+from confman_tui.settings.command_table import RUNS
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.screens.confirm import ConfirmDialog
