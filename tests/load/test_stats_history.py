@@ -43,7 +43,7 @@ def test_a_second_without_requests_has_no_rate_and_no_percentiles(tmp_path, own_
     for of_one_name in (history[::2], history[1::2]):
         rates = [(float(row["Requests/s"]), float(row["Failures/s"])) for row in of_one_name]
         assert rates == [(62, 2), (0, 0), (10, 10)]
-        assert of_one_name[1]["50%"] == of_one_name[1]["100%"] == "N/A"
+        assert [row["50%"] for row in of_one_name] == ["5", "N/A", "5"]
 
 
 def test_the_percentiles_of_the_whole_run_stay_in_an_outage(tmp_path):

@@ -5,17 +5,19 @@ for as long as no request ends. So a row is written for each sample, with the re
 
 from __future__ import annotations
 
+from collections import Counter, defaultdict, deque
 from collections.abc import Sequence
 from types import SimpleNamespace
 from typing import Any
 
-from locust.stats import get_readable_percentiles
+from locust.stats import calculate_response_time_percentile, get_readable_percentiles
 
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.run_model import LOCUST_ROWS, OperationSample, SecondSample
 
 _MIN_RATE_INTERVAL_S = 0.5
 """A shorter sample, as at the end of a run, is counted together with the previous one."""
+_PERCENTILE_WINDOW_ROWS = 10
 _NO_PERCENTILE = "N/A"
 
 
@@ -27,6 +29,11 @@ class StatsHistory:
         self._current: list[SecondSample] = []
         """The samples that the current rates are computed from."""
         self._requests_written = 0
+        self._first_ended_at: float | None = None
+        self._earlier_latencies = defaultdict[tuple[str, str], deque[Counter[int]]](
+            lambda: deque([Counter()], maxlen=_PERCENTILE_WINDOW_ROWS)
+        )
+        """By name and type, the run's requests by latency in ms, as they were at each of the latest rows."""
         writer.stats_history_csv_writer.writerow(writer.stats_history_csv_columns)
         self._write_rows(started_at)
 
@@ -35,7 +42,10 @@ class StatsHistory:
             self._current = [sample]
         else:
             self._current = [*self._current[-1:], sample]
-        self._write_rows(ended_at)
+        if self._first_ended_at is None:
+            self._first_ended_at = ended_at
+        # in whole steps, so that a few ms of jitter neither repeat nor skip a timestamp
+        self._write_rows(self._first_ended_at + round(ended_at - self._first_ended_at))
 
     def finish(self, at: float) -> None:
         """Write the final totals, if a worker has reported requests since the last sample."""
@@ -49,9 +59,15 @@ class StatsHistory:
         *named_rows, total_row = (
             dict(zip(writer.stats_history_csv_columns, cells, strict=True)) for cells in locust_rows
         )
+        stats = writer.environment.stats
+        if stats.total.num_requests < self._requests_written:  # reset at the end of the warm-up
+            self._earlier_latencies.clear()
         for row in named_rows:
-            self._write_row(row, self._current_requests_named(row["Type"], row["Name"]))
-        self._write_row(total_row, [part for sample in self._current for part in sample.operations.values()])
+            entry = stats.entries[row["Name"], row["Type"]]
+            self._write_row(row, entry, self._current_requests_named(row["Type"], row["Name"]))
+        self._write_row(
+            total_row, stats.total, [part for sample in self._current for part in sample.operations.values()]
+        )
         self._requests_written = total_row["Total Request Count"]
 
     def _current_requests_named(self, request_type: str, name: str) -> list[OperationSample]:
@@ -62,17 +78,30 @@ class StatsHistory:
             parts += [part for own_label, part in by_label.items() if own_label.strip() == label]
         return parts
 
-    def _write_row(self, row: dict[str, Any], current: Sequence[OperationSample]) -> None:
+    def _write_row(self, row: dict[str, Any], entry: Any, current: Sequence[OperationSample]) -> None:
         writer = self._writer
         seconds = sum(sample.end - sample.start for sample in self._current) or 1.0
         failures = sum(part.failed for part in current)
         requests = sum(part.ok for part in current) + failures
         row["Requests/s"] = f"{requests / seconds:f}"
         row["Failures/s"] = f"{failures / seconds:f}"
+        if self._current:
+            row["User Count"] = self._current[-1].users  # at the last sample, Locust's users are gone
         if writer.full_history:  # otherwise the percentiles are those of the whole run
-            percentiles = get_readable_percentiles(writer.percentiles_to_report)
-            # Just after a long outage, Locust has no recent latencies, and gives zeros.
-            is_unknown = row[percentiles[-1]] == 0 and any((part.p99_us or 0) >= 1000 for part in current)
-            if not requests or is_unknown:
-                row.update(dict.fromkeys(percentiles, _NO_PERCENTILE))
+            latencies = self._recent_latencies(entry)
+            shares = writer.percentiles_to_report
+            for column, share in zip(get_readable_percentiles(shares), shares, strict=True):
+                if requests and latencies:
+                    row[column] = int(calculate_response_time_percentile(latencies, latencies.total(), share))
+                else:
+                    row[column] = _NO_PERCENTILE
         writer.stats_history_csv_writer.writerow(row.values())
+
+    def _recent_latencies(self, entry: Any) -> Counter[int]:
+        """Move the window on by one row, and return its requests by latency. Locust's own window gives zeros in a run's
+        first seconds and after a long outage."""
+        earlier = self._earlier_latencies[entry.name, entry.method]
+        so_far = Counter[int](entry.response_times)
+        recent = so_far - earlier[0]
+        earlier.append(so_far)
+        return recent
