@@ -591,9 +591,8 @@ session.running.drill: ALL_UP_S>NODES_UP_TIMEOUT_S STALL_REPORTED_S>STALL_REPORT
   LoadedCluster>SessionDrillHost
 session.running.drill_rounds: KEPT_LEADER_S>IMPAIRED_LINK_ELECTION_WAIT_S COST_LIMIT_S>RECOVERY_IMPACT_WAIT_S
   DOWN_S>ROLLING_RESTART_DOWN_S
-session.running.drill_rules: too_uncertain>is_downtime_too_uncertain limit_finding>downtime_limit_finding
-  LEAST_RATE>MIN_WRITES_PER_S STEADY_SHARE>MAX_STEADY_RATE_DEVIATION UNCERTAIN_SHARE>MAX_UNCERTAINTY_SHARE
-  LEAST_UNCERTAIN_S>ALWAYS_ALLOWED_UNCERTAINTY_S
+session.running.drill_rules: limit_finding>downtime_limit_finding
+  LEAST_RATE>MIN_WRITES_PER_S STEADY_SHARE>MAX_STEADY_RATE_DEVIATION
 session.running.fault_conductor > session.running.fault_scheduler: faults_conducted>running_fault_schedule
   EXPECTED_S>FAST_POLLING_LEAD_S FaultConductor>FaultScheduler
   target_nodes_of_step>session.running.schedule.targets.target_nodes_of_step

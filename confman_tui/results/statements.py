@@ -105,6 +105,16 @@ class DowntimeNotChecked(Statement, frozen=True):
     rounds: int
 
 
+class DowntimeNearLimit(Statement, frozen=True):
+    """The limit lies inside the interval of this downtime."""
+
+    kind = "downtime_near_limit"
+    word = Reason.DOWNTIME_NOT_CHECKED
+    limit_s: float
+    seconds: float
+    uncertainty_s: float
+
+
 class RoundsWithoutWrites(Statement, frozen=True):
     kind = "rounds_without_writes"
     word = Reason.DOWNTIME_OVER_LIMIT

@@ -23,8 +23,9 @@ from confman_tui.presentation.tables.finding_line import finding_line
 from confman_tui.presentation.tables.result_notes import comparison_line, read_routing_text, slower_failures_note
 from confman_tui.results import formatting
 from confman_tui.results.model import RunSeries, ScenarioResult
+from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
-from confman_tui.results.statistics.drill_rounds import downtimes
+from confman_tui.results.statistics.drill_rounds import round_downtime
 from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_failure_text
 from confman_tui.results.timeline.run_timeline import (
     NodeNamer,
@@ -376,8 +377,11 @@ def _drill_round_line(round_: DrillRound, node_name: NodeNamer, now: float) -> E
         back = f"; {node_name(round_.fault.node) if round_.fault else 'the node'} {round_.no_return}"
     if not round_.judged:
         return EventLine(now, "◆", f"{head} inconclusive: {round_.reason}{back}", Topic.RUNS, Level.WARNING)
-    (gap,) = downtimes([round_])
-    text = f"{head}: {formatting.short_seconds(gap) if gap else 'no'} write downtime"
+    gap = round_downtime(round_)
+    length = formatting.short_seconds(gap.seconds) if gap.seconds else "no"
+    if gap.is_imprecise:
+        length = format_number(duration(gap.seconds, gap.margin))
+    text = f"{head}: {length} write downtime"
     text += f", {stall}" if (stall := worst_stall([round_])) else ""
     return EventLine(now, "◆", text + back, Topic.RUNS, Level.WARNING if round_.no_return else Level.INFO)
 

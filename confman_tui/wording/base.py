@@ -17,6 +17,7 @@ _Note = TypeVar("_Note", bound=Note)
 
 REPORT_IT = "keep the run's folder, and report it with the evidence"
 RUN_AGAIN = "run it again to its end"
+MEASURE_PRECISELY = "measure more precisely, with more writes on an idle machine, or raise the limit"
 REMOVE_THE_CAUSE = "remove the cause that it names, and run it again"
 
 

@@ -5,8 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 
 from confman_tui.load.run_model import Cause
+from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statements import (
+    DowntimeNearLimit,
     DowntimeNotChecked,
     DowntimeOverLimit,
     DowntimeOverLimitBetweenRounds,
@@ -15,7 +17,7 @@ from confman_tui.results.statements import (
     RoundsNotChecked,
     RoundsWithoutWrites,
 )
-from confman_tui.wording.base import RUN_AGAIN, Advice, AdviceContext, NoteWording, Wording
+from confman_tui.wording.base import MEASURE_PRECISELY, RUN_AGAIN, Advice, AdviceContext, NoteWording, Wording
 
 _SEE_THE_ROUNDS = "remove the cause that each round names"
 _MORE_USERS = f"{_SEE_THE_ROUNDS}; too few writes need more users"
@@ -58,6 +60,14 @@ class DowntimeNotCheckedWording(Wording[DowntimeNotChecked]):
 
     def advice_on(self, found: DowntimeNotChecked, context: AdviceContext) -> Advice:
         return _fitted_to_load(self.advice, context)
+
+
+class DowntimeNearLimitWording(Wording[DowntimeNearLimit]):
+    advice = DowntimeNotCheckedWording.advice.unless("the limit is within a downtime's ±", MEASURE_PRECISELY)
+
+    def sentence(self, found: DowntimeNearLimit, names: NodeNames) -> str:
+        downtime = format_number(duration(found.seconds, found.uncertainty_s))
+        return f"the limit of {found.limit_s:g} s could not be checked: {downtime} may be above or below it"
 
 
 class RoundsNotCheckedWording(Wording[RoundsNotChecked]):

@@ -22,7 +22,7 @@ from confman_tui.results.statements import (
 )
 from confman_tui.results.statistics.trend import not_steady_text
 from confman_tui.results.thresholds.text import threshold_failure_text
-from confman_tui.wording.base import RUN_AGAIN, Advice, AdviceContext, Wording
+from confman_tui.wording.base import MEASURE_PRECISELY, RUN_AGAIN, Advice, AdviceContext, Wording
 
 SEARCH_AGAIN = "remove what ended the search, and search again"
 _STOPPED_EARLY = Advice("stopped early", RUN_AGAIN)
@@ -30,14 +30,15 @@ _STOPPED_EARLY = Advice("stopped early", RUN_AGAIN)
 
 class ThresholdNotMetWording(Wording[ThresholdNotMet]):
     advice = Advice("threshold failed", "look at the graphs of the run's report")
-    without_data = Advice("threshold without data", "choose a scenario that has such requests or elections")
+    without_data = Advice("threshold without data", "choose a scenario and flags that give the data that it lacks")
+    imprecise = without_data.unless("the limit is within a downtime's ±", MEASURE_PRECISELY)
 
     def sentence(self, found: ThresholdNotMet, names: NodeNames) -> str:
         return threshold_failure_text(found.threshold)
 
     def advice_on(self, found: ThresholdNotMet, context: AdviceContext) -> Advice:
         if found.threshold.state is ThresholdState.UNKNOWN:
-            return self.without_data
+            return self.without_data if found.threshold.value is None else self.imprecise
         if context.report_command:
             return replace(self.advice, text=f"look at the graphs of `{context.report_command}`")
         return self.advice

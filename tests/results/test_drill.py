@@ -4,15 +4,18 @@ import csv
 import json
 from dataclasses import replace
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.write_verdict import Verification
-from confman_tui.presentation.tables.drill_table import recovery_table, rounds_table
+from confman_tui.presentation.tables.drill_table import brief_rounds_table, recovery_table, rounds_table
 from confman_tui.results.model import DrillEnded, DrillRound
+from confman_tui.results.shown_names import NO_NAMES
 from confman_tui.results.statistics.drill_rounds import distribution
+from confman_tui.results.statistics.measured_downtime import MeasuredDowntime, longest_of
 from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
 from tests.support import result_samples
 from tests.support.pages import in_pipe
@@ -117,6 +120,19 @@ def test_the_drills_table():
         "round 2: 127.0.0.1:6100 did not come back: not ready for 30 s",
         "round 3 inconclusive: too few writes to measure",
     ]
+
+
+def test_an_imprecise_round_shows_its_margin():
+    election = result_samples.election(without_writes_s=0.67, write_uncertainty_s=0.19)
+    table = brief_rounds_table([DrillRound(1, 1, election.fault, True, "", election)], NO_NAMES)
+    cells = dict(zip(table.heading, table.rows[0], strict=True))
+    assert (cells["write downtime"], cells["±"]) == ("0.67", "0.19")
+
+
+def test_a_precise_outage_does_not_hide_how_long_an_imprecise_one_may_have_been():
+    longest = longest_of([MeasuredDowntime(0.7, 0.01), MeasuredDowntime(0.6, 0.3)])
+    assert longest == pytest.approx((0.7, 0.2))
+    assert not longest.is_within(0.8)
 
 
 def test_twenty_rounds_have_a_95th_percentile_of_their_own():

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from statistics import median
-from typing import NamedTuple
 
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.checks.downtime import CHECK as DOWNTIME
@@ -20,9 +19,10 @@ from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import counted, milliseconds, name_list
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
-from confman_tui.results.model import DrillEnded, DrillRound, ScenarioResult
+from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED, Certainty, Number, duration, format_number
-from confman_tui.results.statistics.drill_rounds import round_metrics
+from confman_tui.results.statistics.drill_rounds import measured_downtimes
+from confman_tui.results.statistics.measured_downtime import NO_DOWNTIME, MeasuredDowntime
 from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of
 from confman_tui.results.tree import runs_in
 
@@ -135,10 +135,10 @@ def _sent_writes(results: Sequence[ScenarioResult]) -> bool:
 
 def _drill_downtime_tile(drill: DrillEnded, outages: Sequence[Outage]) -> Tile:
     """Return the downtime of the checked rounds, unless the load met a longer outage outside them."""
-    gaps = [_gap_of(round_) for round_ in drill.rounds if round_.judged]
+    gaps = measured_downtimes(drill.rounds)
     failed = any(finding.check == DOWNTIME and finding.status is FindingStatus.FAILED for finding in findings_of(drill))
     tone: Tone = "bad" if failed else "warn"
-    shown = _total_of(gaps) if drill.is_rolling_restart else max(gaps, default=_Gap(0.0, 0.0))
+    shown = _total_of(gaps) if drill.is_rolling_restart else max(gaps, default=NO_DOWNTIME)
     if any(outage.seconds - outage.uncertainty_s > shown.seconds + shown.margin for outage in outages):
         return replace(_outages_tile(outages), tone=tone)
     unfinished = any(outage.lasting for outage in outages)
@@ -149,23 +149,11 @@ def _drill_downtime_tile(drill: DrillEnded, outages: Sequence[Outage]) -> Tile:
     return _downtime_tile(duration(0.0), "good")
 
 
-class _Gap(NamedTuple):
-    """Write downtime and its uncertainty, in seconds."""
-
-    seconds: float
-    margin: float
+def _total_of(gaps: Sequence[MeasuredDowntime]) -> MeasuredDowntime:
+    return MeasuredDowntime(sum(gap.seconds for gap in gaps), sum(gap.margin for gap in gaps))
 
 
-def _gap_of(round_: DrillRound) -> _Gap:
-    metrics = round_metrics(round_)
-    return _Gap(metrics["without_writes_s"] or 0.0, metrics["uncertainty_s"] or 0.0)
-
-
-def _total_of(gaps: Sequence[_Gap]) -> _Gap:
-    return _Gap(sum(gap.seconds for gap in gaps), sum(gap.margin for gap in gaps))
-
-
-def _rounds_tile(drill: DrillEnded, gaps: Sequence[_Gap], number: Number, tone: Tone) -> Tile:
+def _rounds_tile(drill: DrillEnded, gaps: Sequence[MeasuredDowntime], number: Number, tone: Tone) -> Tile:
     if drill.is_rolling_restart:
         detail = "in total"
         words = "total write downtime"

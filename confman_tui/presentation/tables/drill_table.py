@@ -20,16 +20,19 @@ from confman_tui.results.statistics.drill_rounds import (
     TIMES_SINCE_FAULT,
     distributions,
     downtimes,
+    measured_downtimes,
+    round_downtime,
     round_metrics,
     statistic_names_to_show,
 )
+from confman_tui.results.statistics.measured_downtime import unproven_downtime
 from confman_tui.results.timeline.run_timeline import stalled_writes_text
 
 _ELECTION_PHASE_TITLES = tuple(
     PHASE_NAMES[field] for field in ("detected_s", "serving_s", "agree_s", "first_write_s", "recover90_s")
 )
 _CLIENT_IMPACT_COLUMNS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
-_BRIEF_COLUMNS = ("round", "node", "member", "leader change", PHASE_NAMES["serving_s"], *_CLIENT_IMPACT_COLUMNS)
+_BRIEF_COLUMNS = ("round", "node", "member", "leader change", PHASE_NAMES["serving_s"], *_CLIENT_IMPACT_COLUMNS, "±")
 _TILE_NAMES = {"downtime": "write downtime", "stall": "client stall"}
 _BRIEF_ROUNDS, _BRIEF_TOTALS = 8, ("median", "max", "total")
 _NOTABLE_RECOVERY_S = 10.0
@@ -46,6 +49,8 @@ _RECOVERY_NOTES = (
 def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES) -> Table:
     """Tabulate the timings of a drill's rounds, with statistics or, for a rolling restart, the total downtime."""
     table = (_rolling_restart_table if any(one.rolling for one in rounds) else _election_table)(rounds, name_of)
+    if any(downtime.is_imprecise for downtime in measured_downtimes(rounds)):
+        table = _with_margins(table, rounds)
     notes = [*(note for one in rounds for note in _round_notes(one, name_of)), *table.notes]
     if errors := [round_metrics(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
         precision = (
@@ -57,6 +62,15 @@ def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES) ->
     tones: list[Tone] = ["bad" if one.no_return else "plain" if one.judged else "warn" for one in rounds]
     tones += ["plain"] * (len(table.rows) - len(tones))
     return replace(table, notes=notes, tones=tones)
+
+
+def _with_margins(table: Table, rounds: Sequence[DrillRound]) -> Table:
+    """Add each round's ± in a column after its downtime."""
+    place = table.heading.index("downtime") + 1
+    margins = [two_decimals(round_downtime(round_).margin if round_.judged else None) for round_ in rounds]
+    margins += [""] * (len(table.rows) - len(rounds))
+    rows = [(*row[:place], margin, *row[place:]) for row, margin in zip(table.rows, margins, strict=True)]
+    return replace(table, heading=(*table.heading[:place], "±", *table.heading[place:]), rows=rows)
 
 
 def brief_rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
@@ -178,7 +192,9 @@ def _round_notes(round_: DrillRound, name_of: NodeNames) -> Iterator[str]:
     yield from _round_problems(round_, name_of)
     if election is not None and election.transfer and not round_.rolling:
         yield f"{head}: the leader handed over (leadership transfer), so no election timeout had to pass"
-    if election is not None and round_.downtime is not None and not round_.rolling:
+    if round_.judged and unproven_downtime(election).seconds:
+        yield f"{head}: too few writes show whether the election caused any write downtime"
+    elif election is not None and round_.downtime is not None and not round_.rolling:
         own = two_decimals(election.without_writes_s or 0.0)
         longest = two_decimals(round_.downtime[0])
         if own != longest:

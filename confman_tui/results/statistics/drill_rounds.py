@@ -10,6 +10,7 @@ from confman_tui.results.formatting import rounded
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.metrics import ROUND_METRICS
 from confman_tui.results.model import DrillRound
+from confman_tui.results.statistics.measured_downtime import NO_DOWNTIME, MeasuredDowntime
 
 _ELECTION_FIELD_BY_METRIC = {
     **{metric.name: metric.election_field for metric in ROUND_METRICS if metric.election_field},
@@ -41,9 +42,21 @@ def round_metrics(round_: DrillRound) -> dict[str, float | None]:
     return {name: rounded(value) for name, value in {**metrics, "return_s": round_.return_s}.items()}
 
 
+def round_downtime(round_: DrillRound) -> MeasuredDowntime:
+    metrics = round_metrics(round_)
+    if not (seconds := metrics["without_writes_s"]):
+        return NO_DOWNTIME
+    return MeasuredDowntime(seconds, metrics["uncertainty_s"] or 0.0)
+
+
+def measured_downtimes(rounds: Sequence[DrillRound]) -> list[MeasuredDowntime]:
+    """Return each round's write downtime, except for inconclusive rounds, which could not be checked."""
+    return [round_downtime(round_) for round_ in rounds if round_.judged]
+
+
 def downtimes(rounds: Sequence[DrillRound]) -> list[float]:
-    """Return each round's write downtime in seconds, except for inconclusive rounds, which could not be checked."""
-    return [round_metrics(round_)["without_writes_s"] or 0.0 for round_ in rounds if round_.judged]
+    """Return the seconds of `measured_downtimes`."""
+    return [downtime.seconds for downtime in measured_downtimes(rounds)]
 
 
 def restart_progress(rounds: Sequence[DrillRound]) -> tuple[int, float]:

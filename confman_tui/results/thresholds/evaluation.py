@@ -17,6 +17,7 @@ from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model import merged_latencies
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
+from confman_tui.results.statistics.measured_downtime import unproven_downtime
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved
 from confman_tui.results.thresholds.metrics import (
     ALWAYS_KNOWN_COUNTS,
@@ -125,10 +126,26 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
             None,
             "no writes: the run only reads, and --probe is off" if not outcome.named else "--probe is off",
         )
-    outages = [outage.seconds for outage in result.outages if outage.latest_end > outcome.started]
+    if family is MetricFamily.WRITE_DOWNTIME:
+        return _check_downtime(threshold, result)
     requests = _FinishedRunStatistics(result, threshold.definition.selection)
-    value = threshold_value(threshold, requests, outages, result.elections, outcome.not_started, outcome.schedule_lag_s)
+    value = threshold_value(threshold, requests, (), result.elections, outcome.not_started, outcome.schedule_lag_s)
     return check_value(threshold, value, _missing_value_reason(threshold, requests))
+
+
+def _check_downtime(threshold: Threshold, result: ScenarioResult) -> ThresholdOutcome:
+    """Check the run's write downtime. An upper limit passes only if it holds at the top of each outage's interval."""
+    outages = [outage for outage in result.outages if outage.latest_end > result.outcome.started]
+    checked = check_value(threshold, threshold_value(threshold, None, [outage.seconds for outage in outages]))
+    if checked.failed or threshold.aggregation == "count" or threshold.operator not in ("<", "<="):
+        return checked
+    upper_bounds = [outage.seconds + outage.uncertainty_s for outage in outages]
+    upper_bounds += [gap.seconds + gap.margin for gap in map(unproven_downtime, result.elections) if gap.seconds]
+    highest_s = threshold_value(threshold, None, upper_bounds) or 0.0
+    if threshold.passes(highest_s):
+        return checked
+    why = f"too imprecise for this limit: it may be up to {highest_s:.2f} s"
+    return threshold_result(threshold, ThresholdState.UNKNOWN, checked.value, why)
 
 
 def _missing_value_reason(threshold: Threshold, requests: RequestStatistics) -> str:

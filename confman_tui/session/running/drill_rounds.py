@@ -30,13 +30,18 @@ from confman_tui.faults.report import (
 from confman_tui.history.statement import Statement
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.statements import NodeLost
+from confman_tui.results.statistics.measured_downtime import (
+    NO_DOWNTIME,
+    MeasuredDowntime,
+    longest_of,
+    unproven_downtime,
+)
 from confman_tui.session.events import DrillEnded, DrillRound
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
 from confman_tui.session.running.drill_rules import (
     WRITES_LAG_S,
     DrillPlan,
     drill_findings,
-    is_downtime_too_uncertain,
     nodes_down,
     why_not_steady,
 )
@@ -334,12 +339,16 @@ class _RoundRunner:
         result = _with_recovery_times(result, cycle, recovery)
         if not writes_resumed:
             return result
+        unproven = unproven_downtime(election)
         if self._plan.members:
-            return replace(result, downtime=self._downtime_since_last_round(cycle))
+            total_s, uncertainty_s = self._downtime_since_last_round(cycle)
+            return replace(result, downtime=(total_s + unproven.seconds, uncertainty_s + unproven.margin))
         # Writes may stop again after the election, for example when the node returns.
-        longest_s, uncertainty_s = self._longest_outage_since(cycle.fault.at)
-        election_downtime_s = None if election is None else election.without_writes_s
-        if longest_s > (election_downtime_s or 0.0):
+        longest_s, uncertainty_s = longest_of([unproven, *self._outages_since(cycle.fault.at)])
+        of_election = NO_DOWNTIME
+        if election is not None and election.without_writes_s:
+            of_election = MeasuredDowntime(election.without_writes_s, election.write_uncertainty_s)
+        if (longest_s, uncertainty_s) > of_election:
             return replace(result, downtime=(longest_s, uncertainty_s))
         return result
 
@@ -355,10 +364,10 @@ class _RoundRunner:
         bins = self._host.writes.history.counts_per_bin(origin - _GRAPH_BEFORE_FAULT_S, end)
         return tuple((round(at - origin, 3), writes) for at, writes in bins)
 
-    def _longest_outage_since(self, since: float) -> tuple[float, float]:
-        """Return its length and uncertainty in seconds, or zeros. Only outages that have ended are known."""
+    def _outages_since(self, since: float) -> list[MeasuredDowntime]:
+        """Return the outages that have ended since this time."""
         windows = [window for window in self._host.writes.windows if (window.end or 0.0) > since]
-        return max(((window.seconds or 0.0, window.uncertainty_s) for window in windows), default=(0.0, 0.0))
+        return [MeasuredDowntime(window.seconds or 0.0, window.uncertainty_s) for window in windows]
 
     def _downtime_since_last_round(self, cycle: FaultCycle) -> tuple[float, float]:
         """Return a rolling restart's new write downtime and its uncertainty, in seconds. An outage between two rounds
@@ -372,9 +381,7 @@ class _RoundRunner:
     def _why_inconclusive(self, cycle: FaultCycle, election: Election | None, writes_resumed: bool) -> str:
         plan = self._plan
         if writes_resumed:
-            if election is None or not is_downtime_too_uncertain(election, plan.max_unavailable_s):
-                return ""
-            return f"too few writes to measure: the downtime is known only to ± {election.write_uncertainty_s:.1f} s"
+            return ""
         if cycle.leaderless_s is not None:
             return statement_text(cut_short(cycle))
         if cycle.was_undone_by_guard:

@@ -9,7 +9,7 @@ from itertools import pairwise
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.gaps import WriteStream
-from confman_tui.cluster.elections import Election, FaultKind
+from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeView
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE
 from confman_tui.faults.report import FAULTS_CHECK_NAME
@@ -17,6 +17,7 @@ from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
 from confman_tui.results.findings import findings_of
 from confman_tui.results.statements import (
+    DowntimeNearLimit,
     DowntimeNotChecked,
     DowntimeOverLimit,
     DowntimeOverLimitBetweenRounds,
@@ -25,17 +26,14 @@ from confman_tui.results.statements import (
     RoundsNotChecked,
     RoundsWithoutWrites,
 )
-from confman_tui.results.statistics.drill_rounds import downtimes
+from confman_tui.results.statistics.drill_rounds import measured_downtimes
+from confman_tui.results.statistics.measured_downtime import MeasuredDowntime
 from confman_tui.session.events import DrillEnded, DrillRound
 
 MIN_WRITES_PER_S = 5.0
 """The minimum rate of acknowledged writes for a steady state, without which no fault is injected."""
 MAX_STEADY_RATE_DEVIATION = 0.4
 """The rate of writes is steady if no second before the fault differs from the mean by more than this share."""
-MAX_UNCERTAINTY_SHARE = 0.4
-"""A round is too imprecise if its shortest and longest possible write downtime differ by more than this share."""
-ALWAYS_ALLOWED_UNCERTAINTY_S = 0.3
-"""Uncertainty up to this is always accepted, because retrying clients pause for this long anyway."""
 _CUT_SHORT_WITHIN_S = 5.0
 """A round waits this much longer for writes than the fault may leave the cluster without a leader."""
 WRITES_LAG_S = 0.3
@@ -106,14 +104,6 @@ def why_not_steady(view: ClusterView, writes: WriteStream, plan: DrillPlan, now:
     return ""
 
 
-def is_downtime_too_uncertain(election: Election, limit_s: float | None = None) -> bool:
-    """Return whether the write downtime is too imprecise to be a result. It is one if it decides the limit."""
-    downtime_s = election.without_writes_s or 0.0
-    if limit_s is not None and abs(downtime_s - limit_s) > election.write_uncertainty_s and downtime_s:
-        return False
-    return 2 * election.write_uncertainty_s > max(ALWAYS_ALLOWED_UNCERTAINTY_S, MAX_UNCERTAINTY_SHARE * downtime_s)
-
-
 def drill_findings(
     drill: DrillEnded, plan: DrillPlan, lost_node: Statement | None = None, unrecovered_rounds: int = 0
 ) -> tuple[Finding, ...]:
@@ -124,7 +114,7 @@ def drill_findings(
     if lost_node is not None:
         findings.append(Finding.of_statement(EXIT_UNAVAILABLE, lost_node))
     findings += filter(
-        None, [downtime_limit_finding(rounds, plan, unrecovered_rounds, _longest_between_rounds_s(drill))]
+        None, [downtime_limit_finding(rounds, plan, unrecovered_rounds, _downtimes_between_rounds(drill))]
     )
     unchecked = sum(not round_.judged for round_ in rounds)
     statement = RoundsNotChecked(rounds=unchecked, of=len(rounds), was_stopped=drill.stopped)
@@ -140,21 +130,25 @@ def drill_findings(
     return tuple(findings)
 
 
-def _longest_between_rounds_s(drill: DrillEnded) -> float:
-    """Return the longest write downtime that ended after one round and before the next."""
+def _downtimes_between_rounds(drill: DrillEnded) -> list[MeasuredDowntime]:
+    """Return each write downtime that ended after one round and before the next."""
     spans = [(round_.began, round_.ended) for round_ in drill.rounds if round_.began and round_.ended]
     pauses = [(ended, began) for (_, ended), (began, _) in pairwise(spans)]
     outages = () if drill.load is None else drill.load.outages
     between = (outage for outage in outages if any(since < outage.latest_end <= until for since, until in pauses))
-    return max((outage.seconds for outage in between), default=0.0)
+    return [MeasuredDowntime(outage.seconds, outage.uncertainty_s) for outage in between]
 
 
 def downtime_limit_finding(
-    rounds: Sequence[DrillRound], plan: DrillPlan, unrecovered_rounds: int, between_rounds_s: float = 0.0
+    rounds: Sequence[DrillRound],
+    plan: DrillPlan,
+    unrecovered_rounds: int,
+    between_rounds: Sequence[MeasuredDowntime] = (),
 ) -> Finding | None:
-    """Check that writes resumed within ``--max-unavailable`` (inconclusive rounds fail); None if nothing to report."""
+    """Check that writes resumed within ``--max-unavailable``; None if nothing to report. The limit is not shown to hold
+    if a round is inconclusive, or if it lies inside a downtime's interval."""
     limit_s = plan.max_unavailable_s
-    gaps = downtimes(rounds)
+    gaps = measured_downtimes(rounds)
 
     def failed(statement: Statement) -> Finding:
         return Finding.of_check(DOWNTIME, FindingStatus.FAILED, statement, exit_code=EXIT_UNAVAILABLE)
@@ -163,10 +157,13 @@ def downtime_limit_finding(
         if not unrecovered_rounds:
             return None
         return failed(RoundsWithoutWrites(plan.recovery_limit_s, rounds=unrecovered_rounds, of=len(rounds)))
-    if exceeded := sum(gap > limit_s for gap in gaps) + unrecovered_rounds:
+    if exceeded := sum(gap.exceeds(limit_s) for gap in gaps) + unrecovered_rounds:
         return failed(DowntimeOverLimit(limit_s, rounds=exceeded, of=len(rounds)))
-    if between_rounds_s > limit_s:
-        return failed(DowntimeOverLimitBetweenRounds(limit_s, seconds=between_rounds_s, of=len(rounds)))
+    if too_long := [gap.seconds for gap in between_rounds if gap.exceeds(limit_s)]:
+        return failed(DowntimeOverLimitBetweenRounds(limit_s, seconds=max(too_long), of=len(rounds)))
     if len(gaps) < len(rounds) or not gaps:
         return failed(DowntimeNotChecked(limit_s, rounds=len(rounds) - len(gaps), of=len(rounds)))
+    if undecided := [gap for gap in (*gaps, *between_rounds) if not gap.is_within(limit_s)]:
+        longest = max(undecided)
+        return failed(DowntimeNearLimit(limit_s, seconds=longest.seconds, uncertainty_s=longest.margin))
     return Finding.of_check(DOWNTIME, FindingStatus.PASSED, DowntimeWithinLimit(limit_s))

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from confman_tui.checks.client_stall import ClientStall, worst_stall
 from confman_tui.cluster.elections import Election
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.statistics.drill_rounds import downtimes, drill_headline_metrics
+from confman_tui.results.statistics.drill_rounds import drill_headline_metrics, measured_downtimes
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_card import headline_text
@@ -128,9 +128,11 @@ def _failure_so_far(state: UiState) -> str:
     limit_s = state.downtime_limit_s
     if limit_s is None:
         return ""
-    if any(seconds > limit_s for seconds in downtimes(rounds)):
+    gaps = measured_downtimes(rounds)
+    if any(gap.exceeds(limit_s) for gap in gaps):
         return "downtime over the limit"
-    return "" if all(round_.judged for round_ in rounds) else "downtime not checked"
+    rounds_within_limit = sum(gap.is_within(limit_s) for gap in gaps)
+    return "" if rounds_within_limit == len(rounds) else "downtime not checked"
 
 
 def _warning_so_far(state: UiState) -> str:

@@ -11,6 +11,7 @@ from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.percentiles import percentile
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.load.metrics.histogram import LatencyCounts, decode_buckets, encode
+from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import DrillEnded, ThresholdState
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.thresholds import evaluation
@@ -301,3 +302,18 @@ def test_undetermined_causes_leave_a_threshold_inconclusive():
     ended = judged("elections.spurious==0")
     assert (ended.state, ended.why) == (ThresholdState.UNKNOWN, "the causes of its elections were not checked")
     assert judged("elections.spurious==0", replace(RESULT, elections=())).state is ThresholdState.PASSED
+
+
+@pytest.mark.parametrize(
+    ("limit", "state"),
+    [("1s", ThresholdState.PASSED), ("0.8s", ThresholdState.UNKNOWN), ("0.4s", ThresholdState.FAILED)],
+)
+def test_a_limit_inside_the_interval_of_a_downtime_does_not_pass(limit, state):
+    run = replace(RESULT, outages=(Outage(result_samples.START + 5, 0.67, 0.19),))
+    assert judged(f"unavailable.max<{limit}", run).state is state
+
+
+@pytest.mark.parametrize(("margin_s", "state"), [(0.1, ThresholdState.PASSED), (0.5, ThresholdState.UNKNOWN)])
+def test_an_election_with_few_writes_does_not_prove_that_there_was_no_downtime(margin_s, state):
+    election = result_samples.election(without_writes_s=None, write_uncertainty_s=margin_s)
+    assert judged("unavailable.max<0.1s", replace(RESULT, outages=(), elections=(election,))).state is state

@@ -10,7 +10,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.tables.drill_table import rounds_table
 from confman_tui.results.statements import NodeLost
-from confman_tui.results.statistics.drill_rounds import downtimes
+from confman_tui.results.statistics.drill_rounds import downtimes, round_downtime
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import DrillRound
 from confman_tui.session.running.drill_rounds import run_rounds
@@ -371,11 +371,9 @@ async def test_the_node_is_brought_back_after_any_error(after):
     assert host.down == {}
 
 
-@pytest.mark.parametrize(
-    ("outage", "every", "judged"), [(1.0, 0.2, True), (1.0, 0.9, False), (11.3, 1.2, True), (4.0, 1.4, False)]
-)
+@pytest.mark.parametrize(("outage", "every"), [(1.0, 0.2), (1.0, 0.9), (11.3, 1.2), (4.0, 1.4), (0.3, 1.2)])
 @pytest.mark.parametrize("limit_s", [None, 60.0])
-async def test_an_imprecise_round_is_inconclusive_unless_it_decides_the_limit(outage, every, judged, limit_s):
+async def test_an_imprecise_round_is_checked_and_its_interval_has_the_outage(outage, every, limit_s):
     """The users write often enough before, and hang in the outage."""
 
     class Hanging(SimulatedHost):
@@ -389,10 +387,10 @@ async def test_an_imprecise_round_is_inconclusive_unless_it_decides_the_limit(ou
 
     host = await warmed(Hanging(outage_s=outage))
     ended = await run_rounds(host, replace(PLAN, rounds=1, max_unavailable_s=limit_s))
-    judged = judged or limit_s is not None
-    assert ended.rounds[0].judged is judged
-    assert verdict_of(ended).exit_code == (0 if judged else 1)
-    assert judged or "too few writes to measure" in ended.rounds[0].reason
+    assert ended.rounds[0].judged
+    assert verdict_of(ended).exit_code == 0
+    downtime = round_downtime(ended.rounds[0])
+    assert downtime.seconds == pytest.approx(outage, abs=downtime.margin)
 
 
 @pytest.mark.parametrize("kind", [FaultKind.KILL, FaultKind.STOP, FaultKind.PAUSE, FaultKind.ISOLATE])
@@ -484,6 +482,8 @@ NOTHING = Verification(unknown=5, note="nothing to check: no write was acknowled
     [
         ([measured(0.9)], KEPT, ONE, {}, 0, "no acknowledged write lost"),
         ([measured(None)], KEPT, LIMIT, {}, 0, "within the limit of 1 s"),
+        ([measured(0.95)], KEPT, LIMIT, {}, 4, "0.95 ± 0.10 s may be above or below"),
+        ([measured(1.05)], KEPT, LIMIT, {}, 4, "1.05 ± 0.10 s may be above or below"),
         ([measured(1.1)], KEPT, LIMIT, {}, 4, "exceeded in 1 of 1"),
         ([measured(0.9), measured(None, judged=False)], KEPT, LIMIT, {}, 4, "could not be checked in 1 of 2"),
         ([measured(0.9), measured(None, judged=False)], KEPT, ONE, {}, 0, "1 of 1 rounds checked"),
