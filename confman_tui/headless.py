@@ -128,7 +128,7 @@ async def run_in_session(session: Session, task: SessionTask, printer: Printer) 
     """Run the task until it ends or a signal stops it, close the session, and return the exit code."""
     with _handling_signals(session, task, printer):
         await run_and_close(session, task, printer)
-        printer.print_exit_reasons(session.result.verdict)
+        printer.print_exit_reasons(session.result.verdict, session.chosen_names)
     return session.result.verdict.exit_code
 
 
@@ -161,7 +161,8 @@ async def run_and_close(session: Session, task: SessionTask, printer: Printer) -
 
 async def _work_and_close(session: Session, task: SessionTask, error_lines: list[str]) -> None:
     try:
-        await task.work(session)
+        with session.naming_nodes_in_errors():
+            await task.work(session)
     except StoppedError:
         pass
     except errors.ConfmanTuiError as error:

@@ -19,6 +19,7 @@ from confman_tui.core import errors
 from confman_tui.faults.control import DemoControl
 from confman_tui.launch.node_processes import ProcessCluster
 from confman_tui.presentation.printed_summary import CommandOutput
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.verdict import Verdict
 from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.cluster_access.identify import nodes_of
@@ -211,9 +212,9 @@ class _ReplyCollector(headless.Printer):
         self.reply.document, self.reply.summary = output.document(), output.summary()
         self.reply.runs = [scenario_document(run) for run in output.runs]
 
-    def print_exit_reasons(self, verdict: Verdict) -> None:
+    def print_exit_reasons(self, verdict: Verdict, names: NodeNames = NO_NAMES) -> None:
         reply = self.reply
-        texts = [reason_text(reason) for reason in verdict.failures]
+        texts = [reason_text(reason, names) for reason in verdict.failures]
         reply.exit_code = verdict.exit_code
         if not reply.summary or (not reply.runs and verdict.exit_code in (errors.EXIT_USAGE, errors.EXIT_NO_CLUSTER)):
             reply.error = "\n".join(texts) or "nothing was run"

@@ -74,7 +74,7 @@ def member_problems(
         node = nodes.get(member.endpoint or "")
         if node is not None and (node.node in faulted or _is_excused(member, node, view.at, load_start, disturbed)):
             continue
-        yield _problem_of(member, member.name if view.membership.reported else "")
+        yield _problem_of(member, (member.own_name or member.name) if view.membership.reported else "")
 
 
 def _cluster_problems(health: ClusterHealth, *, had_faults: bool) -> Iterator[Statement]:

@@ -17,6 +17,11 @@ def short_names(nodes: Iterable[str]) -> dict[str, str]:
     return {node: f":{port_of(node)}" if one_host else full_name(node) for node in urls}
 
 
+def numbered_name(number: int) -> str:
+    """Return the name of a node that this program starts, and of its folder. ``number`` counts from 1."""
+    return f"node-{number}"
+
+
 def full_name(node: str) -> str:
     """Return ``host:port``, for files, which must be understood without the list of nodes."""
     return node.split("://", 1)[-1]

@@ -89,11 +89,11 @@ class DemoCluster(ProcessCluster):
         with self._lock:
             process, found = self._running_process(node), self._find_node(node)
             if found.paused:
-                raise FaultRefusedError(f"{node} is paused and can't take commands; resume it first.")
+                raise FaultRefusedError(f"{self._name_of(node)} is paused and can't take commands; resume it first.")
             try:
                 process.send(command)
             except BrokenPipeError:
-                raise FaultRefusedError(f"{node} has just ended; restart it first.") from None
+                raise FaultRefusedError(f"{self._name_of(node)} has just ended; restart it first.") from None
             if isinstance(command, Impair | Partition):
                 found.impaired = True
             else:

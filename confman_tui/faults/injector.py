@@ -65,7 +65,7 @@ class FaultInjector:
         self._lock = RLock()
 
     def short_name(self, node: str) -> str:
-        return short_names(self.log.view.membership.endpoints)[node]
+        return self.log.health.chosen_names.get(node) or short_names(self.log.view.membership.endpoints)[node]
 
     def _exited_nodes(self) -> Sequence[str]:
         """Return the local nodes whose process has exited; these may always be restarted."""

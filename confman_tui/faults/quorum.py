@@ -87,7 +87,7 @@ def quorum_risk_without(health: ClusterHealth, endpoint: str, missing: Mapping[s
     lost = {member.name for member in health.members} - {member.name for member in left}
     if failure_tolerance(health.members, lost, non_voters=health.unidentified_non_voters) >= 0:
         return ""
-    names = short_names(member.endpoint for member in health.members if member.endpoint)
+    names = short_names(member.endpoint for member in health.members if member.endpoint and not member.own_name)
     labels = {member.name: names.get(member.endpoint or "", member.name) for member in others}
     causes = [*(f"{labels[name]} is {state}" for name, state in states.items() if state), *_link_problems(left, labels)]
     text = _too_few_voters_text(health, left)

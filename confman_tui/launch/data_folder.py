@@ -14,6 +14,7 @@ from typing import Protocol
 
 import msgspec
 
+from confman_tui.clients.node_names import numbered_name
 from confman_tui.core.child_process.start import ChildProcess, start
 from confman_tui.core.errors import UsageError
 from confman_tui.core.machine import disk
@@ -53,7 +54,7 @@ class DataFolder:
         self._temporary = temporary
         self._lock = lock_fd
         self._remover: ChildProcess | None = None
-        self.node_folders = [path / f"node-{number}" for number in range(1, nodes + 1)]
+        self.node_folders = [path / numbered_name(number) for number in range(1, nodes + 1)]
 
     @classmethod
     def temporary(cls, nodes: int, system: str = "confman") -> DataFolder:

@@ -184,7 +184,8 @@ class LaunchedCluster(RelayedCluster):
                 return unfinished
         for node in nodes:
             if not (status := readiness_of(node.url, self.system, self._api_key)).ready:
-                return f"{node.url} {hide(status.problem)}; from its log: {self.last_logged_error(node.url)}"
+                logged = self.last_logged_error(node.url)
+                return f"{self._name_of(node.url)} {hide(status.problem)}; from its log: {logged}"
         return "no node is the leader"
 
     def last_logged_error(self, node: str) -> str:

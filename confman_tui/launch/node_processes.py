@@ -75,6 +75,7 @@ class ProcessCluster:
             )
         self._election_timeout_ms = election_timeout_ms
         self._ports = ports_of.choose_ports(nodes, ports)
+        self._has_chosen_ports = ports in (None, "auto") and self._ports[0] != ports_of.FIRST_PORT
         self._port_reservations = contextlib.ExitStack()
         self._data_dir = data_dir
         self._lock = threading.RLock()
@@ -193,7 +194,7 @@ class ProcessCluster:
                 if not (code == EXIT_DAMAGED and self.has_demo_exit_codes) or len(left) <= len(self.urls) // 2:
                     why = self._exit_reason(self._nodes[url], code)
                     how = "did not start: it was" if why == short_exit_reason(code) else "ended at once:"
-                    raise self._start_error(f"The {self.title}'s node {url} {how} {why}")
+                    raise self._start_error(f"The {self.title}'s {self._name_of(url)} {how} {why}")
             return left
 
     def _start_error(self, cause: str) -> ClusterError:
@@ -240,7 +241,7 @@ class ProcessCluster:
         for node, code in crashes:
             way = recovery_advice(node.folder, code if self.has_demo_exit_codes else None, kept)
             cause = self._exit_reason(node, code)
-            what = f"{node.url} exited unexpectedly: {cause}"
+            what = f"{self._name_of(node.url)} exited unexpectedly: {cause}"
             short = short_exit_reason(code) if self.has_demo_exit_codes or code < 0 else "crashed"
             found.append(EndedNode(node.url, short, f"{what}; {way}", what, cause))
         self.crashes += found
@@ -374,7 +375,8 @@ class ProcessCluster:
             assert folder is not None  # the nodes are known while it is there
             if found.pid is not None:
                 raise FaultRefusedError(
-                    f"{node} is already running (process {found.pid}); only an ended node can be restarted."
+                    f"{self._name_of(node)} is already running (process {found.pid}); "
+                    "only an ended node can be restarted."
                 )
             self._end(found)
             try:
@@ -387,7 +389,7 @@ class ProcessCluster:
         with self._lock:
             found = self._find_node(node)
             if found.process is None or found.pid is None:
-                return f"{node} has no running process"
+                return f"{self._name_of(node)} has no running process"
             state = (", paused" if found.paused else "") + (", isolated" if found.isolated else "")
             state += ", with impaired links" if found.impaired else ""
             return f"pid {found.pid}{state}: {found.command_line or found.process.command_line}"
@@ -401,6 +403,10 @@ class ProcessCluster:
     def placeholder_values(self, node: str) -> dict[str, str]:
         return {}
 
+    def _name_of(self, node: str) -> str:
+        """Return what messages call a node: its URL only if the user knows its port."""
+        return self._find_node(node).name if self._has_chosen_ports else node
+
     def _find_node(self, node: str) -> NodeProcess:
         found = self._nodes.get(node.rstrip("/"))
         if found is None:
@@ -410,12 +416,12 @@ class ProcessCluster:
 
     def _refuse_if_only_node(self, node: str) -> None:
         if len(self._ports) == 1:
-            raise FaultRefusedError(f"{node} is the only node: there is nothing to isolate it from.")
+            raise FaultRefusedError(f"{self._name_of(node)} is the only node: there is nothing to isolate it from.")
 
     def _running_process(self, node: str) -> ChildProcess:
         found = self._find_node(node)
         if found.process is None or found.pid is None:
-            raise FaultRefusedError(f"{node} has no running process; restart it first.")
+            raise FaultRefusedError(f"{self._name_of(node)} has no running process; restart it first.")
         return found.process
 
 

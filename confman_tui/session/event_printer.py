@@ -93,6 +93,8 @@ class Printer(WarningsOnlyPrinter):
             self._bar_shown = False
 
     def __call__(self, event: Event) -> None:
+        if isinstance(event, PhaseChanged) and event.chosen_names:
+            self._names = NodeNames(dict(event.chosen_names))
         if isinstance(event, HealthChanged):
             endpoints = [one.endpoint for one in event.health.members if one.endpoint]
             self._names = NodeNames(self._names.by_url | display_names(endpoints, event.health))

@@ -70,6 +70,8 @@ class PhaseChanged:
     """One plain-text sentence: the reason for the phase, or what the session is waiting for."""
     nodes: tuple[str, ...] = ()
     """The endpoints that `Phase.FINDING` connects to; empty in other phases."""
+    chosen_names: tuple[tuple[str, str], ...] = ()
+    """(endpoint, name) for those ``nodes`` that this program has named, since it chose their ports."""
 
 
 @dataclass(frozen=True, slots=True)

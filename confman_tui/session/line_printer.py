@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, TextIO
 from confman_tui.core.streams import print_last_line, write_result
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import PLAIN, Tone, terminal_of
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.session.monitor_events import Level, NoticeGiven
 
 if TYPE_CHECKING:
@@ -47,10 +48,10 @@ class WarningsOnlyPrinter:
         if text:
             write_result(text)
 
-    def print_exit_reasons(self, verdict: Verdict) -> None:
+    def print_exit_reasons(self, verdict: Verdict, names: NodeNames = NO_NAMES) -> None:
         from confman_tui.wording.verdicts import exit_code_lines  # slow to import, and a healthy status has none
 
-        for line in exit_code_lines(verdict):
+        for line in exit_code_lines(verdict, names):
             self.print_line(f"confman-tui: {line}")
 
     def _print_in_colour(self, text: str, level: Level) -> None:

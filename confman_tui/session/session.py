@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
@@ -18,12 +19,13 @@ from confman_tui.history.finding import Finding
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.command import CommandResult
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.thresholds.selection import planned_scenarios, runnable_scenario_names, workload_of
 from confman_tui.session.cleanup import clean_up, impaired_nodes_text
 from confman_tui.session.cluster_access.connect_errors import environment_hint
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import compare_and_describe, with_data_compared
-from confman_tui.session.cluster_access.demo_start import MakeDemo, start_and_identify_demo
+from confman_tui.session.cluster_access.demo_start import MakeDemo, chosen_node_names, start_and_identify_demo
 from confman_tui.session.cluster_access.identify import find_cluster
 from confman_tui.session.cluster_access.one_cluster import refuse_inconsistent_members
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
@@ -41,7 +43,7 @@ from confman_tui.settings.workload import Workload
 from confman_tui.storage.files.output_folder import check_writable
 from confman_tui.systems import CONFMAN, SYSTEMS
 from confman_tui.systems.signs import signs_of
-from confman_tui.wording.finding_text import finding_text
+from confman_tui.wording.finding_text import finding_text, statements_text
 from confman_tui.workloads.compatibility import check_workload
 
 STOP_WITHIN_S = 3.5
@@ -78,6 +80,8 @@ class Session:
         self.engine = engine or Engine()
         self.connection: ClusterConnection | None = None
         """None until a cluster is found."""
+        self.chosen_names = NO_NAMES
+        """The names of the nodes whose ports this program chose."""
         self.run: ScenarioRun | None = None
         self.stop_requested = asyncio.Event()
         """Set when the present activity must end. After `interrupt` it stays set."""
@@ -111,6 +115,7 @@ class Session:
 
     def emit(self, event: Event) -> None:
         """Send an event to the front end, and record it."""
+        event = self._with_chosen_names(event)
         if isinstance(event, ProgressMade | PhaseChanged):
             self._shutdown_deadline.note_progress()
         self._record_for_result(event)
@@ -118,6 +123,25 @@ class Session:
             self.run.record_event(event)
         self._sink(event)
         self.saver.record_event(event)
+
+    def _with_chosen_names(self, event: Event) -> Event:
+        names = self.chosen_names
+        if names.by_url and isinstance(event, NoticeGiven):
+            worded = "" if event.statement is None else statements_text([event.statement], names)
+            return replace(event, text=names.resolve(worded or event.text))
+        if names.by_url and isinstance(event, PhaseChanged) and not event.nodes:
+            return replace(event, detail=names.resolve(event.detail))
+        return event
+
+    @contextlib.contextmanager
+    def naming_nodes_in_errors(self) -> Iterator[None]:
+        """Put `chosen_names` into the text of a ClusterError of the block, since clients know only addresses."""
+        try:
+            yield
+        except ClusterError as error:
+            if self.chosen_names.by_url:
+                error.args = (self.chosen_names.resolve(str(error)),)
+            raise
 
     def _record_for_result(self, event: Event) -> None:
         self.tree.record_event(event, is_in_run=self.run is not None)
@@ -286,7 +310,10 @@ class Session:
         if facts.is_plugin and facts.stale_reads and settings.check_reads != "off":  # it promises linearizable reads
             settings = self.settings = replace(settings, check_reads="strict")
         self._start_engine()
-        self.emit(PhaseChanged(Phase.FINDING, self.clock(), ", ".join(found.nodes), found.nodes))
+        names = chosen_node_names(settings, processes)
+        self.chosen_names = NodeNames(names)
+        where = ", ".join(f"{names[node]} at {node}" if node in names else node for node in found.nodes)
+        self.emit(PhaseChanged(Phase.FINDING, self.clock(), where, found.nodes, tuple(names.items())))
         cluster = self.connection = self._connection_class(
             settings, found, processes, self.engine, self.emit, self.stop_requested, self.clock, self.exiting
         )

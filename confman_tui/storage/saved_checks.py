@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 
 from confman_tui.checks.claim import have_keys_expired, were_keys_removed, without_accusations, without_losses
@@ -13,6 +15,7 @@ from confman_tui.checks.registry import run_checks
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statements import NotCheckedAgain, NothingToCheck
 from confman_tui.settings.tiers import REGISTER_NAMESPACE
 from confman_tui.storage.files.history_file import HISTORY_CHECK, SavedHistory, read_history, truncation_finding
@@ -23,8 +26,22 @@ from confman_tui.wording.finding_text import finding_text
 
 def check_saved(store: RunStore | None, run: StoredRun) -> dict[str, list[Finding]]:
     """Return the findings by run ID, for the run and, if it is in a store, its repeats or series steps."""
+    return {member.id: _check_run(member) for member in _family_of(store, run)}
+
+
+def saved_node_names(store: RunStore | None, run: StoredRun) -> dict[str, NodeNames]:
+    """Return the names for the findings of `check_saved`, by run ID. Each trial or sample has a cluster of its own."""
+    names = {}
+    for member in _family_of(store, run):
+        with suppress(ResultsError):
+            if (result := member.result()) is not None:
+                names[member.id] = NodeNames(result.node_names)
+    return names
+
+
+def _family_of(store: RunStore | None, run: StoredRun) -> Sequence[StoredRun]:
     family = () if store is None else store.steps(run) or store.repeats(run)
-    return {one.id: _check_run(one) for one in family or (run,)}
+    return family or (run,)
 
 
 def _check_run(run: StoredRun) -> list[Finding]:

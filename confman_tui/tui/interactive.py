@@ -12,6 +12,7 @@ from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.streams import print_last_line
 from confman_tui.history.finding import Finding
 from confman_tui.load.locust_support.locust_setup import prepare_locust
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import ResolvedSettings, check_key_bindings, themes
@@ -147,7 +148,7 @@ def run_dashboard(
     print_summary(app, result, session.watch_page)
     print_result()
     _print_how_the_session_ended(app, session, has_ended=ended)
-    print_exit_reasons(result.verdict)
+    print_exit_reasons(result.verdict, NodeNames(app.state.chosen_names))
     code = result.verdict.exit_code
     if not ended:
         # without waiting for its thread

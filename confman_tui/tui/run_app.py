@@ -8,6 +8,7 @@ import traceback
 from confman_tui.core.streams import try_print
 from confman_tui.presentation.page import ResultPage
 from confman_tui.results.command import CommandResult
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.verdict import Verdict
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.text import clean
@@ -42,6 +43,6 @@ def print_summary(app: ConfmanApp, result: CommandResult, watch_page: ResultPage
         sys.stderr.write(f"confman-tui: left at once; {clean(app.skipped_cleanup, 1000)}\n")
 
 
-def print_exit_reasons(verdict: Verdict) -> None:
-    for line in exit_code_lines(verdict):
+def print_exit_reasons(verdict: Verdict, names: NodeNames = NO_NAMES) -> None:
+    for line in exit_code_lines(verdict, names):
         sys.stderr.write(f"confman-tui: {clean(line, 2500)}\n")

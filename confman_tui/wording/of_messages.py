@@ -39,4 +39,4 @@ class NotCheckedAgainWording(Wording[NotCheckedAgain]):
     advice = ON_ANY_REASON
 
     def sentence(self, found: NotCheckedAgain, names: NodeNames) -> str:
-        return f"as recorded, not checked again: {found.text}"
+        return f"as recorded, not checked again: {names.resolve(found.text)}"

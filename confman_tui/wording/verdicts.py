@@ -36,17 +36,17 @@ def saved_reasons(verdict: Verdict) -> tuple[ExitReason, ...]:
     return tuple(ExitReason(reason.code, reason_text(reason), reason.word) for reason in verdict.reasons)
 
 
-def saved_reason_of(finding: Finding) -> ExitReason:
-    return ExitReason(finding.exit_code, finding_text(finding), finding.word)
+def saved_reason_of(finding: Finding, names: NodeNames = NO_NAMES) -> ExitReason:
+    return ExitReason(finding.exit_code, finding_text(finding, names), finding.word)
 
 
-def exit_code_lines(verdict: Verdict) -> list[str]:
+def exit_code_lines(verdict: Verdict, names: NodeNames = NO_NAMES) -> list[str]:
     """Return a message for each failure, first the one that decides the exit code; [] if all were said already."""
     if all(reason.word in _SAID_AT_ONCE for reason in verdict.failures):
         return []
     decides, *others = verdict.failures
-    lines = [f"exit code {decides.code}: {reason_text(decides)}"]
-    lines += [f"also (by itself exit code {reason.code}): {reason_text(reason)}" for reason in others]
+    lines = [f"exit code {decides.code}: {reason_text(decides, names)}"]
+    lines += [f"also (by itself exit code {reason.code}): {reason_text(reason, names)}" for reason in others]
     return list(dict.fromkeys(lines))
 
 

@@ -133,7 +133,7 @@ def test_a_node_that_died_by_itself_is_reported_and_revived():
         os.kill(cluster.pids[dead], signal.SIGKILL)
         (ended,) = wait_for(cluster.take_ended, "its end is seen")
         sentence = ended.explanation
-        assert sentence.startswith(f"{dead} exited unexpectedly: killed by SIGKILL; bring it back")
+        assert sentence.startswith("node-1 exited unexpectedly: killed by SIGKILL; bring it back")
         done, failed = injector.undo_all()
         assert failed == ()
         assert [(fault.kind, fault.node) for fault in done] == [(FaultKind.RESUME, alive), (FaultKind.RESTART, dead)]

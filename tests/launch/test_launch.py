@@ -175,7 +175,7 @@ def test_faults_and_the_end_reach_all_processes_of_a_node(tmp_path):
         third = family_of(cluster)
         os.kill(third[0], signal.SIGKILL)
         (crash,) = wait_for(cluster.take_ended)
-        assert crash.reason == f"{node} exited unexpectedly: killed by SIGKILL"
+        assert crash.reason == f"node-{cluster.urls.index(node) + 1} exited unexpectedly: killed by SIGKILL"
         assert not any(map(runs, third))
         cluster.restart(node)
         last = family_of(cluster)

@@ -2,6 +2,7 @@
 
 import csv
 import json
+import re
 import signal
 
 import httpx
@@ -96,7 +97,8 @@ def assert_returned(document, log, home):
     assert len(said) == len(kept) == len(rows)
     for number, (row, line, written) in enumerate(zip(rows, said, kept, strict=True), 1):
         undone = {"kill": "restart", "pause": "resume", "isolate": "heal"}[row["fault"]]
-        assert f"fault: {undone} :{row['node'].rpartition(':')[2]} (drill)" in log
+        (name,) = re.findall(rf"(node-\d) at {row['node']}", log)
+        assert f"fault: {undone} {name} (drill)" in log
         assert line.startswith(f"drill round {number} of {len(rows)}: ")
         assert " s write downtime, " in line
         assert line.endswith(f", back after {short_seconds(row['return_s'])}")

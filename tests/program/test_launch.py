@@ -28,7 +28,7 @@ def test_a_crash_on_restart_ends_the_drill_with_its_cause_and_the_logs_are_saved
     (folder,) = (tmp_path / "results" / "runs").iterdir()
     rows = [line.split(maxsplit=2) for line in (folder / "nodes.log").read_text().splitlines() if line[0] != "#"]
     assert [float(row[0]) for row in rows] == sorted(float(row[0]) for row in rows)
-    assert len({row[1] for row in rows}) == 3
+    assert {row[1] for row in rows} == {"node-1", "node-2", "node-3"}
     assert [row[2].partition("Z ")[2][:3] for row in rows if row[2].startswith("*")] == ["ERR", "FTL"]
     assert any(row[2].endswith("token (hidden)") for row in rows)
     with next(folder.glob("*_timeline.csv")).open() as file:

@@ -95,6 +95,8 @@ class HealthFinding:
     advice: str
     subject: str = ""
     """The name of the member, alarm or check; empty if it is about the whole cluster."""
+    own_subject: str = ""
+    """``subject`` by `MemberHealth.own_name`, if it is a member that has one."""
 
     @property
     def key(self) -> tuple[Problem, Severity, str]:
@@ -192,6 +194,8 @@ class MemberHealth:
     error: str = ""
     """Why it is down or not ready."""
     evidence: MemberEvidence = MemberEvidence()
+    own_name: str = ""
+    """If this program chose ``name``: the name in the member list, or else the address. JSON and metrics have this."""
 
     @property
     def works(self) -> bool | None:

@@ -82,6 +82,10 @@ class HealthTracker:
         self.certificate_expiries: Sequence[Expiry] = ()
         self.advice_on: Callable[[str], str] = lambda reason: ""
         """Returns the system's advice for a node's reason for not being ready."""
+        self.chosen_names: Mapping[str, str] = {}
+        """By endpoint, the names that this program gave its own nodes. They replace any other name."""
+        self._own_names: dict[str, str] = {}
+        """By endpoint, the member's name, or else the address."""
         self._limits = limits
         self._expected_voters = rules.ExpectedVoters()
         self._has_linearizable_checks = checks
@@ -134,6 +138,12 @@ class HealthTracker:
             return tuple(sorted(self._balanced_members.endpoints.union(membership.balancers)))
 
     def assess(self, view: ClusterView) -> ClusterHealth:
+        health = self._assess(view)
+        if not self.chosen_names:
+            return health
+        return _with_own_names(health, {name: self._own_names.get(url, "") for url, name in self.chosen_names.items()})
+
+    def _assess(self, view: ClusterView) -> ClusterHealth:
         with self._lock:
             responding = self._responding_reports(view)
             if responding:  # losing sight of the cluster does not clear its alarms
@@ -284,11 +294,22 @@ class HealthTracker:
         names = view.membership.names_by_id
         for url, name in short_names([node.node for node in view.nodes]).items():
             member = view.membership.member(url)
-            reports = self._reports[url]
             if member and view.membership.reported:
-                reports.name = names[member.id]
-            elif not reports.name:
-                reports.name = name
+                self._own_names[url] = names[member.id]
+            elif not self._own_names.get(url):
+                self._own_names[url] = name
+            self._reports[url].name = self.chosen_names.get(url) or self._own_names[url]
+
+
+def _with_own_names(health: ClusterHealth, by_chosen_name: Mapping[str, str]) -> ClusterHealth:
+    def own_subject(finding: HealthFinding) -> str:
+        return ", ".join(by_chosen_name.get(name, name) for name in finding.subject.split(", "))
+
+    return replace(
+        health,
+        members=tuple(replace(member, own_name=by_chosen_name.get(member.name, "")) for member in health.members),
+        findings=tuple(replace(finding, own_subject=own_subject(finding)) for finding in health.findings),
+    )
 
 
 def _alarms_and_check_results(reports: EndpointReports) -> tuple[object, ...]:

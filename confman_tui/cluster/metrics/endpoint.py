@@ -47,7 +47,7 @@ def _health_metrics(health: ClusterHealth) -> Iterator[Metric]:
         gauge = GaugeMetricFamily(f"{_PREFIX}_member_{name}", about, labels=["member", "node"])
         for member in health.members:
             if member.role is not Role.REMOVED and (value := read(member)) is not None:
-                gauge.add_metric([member.name, member.endpoint or ""], value)
+                gauge.add_metric([member.own_name or member.name, member.endpoint or ""], value)
         yield gauge
 
 

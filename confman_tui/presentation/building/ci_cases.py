@@ -26,6 +26,7 @@ from confman_tui.presentation.page import TestCase
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.series_text import step_value_text
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import Verdict, VerdictReason, verdict_of
@@ -42,9 +43,11 @@ def failed_case(group: str, name: str, finding: Finding, text: str, seconds: flo
     )
 
 
-def cases_of_failures(group: str, reasons: Iterable[VerdictReason]) -> list[TestCase]:
+def cases_of_failures(group: str, reasons: Iterable[VerdictReason], names: NodeNames = NO_NAMES) -> list[TestCase]:
     """Return a case for each of these reasons that is no mere warning."""
-    return [failed_case(group, reason.word, reason.finding, reason_text(reason)) for reason in reasons if reason.code]
+    return [
+        failed_case(group, reason.word, reason.finding, reason_text(reason, names)) for reason in reasons if reason.code
+    ]
 
 
 def verdict_properties(verdict: Verdict) -> tuple[tuple[str, str], ...]:
@@ -79,11 +82,13 @@ def drill_cases(drill: DrillEnded) -> list[TestCase]:
 def series_cases(series: RunSeries) -> list[TestCase]:
     """Return the cases of each step; of a capacity search only one, since some of its trials are meant to fail."""
     verdict = verdict_of(series)
+    names = names_of(runs_in(series))
     if series.capacity is not None:
         group = series.scenarios[0]
         passed = TestCase(group, "capacity", message=series.capacity.result_text)
         return [
-            failed_case(group, "capacity", reason.finding, reason_text(reason)) for reason in verdict.failures[:1]
+            failed_case(group, "capacity", reason.finding, reason_text(reason, names))
+            for reason in verdict.failures[:1]
         ] or [passed]
     of_steps = [
         case
@@ -91,7 +96,7 @@ def series_cases(series: RunSeries) -> list[TestCase]:
         for result in point.results
         for case in scenario_cases(result, f"{result.name}.{step_value_text(series.kind, point.value)}")
     ]
-    own = cases_of_failures(series.kind, (reason for reason in verdict.reasons if not reason.part))
+    own = cases_of_failures(series.kind, (reason for reason in verdict.reasons if not reason.part), names)
     return [*of_steps, *own] or [incomplete_run_case(series.kind)]
 
 
@@ -125,7 +130,7 @@ def _correctness_cases(group: str, result: ScenarioResult | DrillEnded, verdict:
             yield TestCase(group, check, message=": ".join(filter(None, (finding.status, finding.summary))))
     covered = (EXIT_THRESHOLD, EXIT_UNAVAILABLE) if isinstance(result, DrillEnded) else (EXIT_THRESHOLD,)
     others = (reason for reason in verdict.failures if not reason.finding.check and reason.code not in covered)
-    yield from cases_of_failures(group, others)
+    yield from cases_of_failures(group, others, names)
 
 
 def _threshold_case(group: str, threshold: ThresholdOutcome, duration_s: float, verdict: Verdict) -> TestCase:

@@ -10,13 +10,13 @@ from confman_tui.presentation.building.ci_cases import cases_of_failures, verdic
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
 from confman_tui.presentation.building.run_pages import drill_page, names_of, scenarios_page, series_page
-from confman_tui.presentation.page import Badge, Headline, Remark, ResultPage
+from confman_tui.presentation.page import Badge, Headline, Remark, ResultPage, TestCase
 from confman_tui.results.command import CommandResult, Part
 from confman_tui.results.formatting import counted
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.verdict import VerdictReason, reasons_of
+from confman_tui.results.verdict import reasons_of
 
 _COMMAND = "command"
 
@@ -55,8 +55,9 @@ def led_by_verdict(
     reasons = [*CommandResult(tuple(absent)).verdict.failures, *reasons_of(own)]
     names = NodeNames({**names_of(command.runs).by_url, **command.node_names})
     remarks = remarks_of(reasons, own, RemarkContext(names, command.runs), with_parts=True)
+    cases = tuple(cases_of_failures(_COMMAND, reasons, names))
     if len(pages) == 1 and not absent:
-        return [_with_own_findings(pages[0], command, reasons, remarks) if own else pages[0]]
+        return [_with_own_findings(pages[0], command, cases, remarks) if own else pages[0]]
     if not (remarks or (command.verdict.reasons and pages)):
         return list(pages)
     verdict = command.verdict
@@ -69,14 +70,14 @@ def led_by_verdict(
         "Verdict",
         Headline(badge, subject),
         **remark_fields(remarks),
-        test_cases=tuple(cases_of_failures(_COMMAND, reasons)),
+        test_cases=cases,
         properties=verdict_properties(verdict),
     )
     return [first, *pages]
 
 
 def _with_own_findings(
-    page: ResultPage, command: CommandResult, reasons: Sequence[VerdictReason], remarks: Sequence[Remark]
+    page: ResultPage, command: CommandResult, cases: Sequence[TestCase], remarks: Sequence[Remark]
 ) -> ResultPage:
     verdict = command.verdict
     of_parts = replace(command, own_findings=()).verdict
@@ -90,6 +91,6 @@ def _with_own_findings(
     return replace(
         page,
         **remark_fields([*remarks, *page.remarks]),
-        test_cases=(*page.test_cases, *cases_of_failures(_COMMAND, reasons)),
+        test_cases=(*page.test_cases, *cases),
         properties=tuple((dict(page.properties) | dict(verdict_properties(verdict))).items()),
     )

@@ -53,9 +53,9 @@ def remarks_of(
     return remarks
 
 
-def finding_remarks(findings: Iterable[Finding]) -> list[Remark]:
+def finding_remarks(findings: Iterable[Finding], names: NodeNames = NO_NAMES) -> list[Remark]:
     """Return findings as they are, for a check of a history without its run."""
-    return [_finding_remark(shown_finding(finding, (), NO_NAMES), finding.status.value) for finding in findings]
+    return [_finding_remark(shown_finding(finding, (), names), finding.status.value) for finding in findings]
 
 
 def remark_fields(remarks: Iterable[Remark]) -> dict[str, Any]:

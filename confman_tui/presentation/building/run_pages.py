@@ -268,7 +268,7 @@ def _run_sections(result: ScenarioResult, names: NodeNames) -> list[Section]:
         run_tables.warmup_comparison_table(result),
         run_tables.repeats_table(result),
         _verification_table([result], names),
-        run_tables.failures_table(outcome.failures_by_cause, outcome, outcome.requests),
+        run_tables.failures_table(outcome.failures_by_cause, outcome, outcome.requests, names),
         run_tables.node_requests_table(result, names),
         run_tables.member_requests_table(result),
         run_tables.node_times_table(result, names),

@@ -27,13 +27,14 @@ from confman_tui.presentation.renderers.plain_text import head_lines, remark_lin
 from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, terminal_of
 from confman_tui.results.formatting import counted, one_line
 from confman_tui.results.related_runs import PARENT_KINDS
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.settings import Settings
 from confman_tui.storage.files.formats import to_json
 from confman_tui.storage.files.history_file import read_history
 from confman_tui.storage.files.output_folder import os_error_text, replacing
 from confman_tui.storage.runs.run_store import RunStore
-from confman_tui.storage.saved_checks import check_saved
+from confman_tui.storage.saved_checks import check_saved, saved_node_names
 from confman_tui.wording.finding_text import worded
 
 _STDIO_ARGUMENT = "-"
@@ -46,7 +47,7 @@ def run_check(settings: Settings) -> tuple[str, int]:
     if len(settings.words) != 1:
         raise UsageError("check takes one saved run (an ID, latest or a directory) or one history file")
     word = settings.words[0]
-    checked = _check_run_or_file(word, RunStore(settings.output_dir))
+    checked, names = _check_run_or_file(word, RunStore(settings.output_dir))
     verdict = verdict_of_reasons(reasons_of(finding for findings in checked.values() for finding in findings))
     if settings.json:
         rows = [
@@ -54,29 +55,32 @@ def run_check(settings: Settings) -> tuple[str, int]:
         ]
         document = {"version": __version__, "state": verdict.state, "exit_code": verdict.exit_code, "findings": rows}
         return json.dumps(document, indent=2), verdict.exit_code
-    return _check_text(checked, verdict), verdict.exit_code
+    return _check_text(checked, names, verdict), verdict.exit_code
 
 
-def _check_text(checked: dict[str, list[Finding]], verdict: Verdict) -> str:
+def _check_text(checked: dict[str, list[Finding]], names: dict[str, NodeNames], verdict: Verdict) -> str:
     """Return the verdict with the number of checks, and then the findings of each run or file."""
     terminal = terminal_of(sys.stdout) or PLAIN
     width = min(terminal.width, MAX_TABLE_WIDTH)
     checks = counted(sum(map(len, checked.values())), "check")
     lines = [*head_lines(Headline(badge_of(verdict), subject_of(verdict, checks)), width), []]
     for name, findings in checked.items():
-        lines += [[(one_line(name, 300), "plain")], *remark_lines(finding_remarks(findings), width)]
+        remarks = finding_remarks(findings, names.get(name, NO_NAMES))
+        lines += [[(one_line(name, 300), "plain")], *remark_lines(remarks, width)]
     return terminal.render(lines)
 
 
-def _check_run_or_file(argument: str, store: RunStore) -> dict[str, list[Finding]]:
+def _check_run_or_file(argument: str, store: RunStore) -> tuple[dict[str, list[Finding]], dict[str, NodeNames]]:
+    """Return the findings and the nodes' names, both by run ID or file name."""
     # unlike those of Path, these functions raise nothing for a name that is too long or not accessible
     exists = os.path.exists
     is_folder = os.path.isdir
     if argument == _STDIO_ARGUMENT or (
         not is_folder(argument) and (exists(argument) or "/" in argument or argument.endswith((".jsonl", ".json")))
     ):
-        return {argument: [check_linearizable(_parse_history_file(argument))]}
-    return check_saved(store, store.find(argument))
+        return {argument: [check_linearizable(_parse_history_file(argument))]}, {}
+    run = store.find(argument)
+    return check_saved(store, run), saved_node_names(store, run)
 
 
 def _parse_history_file(argument: str) -> ParsedHistory:

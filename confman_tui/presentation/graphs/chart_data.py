@@ -19,9 +19,10 @@ from confman_tui.presentation.graphs.graph import Span as Span
 from confman_tui.presentation.graphs.over_time import wait_lines
 from confman_tui.presentation.graphs.steps import chart_steps, step_length_s
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.formatting import node_display_name, one_line
+from confman_tui.results.formatting import one_line
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.seconds_bucket import RequestStep
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.timeline.roles import Roles, Track, V
 from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, RunTimeline, outage_text
 from confman_tui.storage.files.timeline_rows import Timeline, TimelineRow, merge_rows
@@ -54,7 +55,7 @@ class TimeChartData:
     warmup_s: float
     streams: tuple[StreamSample, ...] = ()
     """The per-second samples of watch events and lease renewals."""
-    name_of: NodeNamer = node_display_name
+    name_of: NodeNames = NO_NAMES
     gap_marks: tuple[Mark, ...] = ()
     """A band for each stall, and for each other time without a successful request that is no downtime."""
     wait_lines: tuple[Line, ...] = ()

@@ -167,12 +167,14 @@ def node_times_table(result: ScenarioResult, name_of: NodeNamer) -> Table:
     return Table("Seconds out of service", ("node", "down", "not ready", "behind") if rows else (), rows)
 
 
-def failures_table(cause_counts: Mapping[Cause, int], errors: HasErrorTexts, total_requests: int) -> Table:
+def failures_table(
+    cause_counts: Mapping[Cause, int], errors: HasErrorTexts, total_requests: int, names: NodeNames = NO_NAMES
+) -> Table:
     found = dict(failure_rows(cause_counts, errors))
     rows = [(cause, count(many), per_cent(many, total_requests)) for cause, many in found.items()]
     texts = {shown_error_text(text): many for text, many in errors.error_texts.items()}
     by_frequency = sorted(texts.items(), key=lambda item: -item[1])
-    notes = [f"{many:,} × {text}" for text, many in by_frequency if text not in found]
+    notes = [f"{many:,} × {names.resolve(text)}" for text, many in by_frequency if text not in found]
     heading = ("cause", "requests", "of all")
     table = Table("Failures by cause", heading, rows, notes, tones=["bad"] * len(rows), optional_columns=("of all",))
     return table.first(_MAX_TABLE_NOTES, "the run's _summary.json")

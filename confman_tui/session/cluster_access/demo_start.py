@@ -9,6 +9,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from confman_tui.clients.addresses import port_of
+from confman_tui.clients.node_names import numbered_name
 from confman_tui.core.errors import UsageError
 from confman_tui.core.secret import Secret
 from confman_tui.faults.control import DemoControl
@@ -38,6 +39,16 @@ class StartedDemo(NamedTuple):
             return ""
         ports = ", ".join(str(port_of(node)) for node in self.found.nodes)
         return f"the usual ports are taken, so the demo cluster listens on {ports}"
+
+
+def chosen_node_names(settings: Settings, demo: DemoControl | None) -> dict[str, str]:
+    """Return, by base URL, the names of the nodes whose ports this program chose. Such a port means nothing to the
+    user, and is another one at the next start. Confman's usual ports and those of ``--demo-ports`` need no name."""
+    if demo is None or settings.demo_ports:
+        return {}
+    if settings.demo_ports is None and port_of(demo.urls[0]) == CONFMAN.facts.ports[0]:
+        return {}
+    return {url: numbered_name(number) for number, url in enumerate(demo.urls, 1)}
 
 
 async def start_and_identify_demo(make_demo: MakeDemo, settings: Settings, stop: asyncio.Event) -> StartedDemo:

@@ -26,6 +26,7 @@ from confman_tui.observer.messages import ObserverOptions
 from confman_tui.observer.on_loop import observe_on_loop
 from confman_tui.session.cluster_access.certificate_expiries import ExpiryReader
 from confman_tui.session.cluster_access.connect_errors import check_access, reject_unusable_endpoints
+from confman_tui.session.cluster_access.demo_start import chosen_node_names
 from confman_tui.session.cluster_access.identify import IdentifiedCluster, api_key_for
 from confman_tui.session.cluster_access.one_cluster import require_one_cluster
 from confman_tui.session.monitor_events import Level, NoticeGiven
@@ -90,6 +91,7 @@ class MonitoredCluster:
         self.data_client = new_client(timeout_s=max(DATA_TIMEOUT_S, self.request_timeout_s))
         """The client for seeding, removal and hashing, with a longer timeout than `client`."""
         self.monitor = Monitor(self._observer_options(), emit, self.on_view, clock, self.start_child)
+        self.monitor.health.tracker.chosen_names = chosen_node_names(settings, demo)
         self._expiry_reader = ExpiryReader(self.monitor, tls_options, clock)
         if demo is not None and settings.sets_raft_timing:
             longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)

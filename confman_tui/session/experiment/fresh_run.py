@@ -85,7 +85,7 @@ class FreshRun:
         """Start the cluster, measure, and stop it."""
         session = self.session
         try:
-            with contextlib.suppress(StoppedError):
+            with contextlib.suppress(StoppedError), session.naming_nodes_in_errors():
                 await session.open()
                 await self._measure()
                 await session.check_late_writes()

@@ -94,7 +94,7 @@ class SampleTaker(FreshRun):
         command = session.result
         complete = [result.name for result in command.scenarios if not self._was_cut_short(result)]
         reasons = [
-            saved_reason_of(reason.finding)
+            saved_reason_of(reason.finding, session.chosen_names)
             for reason in command.verdict.reasons
             if not (reason.word is Reason.STOPPED_EARLY and reason.part in complete)
         ]

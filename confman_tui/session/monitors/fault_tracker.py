@@ -114,7 +114,7 @@ class FaultTracker:
         undone = self._deadlines.take_undone()
         for cycle in undone:
             cycle.was_undone_by_guard = True
-            self._emit_statement(report.undone_by_guard(cycle))
+            self._emit_statement(report.undone_by_guard(cycle), at=cycle.ended_at)
         for undo in dict.fromkeys(cycle.undo for cycle in undone if cycle.undo is not None and not cycle.undo_error):
             self._on_fault_requested(undo)
         self._deadlines.update()
@@ -193,7 +193,7 @@ class FaultTracker:
         running = FaultCommandStarted(
             nodes=(request.node,), subject=name, action=str(request.kind), line=request.command.line
         )
-        self._emit_statement(running, Level.INFO)
+        self._emit_statement(running, Level.INFO, request.at)
         if any(cycle.undo is request for cycle in self.log.unrecovered()):
             self._start_recovery_timer(request)
 
@@ -213,7 +213,11 @@ class FaultTracker:
             match change:
                 case FaultTransition.FINISHED if fault.command is not None and cycle.finished_at is not None:
                     how = fault.command.problem or f"returned after {cycle.finished_at - fault.at:.2f} s"
-                    self._emit_notice(f"{fault.kind} {name}: the command {how}", warn=bool(fault.command.problem))
+                    self._emit_notice(
+                        f"{fault.kind} {name}: the command {how}",
+                        warn=bool(fault.command.problem),
+                        at=cycle.finished_at,
+                    )
                 case FaultTransition.CONFIRMED:
                     self._on_fault_took_effect(cycle.observed_fault)
                 case FaultTransition.NO_EFFECT:
@@ -225,12 +229,14 @@ class FaultTracker:
                     self._emit_notice(f"{cycle.undo.kind} {name}: {cycle.undo_error}", warn=True)
                 case FaultTransition.RETURNED_EARLY if (undo := external_undo(cycle)) is not None:
                     self._on_fault_took_effect(undo)
-                    self._emit_statement(report.returned_early(cycle))
+                    self._emit_statement(report.returned_early(cycle), at=undo.at)
                 case FaultTransition.OVERDUE:
                     self._emit_statement(report.left_down(cycle, self.injector.recovery_advice))
 
-    def _emit_statement(self, statement: Statement, level: Level = Level.WARNING) -> None:
-        self._emit(NoticeGiven(level, statement_text(statement), self._monitor.view.at, statement=statement.saved()))
+    def _emit_statement(self, statement: Statement, level: Level = Level.WARNING, at: float | None = None) -> None:
+        self._emit(
+            NoticeGiven(level, statement_text(statement), at or self.injector.clock(), statement=statement.saved())
+        )
 
-    def _emit_notice(self, text: str, *, warn: bool = False) -> None:
-        self._emit(NoticeGiven(Level.WARNING if warn else Level.INFO, text, self._monitor.view.at))
+    def _emit_notice(self, text: str, *, warn: bool = False, at: float | None = None) -> None:
+        self._emit(NoticeGiven(Level.WARNING if warn else Level.INFO, text, at or self.injector.clock()))

@@ -15,6 +15,7 @@ from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_WORKER_FAILED, ConfmanTuiError
 from confman_tui.results.capacity import Capacity, TrialOutcome
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint, ThresholdState
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.thresholds.objective import CapacityObjective
 from confman_tui.results.thresholds.selection import configured_thresholds
 from confman_tui.results.thresholds.text import threshold_failure_text
@@ -274,7 +275,7 @@ def _round_to_3_digits(rate: float) -> int:
 def _reason_to_end_search(result: ScenarioResult, capacity: Capacity) -> str:
     for reason in verdict_of(result).reasons:
         if reason.code in (EXIT_DATA_LOSS, EXIT_WORKER_FAILED):
-            return finding_text(reason.finding)
+            return finding_text(reason.finding, NodeNames(result.node_names))
     if sum(one.outcome is TrialOutcome.ELECTION for one in capacity.trials) >= MAX_TRIALS_WITH_ELECTION:
         return f"the search ended after {MAX_TRIALS_WITH_ELECTION} elections"
     if result.outcome.stopped_early:

@@ -7,6 +7,7 @@ from pathlib import Path
 from confman_tui.cluster.node_logs import BoundedLog
 from confman_tui.cluster.node_usage import NodeUsage, UsageTotals
 from confman_tui.load.run_model import RunOutcome, RunPlan
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.session.events import NodesSampled
 from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.files.node_log_file import MAX_NODE_LOG_CHARS, save_node_log
@@ -15,7 +16,8 @@ from confman_tui.storage.files.node_log_file import MAX_NODE_LOG_CHARS, save_nod
 class RunNodes:
     """Used on the session's loop, except for `save_log`."""
 
-    def __init__(self, began: float) -> None:
+    def __init__(self, began: float, chosen_names: NodeNames = NO_NAMES) -> None:
+        self._chosen_names = chosen_names
         self.began = began
         """When the run was prepared, shortly before its load; earlier lines are not saved."""
         self.totals = UsageTotals()
@@ -38,7 +40,9 @@ class RunNodes:
     def save_log(self, folder: Path, origin: float) -> None:
         """Write the log, with times since ``origin``, unless the nodes were never read. Raises ResultsError."""
         if self.latest:
-            save_node_log(folder, self._log.lines(), origin, self._log.dropped + self._skipped_lines)
+            save_node_log(
+                folder, self._log.lines(), origin, self._log.dropped + self._skipped_lines, self._chosen_names
+            )
 
 
 def written_bytes_of(plan: RunPlan, outcome: RunOutcome) -> int | None:

@@ -26,7 +26,7 @@ from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult, Trend
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
-from confman_tui.results.shown_names import display_names
+from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.thresholds.grammar import Threshold
@@ -110,7 +110,7 @@ class ScenarioRun:
         self.name = plan.scenario if self.is_series_step else _name_of_run(plan)
         self.stem = stem or self.name
         self.faults = RunFaults(cluster.incidents.injector, schedule)
-        self.nodes = RunNodes(clock())
+        self.nodes = RunNodes(clock(), NodeNames(cluster.monitor.health.tracker.chosen_names))
         self.streams = StreamMonitor(plan, cluster.monitor, cluster.client, emit, clock)
         """Runs the workload's watchers and leases."""
         self.settings = settings

@@ -25,13 +25,14 @@ def health_document(health: ClusterHealth) -> dict[str, Any]:
 def health_finding_document(finding: HealthFinding) -> dict[str, Any]:
     return {
         **copied_fields(finding, "kind", "severity", "text", "advice"),
-        "subject": finding.subject or None,
+        "subject": finding.own_subject or finding.subject or None,
     }
 
 
 def _member_document(member: MemberHealth, has_vote: bool | None) -> dict[str, Any]:
     return {
-        **copied_fields(member, "name", "endpoint", "role", "term", "lag_entries", "db_in_use_bytes"),
+        "name": member.own_name or member.name,
+        **copied_fields(member, "endpoint", "role", "term", "lag_entries", "db_in_use_bytes"),
         "quota_bytes": member.quota_bytes,
         "voter": has_vote,
         "id": member.id or None,

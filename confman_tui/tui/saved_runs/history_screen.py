@@ -19,7 +19,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
-from confman_tui.storage.saved_checks import check_saved
+from confman_tui.storage.saved_checks import check_saved, saved_node_names
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.saved_runs import keys, reading
 from confman_tui.tui.saved_runs.comparison import ComparisonDialog
@@ -216,7 +216,8 @@ class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
 
         async def work() -> None:
             checked = await in_daemon_thread(lambda: check_saved(self._store, stored), "check run")
-            self.app.push_screen(CheckDialog(checked, self._renderer))
+            names = await in_daemon_thread(lambda: saved_node_names(self._store, stored), "read names")
+            self.app.push_screen(CheckDialog(checked, self._renderer, names))
 
         self._start_worker(work(), "open")
 

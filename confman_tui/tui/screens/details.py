@@ -17,6 +17,7 @@ from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.tables import run_tables as tables
 from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.formatting import count, format_target_rate, milliseconds
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.run_timeline import generator_bound_text
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election_card import card_lines
@@ -105,7 +106,7 @@ class DetailsDialog(ResultDialog):
         )
         self.write(
             "rest",
-            tables.failures_table(row.failures_by_cause, row, row.requests),
+            tables.failures_table(row.failures_by_cause, row, row.requests, NodeNames(self._names)),
             tables.requests_per_node_table(row.requests_per_node, name),
             tables.requests_per_member_table(row.requests_per_member),
         )

@@ -9,6 +9,7 @@ from textual.widgets import Static
 
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.remarks import finding_remarks
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import Block, ResultDialog, remarks_block, text_block
@@ -17,9 +18,15 @@ from confman_tui.tui.screens.result_dialog import Block, ResultDialog, remarks_b
 class CheckDialog(ResultDialog):
     """Shows the findings of checking saved runs again, as ``confman-tui check`` does."""
 
-    def __init__(self, findings_by_run_id: Mapping[str, Sequence[Finding]], renderer: ChartRenderer) -> None:
+    def __init__(
+        self,
+        findings_by_run_id: Mapping[str, Sequence[Finding]],
+        renderer: ChartRenderer,
+        names_by_run_id: Mapping[str, NodeNames] | None = None,
+    ) -> None:
         super().__init__(renderer)
         self._findings_by_run_id = findings_by_run_id
+        self._names_by_run_id = names_by_run_id or {}
 
     def compose(self) -> ComposeResult:
         with Box("checked again from the saved history", self.border_keys, wide=True, id="check-text"):
@@ -28,5 +35,6 @@ class CheckDialog(ResultDialog):
     def update_content(self) -> None:
         blocks: list[Block] = []
         for run, findings in self._findings_by_run_id.items():
-            blocks += [text_block((run, "plain")), remarks_block(finding_remarks(findings))]
+            names = self._names_by_run_id.get(run, NO_NAMES)
+            blocks += [text_block((run, "plain")), remarks_block(finding_remarks(findings, names))]
         self.write("findings", *blocks)

@@ -90,6 +90,8 @@ class UiState:
     view: ClusterView | None = None
     """The leader, term and node states from the latest polls; None before the first poll."""
     health: ClusterHealth | None = None
+    chosen_names: dict[str, str] = field(default_factory=dict)
+    """The names that this program gave its own nodes, which are known before their health."""
     names: dict[str, str] = field(default_factory=dict)
     """Display names by node."""
     polling_mode: WatchModeChanged | None = None

@@ -118,7 +118,7 @@ def _apply_view(state: UiState, event: ClusterChanged) -> None:
             node: notice for node, notice in state.crashed_nodes.items() if responded_at.get(node, 0.0) <= notice.at
         }
     if tuple(state.names) != (nodes := tuple(view.node for view in event.view.nodes)):
-        state.names = display_names(nodes, state.health)
+        state.names = display_names(nodes, state.health) | state.chosen_names
 
 
 def _apply_reading(state: UiState, event: Event) -> bool:
@@ -177,7 +177,7 @@ def _apply_event(state: UiState, event: Event) -> None:
 
 def _apply_configuration(state: UiState, event: ConfigurationChanged) -> None:
     state.config = event
-    state.names = display_names(event.nodes, state.health)
+    state.names = display_names(event.nodes, state.health) | state.chosen_names
     if state.view is not None and tuple(node.node for node in state.view.nodes) != event.nodes:
         state.view = None
 
@@ -279,6 +279,9 @@ def _change_phase(state: UiState, event: PhaseChanged) -> None:
     state.phase_detail = event.detail
     state.phase_since = event.at
     state.progress = None
+    if event.phase is Phase.FINDING and event.nodes:
+        state.chosen_names = dict(event.chosen_names)
+        state.names = state.chosen_names or state.names
     if event.phase is Phase.STARTING:
         state.view = None  # it was of other nodes, and would hide why these fail to start
     if event.phase in (Phase.GATHERING, Phase.SEEDING, Phase.IDLE, Phase.RUNNING, Phase.DRILL):
