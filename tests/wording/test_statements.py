@@ -1,0 +1,69 @@
+"""Every kind of statement has its words, and keeps the form in which it was saved."""
+
+import re
+from pathlib import Path
+
+import msgspec
+import pytest
+
+import confman_tui
+from confman_tui import docs
+from confman_tui.core.errors import Reason
+from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.statement import Note, SavedStatement
+from confman_tui.results.statements import Halted
+from confman_tui.storage.files.formats import from_json
+from confman_tui.storage.files.scenario_json import findings_document
+from confman_tui.wording.advice import advice_on_finding, all_advice
+from confman_tui.wording.base import AdviceContext
+from confman_tui.wording.finding_text import WORDINGS, finding_text, read_statement, statement_text
+from confman_tui.wording.of_messages import ON_ANY_REASON
+
+STORED = Path(__file__).parents[1] / "data/stored/statements-0.7.0.jsonl"
+RELEASED = msgspec.json.Decoder(tuple[SavedStatement, str]).decode_lines(STORED.read_bytes())
+
+
+def test_every_kind_has_a_name_of_its_own_and_a_wording():
+    """The sources are searched, because a class without a wording may be in a module that no test has imported."""
+    sources = "".join(path.read_text(encoding="utf-8") for path in Path(confman_tui.__file__).parent.rglob("*.py"))
+    kinds = re.findall(r'^class .*frozen=True.*\n(?:(?:    .*)?\n)*?    kind = "(\w+)"$', sources, re.MULTILINE)
+    assert sorted(kinds) == sorted(WORDINGS)
+
+
+@pytest.mark.parametrize("kind", WORDINGS)
+def test_only_a_note_lacks_advice(kind):
+    wording = WORDINGS[kind]()
+    assert bool(wording.advice.text) is not issubclass(wording.statement_class, Note)
+
+
+def test_every_label_is_in_the_glossary():
+    advice = [*all_advice(), *(wording().advice for wording in WORDINGS.values())]
+    assert [given.label for given in advice if docs.explain(given.label) is None] == []
+
+
+@pytest.mark.parametrize(("saved", "sentence"), RELEASED, ids=[saved.kind for saved, _ in RELEASED])
+def test_a_released_statement_is_saved_and_worded_as_it_was(saved, sentence):
+    statement = read_statement(saved)
+    assert statement.saved() == saved
+    assert statement_text(statement) == sentence
+
+
+@pytest.mark.parametrize(
+    "saved",
+    [
+        SavedStatement("of_a_later_version", values={"count": 1}),
+        SavedStatement("halted", values={"rounds": 1}),
+        SavedStatement("halted", values={"rounds": "some", "of": 2}),
+        SavedStatement("fault_after_load", values={"fault": "of a later version"}),
+    ],
+)
+def test_an_unknown_or_damaged_statement_keeps_its_text_and_its_data(saved):
+    finding = Finding("new", FindingStatus.FAILED, "what it said", 4, Reason("new word"), statements=(saved,))
+    (document,) = findings_document([finding])
+    assert from_json(document, Finding) == finding
+    assert finding_text(finding) == "what it said"
+    assert advice_on_finding(finding, AdviceContext()) == ON_ANY_REASON
+
+
+def test_a_field_of_a_later_version_is_ignored():
+    assert Halted.read(SavedStatement("halted", values={"rounds": 1, "of": 2, "new": 3})) == Halted(rounds=1, of=2)
