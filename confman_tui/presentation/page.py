@@ -170,6 +170,8 @@ class Section:
     """Replaces ``brief`` where tiles are shown, because it would repeat their numbers; None if it would not."""
     without_diagnostics: Table | None = None
     """Replaces ``table`` without ``--verbose``; None if that has no diagnostics of this program."""
+    in_details: bool = False
+    """Whether the TUI's details show this wide section although a brief page leaves it out."""
 
     @classmethod
     def main(cls, table: Table, brief: Table | None = None, *, may_be_cut: bool = False) -> Section:

@@ -7,6 +7,7 @@ from dataclasses import replace
 from confman_tui.checks.client_stall import ClientStall, LongestStall
 from confman_tui.checks.downtime import WriteDowntime
 from confman_tui.checks.failed_requests import UnexplainedFailures
+from confman_tui.load.metrics.failure_rows import shown_error_text
 from confman_tui.load.run_model import CAUSE_TEXT, Cause
 from confman_tui.results.client_findings import (
     RefusedRequests,
@@ -51,7 +52,7 @@ class UnexplainedFailuresWording(Wording[UnexplainedFailures]):
     advice = Advice("requests failed", "look up their cause, and read the nodes' logs")
 
     def sentence(self, found: UnexplainedFailures, names: NodeNames) -> str:
-        error = names.resolve(found.error or "")
+        error = names.resolve(shown_error_text(found.error or ""))
         example = in_brackets(f"most often {error}" if found.errors > 1 else error)
         return f"{found.count:,} of {found.requests:,} requests failed outside any fault or election{example}"
 

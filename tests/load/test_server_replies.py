@@ -11,16 +11,18 @@ from hypothesis import strategies as st
 
 from confman_tui.core.clock import now
 from confman_tui.core.secret import remember
+from confman_tui.load.context import RunContext
 from confman_tui.load.locustfiles.meter import Meter
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.server_replies import MAX_REPLIES, MAX_REPLY_CHARS, ReplyCollector
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import payload_factory
 from confman_tui.load.run_model import Cause, ServerReply
-from confman_tui.load.targets import Targets
+from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.load.transport.reply_text import MAX_MESSAGE_CHARS, reply_text
 from confman_tui.settings.payload_kinds import PayloadKind
 from confman_tui.systems import SYSTEMS
+from confman_tui.systems.interface import HttpRequest, Meaning, ResponseOutcome
 from confman_tui.workloads.data.seeded_values import seeded_value
 from tests.support.load_runs import plan, run_until_written
 
@@ -130,3 +132,10 @@ def test_a_locustfile_keeps_only_the_error_responses_of_the_cluster(host, status
     response = SimpleNamespace(status_code=status, content=b"no room for blue", request=SimpleNamespace(body="blue"))
     meter.on_request("PUT", "put", 5.0, 0, RuntimeError(), f"{host}/a", response)
     assert [kept.text for kept in meter.close_second(now(), 1, 0.0)[0].server_replies] == texts
+
+
+@pytest.mark.parametrize(("meaning", "kept"), [(Meaning.NO_LEADER, (NODE, 200, "blue")), (Meaning.PLUGIN_ERROR, None)])
+def test_a_200_is_kept_only_if_the_plugin_calls_it_an_error(meaning, kept):
+    context = RunContext(plan(), TargetBoard())
+    failure = context.failure_of_response(NODE, HttpRequest("GET", "/a"), 200, b"blue", ResponseOutcome(meaning, False))
+    assert failure.reply == kept

@@ -92,7 +92,8 @@ class StatsHistory:
             shares = writer.percentiles_to_report
             for column, share in zip(get_readable_percentiles(shares), shares, strict=True):
                 if requests and latencies:
-                    row[column] = int(calculate_response_time_percentile(latencies, latencies.total(), share))
+                    rounded_ms = calculate_response_time_percentile(latencies, latencies.total(), share)
+                    row[column] = int(min(max(rounded_ms, entry.min_response_time or 0), entry.max_response_time))
                 else:
                     row[column] = _NO_PERCENTILE
         writer.stats_history_csv_writer.writerow(row.values())

@@ -18,6 +18,7 @@ from confman_tui.presentation.graphs.of_series import series_graphs
 from confman_tui.presentation.page import Remark, ResultPage, Section, Table
 from confman_tui.presentation.tables import drill_table, result_notes, run_tables
 from confman_tui.presentation.tables.election_text import elections_table
+from confman_tui.presentation.tables.reply_table import result_replies_table
 from confman_tui.presentation.tables.results_table import breakdown_table, measurement_notes, scenarios_table
 from confman_tui.presentation.tables.series_table import metrics_by_step_table
 from confman_tui.results.findings import findings_of
@@ -63,7 +64,7 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
         _scenarios_section(results, labels),
         *map(_spread_section, results),
         _thresholds_section(thresholds),
-        *(() if several else _run_sections(results[0], names)),
+        *(_reply_sections(zip(labels, results, strict=True), names) if several else _run_sections(results[0], names)),
     ]
     return ResultPage(
         ", ".join(labels),
@@ -143,9 +144,11 @@ def series_page(series: RunSeries) -> ResultPage:
             for remark in remarks
         ]
     thresholds: list[tuple[str, ThresholdOutcome]] = []
+    steps: list[tuple[str, ScenarioResult]] = []
     for point in series.points:
         for result in point.results:
             where = f"{result.name} at {step_value_text(series.kind, point.value)}"
+            steps.append((where, result))
             if capacity is None:
                 remarks += of_run(where, _scenario_remarks(result, names, several=True))
                 thresholds += [(where, threshold) for threshold in result.thresholds]
@@ -162,6 +165,7 @@ def series_page(series: RunSeries) -> ResultPage:
             elections_table([election for result in series.results for election in result.elections], names),
             place="wide",
         ),
+        *_reply_sections(steps, names),
     ]
     caveats = [f"each step lasted {series.step_s:g} s"]
     if series.kind is SeriesKind.ENTRIES:
@@ -260,6 +264,12 @@ def _thresholds_section(thresholds: Sequence[tuple[str, ThresholdOutcome]]) -> S
     return Section.main(run_tables.thresholds_table(thresholds), passed.first(_BRIEF_THRESHOLDS))
 
 
+def _reply_sections(labelled: Iterable[tuple[str, ScenarioResult]], names: NodeNames) -> list[Section]:
+    return [
+        Section(result_replies_table(result, names, label), place="wide", in_details=True) for label, result in labelled
+    ]
+
+
 def _run_sections(result: ScenarioResult, names: NodeNames) -> list[Section]:
     outcome = result.outcome
     columns = (
@@ -276,4 +286,5 @@ def _run_sections(result: ScenarioResult, names: NodeNames) -> list[Section]:
     usage = Section(run_tables.resource_usage_table(result.generator, names))
     if result.generator_bound is None:  # otherwise the generator's numbers are the evidence of a warning
         usage = replace(usage, without_diagnostics=run_tables.node_cpu_table(result.generator, names))
-    return [Section(elections_table(result.elections, names), place="wide"), *map(Section, columns), usage]
+    elections = Section(elections_table(result.elections, names), place="wide")
+    return [elections, *_reply_sections([("", result)], names), *map(Section, columns), usage]

@@ -71,7 +71,7 @@ class DetailsDialog(ResultDialog):
     def show_page(self, page: ResultPage) -> None:
         """Show the head and the wide tables across the dialog, and the others in two columns."""
         page = self.as_shown(page)
-        wide = (section for section in sections_in(page, "wide") if section.brief)
+        wide = (section for section in sections_in(page, "wide") if section.brief or section.in_details)
         self.write("verdict", head_block(page), *wide)
         columns = sections_in(page, "column")
         middle = (len(columns) + 1) // 2

@@ -1,10 +1,12 @@
 """A kept run opened: the same widgets as live, filled from its folder."""
 
 import re
+from dataclasses import replace
 
 import pytest
 
 from confman_tui.history.stream_records import StreamSample
+from confman_tui.load.run_model import Cause, ServerReply
 from confman_tui.session.events import DrillEnded, StreamsSampled
 from confman_tui.tui.saved_runs.run_dialogs import OpenedScenario, SavedDrillDialog, SavedRunDialog, SavedSeriesDialog
 from confman_tui.tui.screens.dialog import Box, Dialog
@@ -159,3 +161,13 @@ async def test_a_run_with_leases_opens_with_their_graph(tmp_path):
         await open_first(board)
         await until(lambda: "lease renewal (max, ms) · 10 alive" in board.text())
         assert "write-to-event" not in board.text()
+
+
+async def test_the_details_quote_a_servers_reply_as_text(tmp_path):
+    result = screen_runs.result(started=START)
+    text = "etcdserver: [red]request timed out[/], possibly [/bold]"
+    reply = ServerReply(Cause.NOT_REPLICATED, result_samples.NODES[0], 503, text, 7, START + 1, START + 2)
+    screen_runs.keep(tmp_path, replace(result, outcome=replace(result.outcome, server_replies=(reply,))))
+    async with open_screen(tmp_path, (80, 24)) as board:
+        await open_first(board)
+        assert f"outcome unknown 7 1.00 s 2.00 s 503 {text}" in " ".join(whole_text(board).split())
