@@ -5,6 +5,7 @@ import shlex
 
 import pytest
 
+from tests.support.confman_server import TOLD_TOKEN, Server
 from tests.support.launches import MANUAL_FILES, PATH_WITH_PYTHON, write_manual_files
 from tests.support.program import run
 from tests.support.saved_texts import saved_texts
@@ -78,6 +79,18 @@ def test_an_error_of_a_locustfile_keeps_its_path_and_hides_an_inherited_value(tm
     path.write_text("import os\nraise ValueError(os.environ['SERVICE_TOKEN'])\n")
     done = run(["--demo", "--headless", "-f", str(path)], tmp_path, SONAR_PROJECT_KEY="raft-store", **INHERITED)
     assert f"{path}:2: ValueError: (hidden)" in done.stderr
+
+
+@pytest.mark.parametrize("workers", ["", "--workers 1"])
+def test_a_servers_reply_hides_an_inherited_value_and_its_endpoint_does_not(tmp_path, workers):
+    with Server() as server:
+        server.seed([("app", "key")])
+        server.control(mode="tells_token")
+        line = f"--headless {server.url} --read-only --namespace app --scenario read-1u --duration 2 --json {workers}"
+        done = run(shlex.split(line), tmp_path, SERVICE_TOKEN=TOLD_TOKEN, AUTH_SERVER=server.url)
+    assert "bad token (hidden)" in done.stdout, done.stderr
+    assert server.url in done.stdout
+    assert leaks({**saved_texts(tmp_path / "results"), "printed": done.stdout + done.stderr}) == []
 
 
 @pytest.mark.slow

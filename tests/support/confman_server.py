@@ -30,6 +30,8 @@ import uvloop
 from tests.support.waiting import DEADLINE_S
 
 KEY = b"confman_dev_abc123"
+TOLD_TOKEN = "pl4nted-by-the-server"
+"""What mode ``tells_token`` puts into its errors."""
 JSON = b"application/json; charset=utf-8"
 PROBLEM = b"application/problem+json; charset=utf-8"
 TIME = b'"2026-02-01T00:00:00.123Z"'
@@ -189,6 +191,7 @@ class Store:
             "not_replicated": problem(b"503 Service Unavailable", "Replication failed"),
             "hostile": answer(b"500 Internal Server Error", b"\xff\xfe\x1b[2J" * 50, b"text/plain"),
             "hostile_title": problem(b"500 Internal Server Error", f"\x1b[2J{path[::-1]}"),
+            "tells_token": problem(b"503 Service Unavailable", f"bad token {TOLD_TOKEN}"),
             "no_content": answer(b"204 No Content"),
             "garbage": b"NOT HTTP AT ALL\r\n\r\n",
             "cut": b"HTTP/1.1 200 OK\r\nContent-Length: 5000\r\n\r\nhalf of it",
