@@ -16,6 +16,17 @@ class UnreadNode:
     why: str
 
 
+class StopCause(StrEnum):
+    """Why this program ended a check before it was complete."""
+
+    SKIPPED = "skipped"
+    """The user pressed the stop key."""
+    INTERRUPTED = "interrupted"
+    """The program had to end at once, as after a signal."""
+    STALLED = "stalled"
+    """The user had quit, and the check made no progress."""
+
+
 class Breach(StrEnum):
     """The kind of durability violation. An acknowledged write is `LOST` if a majority of the nodes lacks it, and
     `DIVERGED` if a caught-up minority does. A `PHANTOM` is a refused write that is present."""
@@ -108,6 +119,8 @@ class Verification:
     """How many of the lost writes are deletes, whose keys came back."""
     own_copies: bool | None = None
     """Whether each node that was read served its own copy; if not, the replicas were not compared. None: not known."""
+    stop_cause: StopCause | None = None
+    """Why this program left the ``unread`` writes unread; None if it did not stop the read-back."""
 
     @property
     def lost_keys(self) -> tuple[str, ...]:

@@ -6,6 +6,7 @@ from msgspec import field
 
 from confman_tui.core.errors import Reason
 from confman_tui.history.statement import Note, Quote, Statement
+from confman_tui.history.write_verdict import StopCause
 from confman_tui.results.model import ThresholdOutcome, ThresholdState, Trend
 
 # -- a run
@@ -193,6 +194,7 @@ class RejectedWritesUnread(Statement, frozen=True):
     word = Reason.LATE_CHECK_CUT_SHORT
     unread: int
     of: int
+    stop_cause: StopCause | None = None
 
 
 class KeysLeftBehind(Statement, frozen=True):

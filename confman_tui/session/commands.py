@@ -82,8 +82,15 @@ class SessionCommands(Protocol):
     def drill(self, kind: str, rounds: int) -> None:
         """Start an election drill: inject a fault of this ``kind`` (as in ``--fault``) ``rounds`` times under load."""
 
-    def quit(self) -> None:
-        """Stop everything, clean up and end the demo cluster. The last event is ``PhaseChanged(CLOSED)``."""
+    def quit(self, *, finish_checks: bool = False) -> None:
+        """Stop everything, clean up and end the demo cluster. The last event is ``PhaseChanged(CLOSED)``. With
+        ``finish_checks``, the open checks are completed first, as long as they make progress."""
+
+    def skip_checks(self) -> None:
+        """After `quit`, end the checks with a warning, and go on to the cleanup."""
+
+    def is_finishing_checks(self) -> bool:
+        """Return whether the session, after `quit`, is still completing a check."""
 
     def leftover_data_text(self) -> str:
         """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""

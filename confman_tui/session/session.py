@@ -16,6 +16,7 @@ from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.history.finding import Finding
+from confman_tui.history.write_verdict import StopCause
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.command import CommandResult
@@ -29,6 +30,7 @@ from confman_tui.session.cluster_access.demo_start import MakeDemo, chosen_node_
 from confman_tui.session.cluster_access.identify import find_cluster
 from confman_tui.session.cluster_access.one_cluster import refuse_inconsistent_members
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
+from confman_tui.session.final_checks import FinalChecks
 from confman_tui.session.result_tree import ResultTree
 from confman_tui.session.saving.late_writes import LateWriteCheck
 from confman_tui.session.saving.run_recorder import ScenarioRun
@@ -49,7 +51,7 @@ from confman_tui.workloads.compatibility import check_workload
 STOP_WITHIN_S = 3.5
 """How long to wait for requests in flight when a run is stopped: slightly longer than their timeouts."""
 STOP_ON_QUIT_WITHIN_S = 0.7
-"""Replaces `STOP_WITHIN_S` when the program ends, because the outcome of the requests no longer matters."""
+"""Replaces `STOP_WITHIN_S` when the program ends without checks, so that the outcome of requests does not matter."""
 CLEANUP_TIMEOUT_S = 60.0
 PROBE_STOP_TIMEOUT_ON_QUIT_S = 0.7
 """How long to wait for the probe's writes in flight when the user quits."""
@@ -57,7 +59,8 @@ PROBE_STOP_TIMEOUT_ON_QUIT_S = 0.7
 
 class Session:
     """Owns the cluster connection, the data and the load engine, and runs one activity at a time on one event loop.
-    `stop` ends the current activity, `interrupt` also prevents new ones, and `close` cleans up at any time."""
+    `stop` ends the current activity, `quit` also prevents new ones, `interrupt` also ends the checks, and `close`
+    cleans up at any time."""
 
     def __init__(
         self,
@@ -84,15 +87,16 @@ class Session:
         """The names of the nodes whose ports this program chose."""
         self.run: ScenarioRun | None = None
         self.stop_requested = asyncio.Event()
-        """Set when the present activity must end. After `interrupt` it stays set."""
+        """Set when the present activity must end. After `quit` or `interrupt` it stays set."""
         self.stop_verifying = asyncio.Event()
         """Set when verification must end: a stopped run is still verified, unless the user stops a second time."""
         self.exiting = asyncio.Event()
-        """Set when the program is exiting, by `interrupt` or `close`."""
+        """Set when the program is exiting, by `quit`, `interrupt` or `close`."""
         self.is_open = False
         """Whether a cluster was found, and its credentials accepted."""
         self.user_quit = asyncio.Event()
-        """Set when the user quits (`interrupt`), but not when the program ends normally."""
+        """Set when the user quits (`quit` or `interrupt`), but not when the program ends by itself."""
+        self.final_checks = FinalChecks(clock)
         self.late_check: LateWriteCheck | None = None
         """Re-reads rejected writes to find any that were applied later; None before connecting."""
         self.saver = RunSaver(self)
@@ -118,6 +122,7 @@ class Session:
         event = self._with_chosen_names(event)
         if isinstance(event, ProgressMade | PhaseChanged):
             self._shutdown_deadline.note_progress()
+            self.final_checks.note_progress()
         self._record_for_result(event)
         if self.run is not None:
             self.run.record_event(event)
@@ -181,7 +186,7 @@ class Session:
         """Set the current run, to which stop requests, rate changes, faults and elections apply."""
         self.run = run
         self.cluster.incidents.availability = run.availability if run is not None else None
-        if run is not None and not self.interrupted:
+        if run is not None and self.final_checks.stop_cause is None:
             self.stop_verifying.clear()
 
     def report_phase(self, phase: Phase, detail: str = "") -> None:
@@ -394,21 +399,51 @@ class Session:
     def stop(self) -> None:
         """Stop the current activity; a stopped run is still verified, unless it is stopped again."""
         self.stop_requested.set()
-        if self.run is not None and self.run.outcome is None:
-            in_flight = self.engine.health().in_flight
-            self.report_phase(Phase.STOPPING, f"{in_flight} request{'s' if in_flight != 1 else ''} in flight")
-            self.engine.stop_run(within_s=STOP_ON_QUIT_WITHIN_S if self.interrupted else None)
+        if self._has_load():
+            self._stop_load()
         else:
             self.stop_verifying.set()
 
+    def _has_load(self) -> bool:
+        return self.run is not None and self.run.outcome is None
+
+    def _stop_load(self) -> None:
+        in_flight = self.engine.health().in_flight
+        self.report_phase(Phase.STOPPING, f"{in_flight} request{'s' if in_flight != 1 else ''} in flight")
+        self.engine.stop_run(within_s=None if self.final_checks.stop_cause is None else STOP_ON_QUIT_WITHIN_S)
+
+    def quit(self) -> None:
+        """Stop all work except the checks and the cleanup, which continue as long as they make progress."""
+        if not self.interrupted:
+            self.final_checks.begin(self._has_load, lambda: self.stop_checks(StopCause.STALLED))
+        self._begin_exit()
+        if self._has_load():
+            self._stop_load()
+
     def interrupt(self) -> None:
-        """Stop all work because the user quits. Only the cleanup continues, as long as it makes progress."""
+        """Stop all work, as after a signal. Only the cleanup continues, as long as it makes progress."""
+        self._begin_exit()
+        self.stop_checks(StopCause.INTERRUPTED)
+        self.final_checks.end()
+
+    def _begin_exit(self) -> None:
         self.exiting.set()
         if self._closed:
             self._shutdown_deadline.shorten_stall_timeout()
         self.user_quit.set()
+        self.stop_requested.set()
+
+    def stop_checks(self, cause: StopCause) -> None:
+        """End the checks of a session that is exiting. Their results say what was left unchecked, and why."""
+        self.final_checks.stop(cause)
         self.stop_verifying.set()
         self.stop()
+
+    @property
+    def is_finishing_checks(self) -> bool:
+        """Whether the user has quit, and a check is still being completed or saved. Thread-safe."""
+        is_checking = self.run is not None or (self.late_check is not None and self.late_check.is_running)
+        return is_checking and self.final_checks.are_advancing
 
     async def close(self, *, within_s: float = CLEANUP_TIMEOUT_S) -> None:
         """Remove the data (reporting any left after ``within_s``); close the demo cluster, engine and connections."""
@@ -422,10 +457,8 @@ class Session:
             if self.connection is not None:
                 self.connection.incidents.injector.resume_all()
                 with contextlib.suppress(StoppedError):
-                    await unless_stopped(
-                        self.check_late_writes(),
-                        self.exiting if interrupted else self._shutdown_deadline.quit_during_shutdown,
-                    )
+                    await unless_stopped(self.check_late_writes(), self.final_checks.stopped)
+                self.final_checks.end()
                 with contextlib.suppress(StoppedError):
                     await unless_stopped(
                         self.connection.monitor.observer.stop_probe(
@@ -443,6 +476,7 @@ class Session:
                 if left_behind is not None:
                     self.report_finding(left_behind)
         finally:
+            self.final_checks.end()
             await self._close_connection()
             await asyncio.to_thread(self.engine.close, STOP_WITHIN_S)
             self.saver.close()

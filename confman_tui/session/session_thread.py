@@ -19,6 +19,7 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.history.finding import Finding
+from confman_tui.history.write_verdict import StopCause
 from confman_tui.presentation.page import ResultPage
 from confman_tui.results.command import CommandResult
 from confman_tui.session.cleanup import leftover_data_text
@@ -74,6 +75,7 @@ class SessionThread:
         self._activities: ActivityRunner | None = None
         self._quit_event_on_loop: asyncio.Event | None = None
         self._quit_requested = threading.Event()
+        self._is_interrupted = False
         self._sink: Sink = lambda event: None
         self._crash: BaseException | None = None
 
@@ -136,7 +138,7 @@ class SessionThread:
         activities = self._activities = ActivityRunner(session, session.emit, first)
         ready_for_commands.set()
         if self._quit_requested.is_set():
-            self._quit_event_on_loop.set()
+            self._quit_on_loop(activities, finish_checks=False)
         try:
             await self._quit_event_on_loop.wait()
             await activities.shut_down(STOP_WITHIN_S if command is None else None)
@@ -296,13 +298,23 @@ class SessionThread:
 
     # -- commands: the end
 
-    def quit(self) -> None:
+    def quit(self, *, finish_checks: bool = False) -> None:
+        if self._is_interrupted:  # a signal reaches the session both directly and through the TUI
+            return
+        self._is_interrupted = not finish_checks
         self._quit_requested.set()
-        quit_event = self._quit_event_on_loop
-        loop = self._loop
-        if quit_event is not None and loop is not None:
-            with contextlib.suppress(RuntimeError):  # the loop is closed
-                loop.call_soon_threadsafe(quit_event.set)
+        self._post(self._quit_on_loop, finish_checks)
+
+    def _quit_on_loop(self, activities: ActivityRunner, finish_checks: bool) -> None:
+        assert self._quit_event_on_loop is not None
+        self._quit_event_on_loop.set()
+        activities.quit(finish_checks)
+
+    def skip_checks(self) -> None:
+        self._post_beside_current_activity(lambda session: session.stop_checks(StopCause.SKIPPED))
+
+    def is_finishing_checks(self) -> bool:
+        return self._session is not None and self._session.is_finishing_checks
 
     def abandon(self, within_s: float) -> None:
         """Resume paused nodes and end the demo cluster, waiting at most ``within_s``. If that is too short, a helper

@@ -131,7 +131,7 @@ class ConfmanApp(
             self.options.remember_theme(theme)
 
     def request_quit(self, exit_code: int | None = None) -> None:
-        """Quit as ``q`` does, without asking. Safe in signal handlers, on other threads and before the app runs."""
+        """Quit without a question or checks. Safe in signal handlers, on other threads and before the app runs."""
         if self._loop_of_app is None:
             self._early_quit = QuitRequested(exit_code)
             return
@@ -147,6 +147,7 @@ class ConfmanApp(
 
     def on_quit_requested(self, message: QuitRequested) -> None:
         self.signal_exit_code = message.exit_code or self.signal_exit_code
+        self.state.are_checks_stopped = True
         if message.immediately:
             self.quit_now()
         else:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from confman_tui.checks.claim import ClaimExpired, ClaimGone, ClaimLost, KeysExpired, KeysRemoved, TierTaken
 from confman_tui.checks.counters import SwapsCounted
 from confman_tui.checks.durability.finding import WritesReadBack, violations_text
-from confman_tui.history.write_verdict import Verification
+from confman_tui.history.write_verdict import StopCause, Verification
 from confman_tui.results.formatting import counted
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statements import KeysLeftBehind, RejectedWritesUnread
@@ -24,6 +24,14 @@ _KEYS_EXPIRED = "the store deleted the run's keys"
 _SEE_THE_KEYS = "keep the run's folder: _lost.csv has the keys"
 _USE_ANOTHER_TIER = Advice("keys removed", "use another tier than other runs on this cluster")
 _USE_LASTING_KEYS = Advice("keys expired", "use a mount or prefix whose keys outlast the run")
+_WHY_STOPPED = {
+    StopCause.SKIPPED: "the check was skipped",
+    StopCause.INTERRUPTED: "the program was interrupted",
+    StopCause.STALLED: "the check stalled while quitting",
+}
+_LET_IT_FINISH = "run it again, and let the check finish"
+_LET_IT_END = "run it again, and let the program end by itself or with the dashboard's quit key"
+_SEE_WHY_STALLED = "find out why the nodes did not respond to reads, and run it again"
 
 
 class WritesReadBackWording(Wording[WritesReadBack]):
@@ -35,10 +43,15 @@ class WritesReadBackWording(Wording[WritesReadBack]):
     nodes_missing = replace(not_checked, when="nodes could not be read", text="bring the nodes back, or raise --wait")
     behind = replace(not_checked, when="a node had not caught up", text="raise --wait, so that every node catches up")
     none_acknowledged = replace(not_checked, when="no write was acknowledged", text="look up why the writes failed")
+    skipped = not_checked.unless(_WHY_STOPPED[StopCause.SKIPPED], _LET_IT_FINISH)
+    interrupted = not_checked.unless(_WHY_STOPPED[StopCause.INTERRUPTED], _LET_IT_END)
+    stalled = not_checked.unless(_WHY_STOPPED[StopCause.STALLED], _SEE_WHY_STALLED)
 
     def sentence(self, found: WritesReadBack, names: NodeNames) -> str:
         v = found.verification
         note = names.resolve(v.note)
+        if v.stop_cause is not None:
+            note = "; ".join(filter(None, (note, _WHY_STOPPED[v.stop_cause])))
         counts = _read_back_counts(v)
         if v.inconclusive and not v.failed:
             return f"acknowledged writes could not be checked: {note or 'nothing was read back'} ({counts})"
@@ -56,6 +69,8 @@ class WritesReadBackWording(Wording[WritesReadBack]):
             return self.phantom
         if not v.inconclusive:
             return self.advice
+        if v.stop_cause is not None:
+            return _advice_on_stop(self, v.stop_cause)
         if any(run.verification is not None and run.verification.without for run in context.runs):
             return self.nodes_missing
         if v.not_caught_up:
@@ -80,10 +95,27 @@ def _read_back_counts(v: Verification) -> str:
 
 
 class RejectedWritesUnreadWording(Wording[RejectedWritesUnread]):
-    advice = Advice("late check cut short", "let the program end by itself, with every node up")
+    advice = Advice("late check cut short", "keep every node up until the program has ended")
+    skipped = advice.unless(_WHY_STOPPED[StopCause.SKIPPED], _LET_IT_FINISH)
+    interrupted = advice.unless(_WHY_STOPPED[StopCause.INTERRUPTED], _LET_IT_END)
+    stalled = advice.unless(_WHY_STOPPED[StopCause.STALLED], _SEE_WHY_STALLED)
 
     def sentence(self, found: RejectedWritesUnread, names: NodeNames) -> str:
-        return f"{found.unread:,} of {found.of:,} rejected writes could not be checked again"
+        why = "" if found.stop_cause is None else f": {_WHY_STOPPED[found.stop_cause]}"
+        return f"{found.unread:,} of {found.of:,} rejected writes could not be checked again{why}"
+
+    def advice_on(self, found: RejectedWritesUnread, context: AdviceContext) -> Advice:
+        return self.advice if found.stop_cause is None else _advice_on_stop(self, found.stop_cause)
+
+
+def _advice_on_stop(wording: WritesReadBackWording | RejectedWritesUnreadWording, cause: StopCause) -> Advice:
+    match cause:
+        case StopCause.SKIPPED:
+            return wording.skipped
+        case StopCause.INTERRUPTED:
+            return wording.interrupted
+        case StopCause.STALLED:
+            return wording.stalled
 
 
 class SwapsCountedWording(Wording[SwapsCounted]):

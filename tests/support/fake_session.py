@@ -24,6 +24,8 @@ class FakeSession:
         self.behind = ""
         self.notice_at_end = ""
         """What it says while it ends."""
+        self.has_open_checks = False
+        self.finishes_checks = False
         self.closes_at_once = True
         self.now = 0.0
         self.screen_lag_s: float | None = None
@@ -101,7 +103,14 @@ class FakeSession:
     def drill(self, kind: str, rounds: int) -> None:
         self.calls.append(("drill", kind, rounds))
 
-    def quit(self) -> None:
+    def skip_checks(self) -> None:
+        self.calls.append(("skip_checks",))
+
+    def is_finishing_checks(self) -> bool:
+        return self.has_open_checks and self.finishes_checks
+
+    def quit(self, *, finish_checks: bool = False) -> None:
+        self.finishes_checks = finish_checks
         self.calls.append(("quit",))
         if self.notice_at_end:
             self.emit(NoticeGiven(Level.ERROR, self.notice_at_end, self.now))

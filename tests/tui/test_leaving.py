@@ -15,6 +15,7 @@ from confman_tui.results.command import CommandResult
 from confman_tui.session.events import (
     Phase,
     PhaseChanged,
+    ProgressMade,
     ScenarioStarted,
 )
 from confman_tui.tui.mailbox import EventsArrived
@@ -96,6 +97,23 @@ async def test_a_slow_end_is_visible_and_a_second_q_leaves_at_once(tmp_path):
         assert board.app.quit_without_waiting
 
 
+async def test_q_waits_for_the_checks_and_shows_their_progress_until_s_skips_them(tmp_path):
+    async with open_screen(tmp_path, size=(80, 24)) as board:
+        board.session.closes_at_once = False
+        board.session.has_open_checks = True
+        await board.press("q")
+        board.clock.now += 600
+        await board.emit(PhaseChanged(Phase.VERIFYING, board.clock.now), ProgressMade(Phase.VERIFYING, 40, 129, 9, 10))
+        board.app._tick()
+        assert not board.app._exit
+        assert "─  40/129" in board.text()
+        assert "s skip checks" in board.text()
+        await board.press("s")
+        assert board.asked("skip_checks") == [("skip_checks",)]
+        assert "skip checks" not in board.text()
+        assert not board.app._exit, "the cleanup is still to come"
+
+
 async def test_the_quit_timeout_closes_the_app_if_the_session_hangs(tmp_path):
     async with open_screen(tmp_path) as board:
         board.session.closes_at_once = False
@@ -152,6 +170,7 @@ async def test_a_signal_ends_it_from_any_thread_without_a_question(tmp_path):
         thread.start()
         thread.join()
         assert await left(board) == EXIT_INTERRUPTED
+        assert not board.session.finishes_checks
         assert board.asked("quit") == [("quit",)]
 
 

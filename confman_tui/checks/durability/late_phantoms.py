@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from confman_tui.checks.durability.node_reader import EntryReader, NodeReader
 from confman_tui.checks.durability.rules import KeyState, broken_key
 from confman_tui.checks.durability.slices import KeySlice, iterate_cooperatively, slices_of
+from confman_tui.clients.leader_requests import ProgressCallback
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind
 from confman_tui.history.write_outcome import WriteOutcome
@@ -79,10 +80,19 @@ class RefusedWrites:
         all_nodes: Sequence[str],
         stop: asyncio.Event,
         result: LatePhantomResult,
+        progress: ProgressCallback = lambda done, total: None,
     ) -> None:
         """Read all refused writes again from the responding ``nodes``, and fill in ``result`` as results arrive."""
         result.write_count = self._log.read_back_write_count()
         reader = NodeReader(client, nodes, self._payload_bytes, stop)
+        done = 0
+
+        def report_progress(keys_of_slice: int) -> None:
+            nonlocal done
+            done = max(done, result.read_count + keys_of_slice)
+            progress(done, result.write_count)
+
+        reader.on_keys_read = report_progress
         others = self._max_cluster_keys // max(1, len(self._log.namespaces))
         for namespace in self._log.namespaces:
             keys = 0
@@ -90,6 +100,7 @@ class RefusedWrites:
                 async for key_slice in key_slices:
                     await self._find_phantoms_in(reader, key_slice, all_nodes, result)
                     keys += len(key_slice.expectations)
+                    report_progress(0)
             # one read checks all writes of a key
             result.write_count -= self._log.read_back_write_count(namespace) - keys
         if result.read_count == result.write_count:

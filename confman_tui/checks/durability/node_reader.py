@@ -35,6 +35,7 @@ RETRY_DELAYS_S = (0.25, 0.5, 1.0)
 """Seconds before the second, third and each further attempt."""
 
 _ATTEMPTS = 6
+_SLOWER_NODES_REPORT_INTERVAL_S = 3.0
 _UNUSED_KEY = "key-none"
 _SERVER_ERRORS = (NoLeaderError, NotReplicatedError, RejectedError)
 """The errors with which a node itself says that it can't return a key. A refusal of the client is none of them."""
@@ -72,7 +73,9 @@ class NodeReader:
         self._payload = payload_bytes
         self._stop = stop
         self.on_keys_read: Callable[[int], None] = lambda count: None
-        """Called with the number of keys of the current batch (`KeySlice`) read so far from the first node."""
+        """Called with the number of keys of the current batch (`KeySlice`) read so far from the first node, and with
+        0 now and then while only slower nodes are read, which shows that the reading goes on."""
+        self._reported_at: float | None = None
         self._request_slots = asyncio.Semaphore(CONCURRENCY)
         self._unanswered_reads = Counter[str]()
 
@@ -117,8 +120,7 @@ class NodeReader:
                 if found % KEYS_PER_PROGRESS_REPORT == 0:
                     if self._stop.is_set():
                         raise _ReadAbortedError
-                    if self.nodes and node == self.nodes[0]:
-                        self.on_keys_read(found)
+                    self._report_progress(node, found)
         return absent
 
     async def _read_key_by_key(
@@ -133,8 +135,16 @@ class NodeReader:
             except _ReadFailedError as failure:
                 digests[key] = failure.digest
                 key_slice.errors.setdefault(key, {})[node] = str(failure)
-            if len(digests) % KEYS_PER_PROGRESS_REPORT == 0 and self.nodes and node == self.nodes[0]:
-                self.on_keys_read(len(digests))
+            self._report_progress(node, len(digests))
+
+    def _report_progress(self, node: str, key_count: int) -> None:
+        at = asyncio.get_running_loop().time()
+        is_first_node = node in self.nodes[:1]
+        if self._reported_at is None:
+            self._reported_at = at
+        if is_first_node or at - self._reported_at >= _SLOWER_NODES_REPORT_INTERVAL_S:
+            self._reported_at = at
+            self.on_keys_read(key_count if is_first_node else 0)
 
     async def _with_retries(self, node: str, key_slice: KeySlice, read: Callable[[], Awaitable[_T]]) -> _T:
         """Repeat a read until it succeeds. Raises _ReadFailedError if the node served another key both before and after

@@ -123,6 +123,7 @@ def merge_verifications(verifications: Iterable[Verification | None]) -> Verific
         nodes_read=fewest.nodes_read,
         nodes=fewest.nodes,
         own_copies=None if None in copies else all(copies),
+        stop_cause=next((verdict.stop_cause for verdict in given if verdict.stop_cause is not None), None),
         asked=any(verdict.asked for verdict in given),
         **{
             name: sum(getattr(verdict, name) for verdict in given)

@@ -50,13 +50,16 @@ class ProgressReporter:
         self._emit = emit
         self._began = self._emitted_at = clock()
         self._initial_done_count: int | None = None
+        self._emitted_counts: tuple[int, int] | None = None
 
     def __call__(self, done: int, total: int) -> None:
         at = self._clock()
         if self._initial_done_count is None:
             self._initial_done_count = done
-        if done < total and at - self._emitted_at < PROGRESS_EVERY_S:
+        has_just_finished = done >= total and self._emitted_counts != (done, total)
+        if not has_just_finished and at - self._emitted_at < PROGRESS_EVERY_S:
             return
+        self._emitted_counts = (done, total)
         self._emitted_at = at
         elapsed = at - self._began
         rate = (done - self._initial_done_count) / elapsed if elapsed > 0 else 0.0

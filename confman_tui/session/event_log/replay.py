@@ -152,7 +152,7 @@ class ReplaySession:
 
     run_scenarios = stop = choose_tier = configure = change_rate = sweep = _refuse_command
     confirm_seeding = remove_leftovers = retry = start_demo = cause_fault = revive = drill = _refuse_command
-    find_capacity = reset_data = compare_data = _refuse_command
+    find_capacity = reset_data = compare_data = skip_checks = _refuse_command
 
     def start(self, sink: Sink) -> None:
         self._sink = sink
@@ -166,8 +166,11 @@ class ReplaySession:
     def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
         raise FaultRefusedError(REFUSAL_TEXT)
 
-    def quit(self) -> None:
+    def quit(self, *, finish_checks: bool = False) -> None:
         """Do nothing: a replay has nothing to stop."""
+
+    def is_finishing_checks(self) -> bool:
+        return False
 
     def leftover_data_text(self) -> str:
         return ""

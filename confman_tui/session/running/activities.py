@@ -26,6 +26,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
+from confman_tui.session.shutdown_deadline import CHECK_INTERVAL_S
 from confman_tui.settings.faults.schedule import ALL
 from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
 
@@ -139,13 +140,26 @@ class ActivityRunner:
         self._session.confirmed_bytes = max(self._session.confirmed_bytes, volume.total_bytes)
         self.begin(self._latest_activity)
 
+    def quit(self, finish_checks: bool) -> None:
+        """Drop what is queued, and stop the current activity because the program ends."""
+        self._queued_scenarios = ()
+        self._replacement = None
+        if finish_checks:
+            self._session.quit()
+        else:
+            self._session.interrupt()
+
     async def shut_down(self, within_s: float | None) -> None:
-        """Interrupt the session, and wait for the current activity; cancel it after ``within_s`` seconds, if given."""
-        self._queued_scenarios, self._replacement = (), None
-        self._session.interrupt()
-        if self._task is not None:
-            await asyncio.wait({self._task}, timeout=within_s)
-            self._task.cancel()
+        """Wait for the activity that `quit` has stopped. Cancel it ``within_s`` seconds after its checks, if given."""
+        if self._task is None:
+            return
+        session = self._session
+        waiting_since = session.clock()
+        while self.busy and (within_s is None or session.clock() - waiting_since < within_s):
+            await asyncio.wait({self._task}, timeout=CHECK_INTERVAL_S)
+            if session.is_finishing_checks:
+                waiting_since = session.clock()
+        self._task.cancel()
 
     # -- short commands
 

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Callable
+from typing import TypeVar
 
 from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.claim import have_keys_expired, without_accusations
@@ -42,6 +44,7 @@ from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.files.history_file import save_history, truncation_finding
 from confman_tui.storage.files.output_folder import ResultsError, reporting_errors
 
+_Result = TypeVar("_Result")
 _LATE_ACK_S = 0.5
 """Writes that resume this soon after the load's end did so with its last requests."""
 
@@ -55,14 +58,16 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
     has_registers = await cluster.read_check.stop()
     if run.streams.kinds_text:
         session.report_phase(Phase.VERIFYING, run.streams.kinds_text)
-        await run.streams.finish(session.stop_verifying, session.settings.wait_s)
+        with session.final_checks.bounded_step():
+            await run.streams.finish(session.stop_verifying, session.settings.wait_s)
     cluster.monitor.drain_writes()
     log, started = cluster.monitor.stop_recording(), outcome.first_request_at(run.plan.warmup_s)
     _note_what_was_written(cluster.dataset, run.plan, outcome, log)
-    await wait_for_recovery(session)
+    with session.final_checks.bounded_step():
+        await wait_for_recovery(session)
     history = _history_of(run, cluster, log, outcome)
     log.extend(seeds := await seeds_to_read_back(session, run, history))
-    # if the program is ending, this returns at once and reports that the writes were not checked
+    # if the checks were stopped, this returns at once and reports that the writes were not checked
     verification = await verify_run(session, run, history) if run.plan.write_share > 0 or seeds else None
     # the swaps that a lost worker never reported would look like doubled updates
     if run.plan.key_space is not None and OperationKind.CAS in run.plan.workload.mix and not outcome.invalid:
@@ -70,8 +75,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
             lambda: cluster.monitor.view.write_endpoint, session.stop_verifying, stall_timeout_s=session.settings.wait_s
         )
         log.extend(await read_counters(cluster.client, requests, run.plan.key_space, session.clock))
-    # checks may compute for seconds, which must not block the session
-    findings = await asyncio.to_thread(run_checks, history)
+    findings = await _compute(session, lambda: run_checks(history))
     if not session.stop_verifying.is_set():
         await UnlistedMembers().check(cluster)
         await cluster.monitor.wait_for_conclusive_health(session.stop_verifying.is_set)
@@ -87,13 +91,9 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
     if has_registers:
         promise = read_promise(cluster.system.facts, cluster.found.access.consistency, demo=cluster.is_imitation)
         strict = session.settings.check_reads == "strict"
-        reads, finding = await asyncio.to_thread(check_reads, history, strict=strict, promise=promise)
+        reads, finding = await _compute(session, lambda: check_reads(history, strict=strict, promise=promise))
         findings.append(finding)
-    try:
-        if run.folder is not None and not await asyncio.to_thread(save_history, run.folder.path, history):
-            findings.append(truncation_finding(FindingStatus.WARNING))
-    except ResultsError as error:
-        run.report_write_error(str(error))
+    findings += await _save_history(session, run, history)
     findings += await _conclude_local_nodes(session, run, started)
     if await check_claim(session, run, started, findings):
         findings = without_accusations(findings, expired=have_keys_expired(run.findings))
@@ -110,6 +110,23 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
         interrupted=session.interrupted and not session.interactive,
     )
     return await with_failure_details(session, run, result)
+
+
+async def _compute(session: Session, work: Callable[[], _Result]) -> _Result:
+    """Do work that may take seconds on a thread, where it neither blocks the session nor counts as a stall."""
+    with session.final_checks.bounded_step():
+        return await asyncio.to_thread(work)
+
+
+async def _save_history(session: Session, run: ScenarioRun, history: RunHistory) -> list[Finding]:
+    """Save the history in the run's folder, and return a finding if it was too long for that."""
+    folder = run.folder
+    try:
+        if folder is not None and not await _compute(session, lambda: save_history(folder.path, history)):
+            return [truncation_finding(FindingStatus.WARNING)]
+    except ResultsError as error:
+        run.report_write_error(str(error))
+    return []
 
 
 def _history_of(run: ScenarioRun, cluster: ClusterConnection, log: OperationLog, outcome: RunOutcome) -> RunHistory:

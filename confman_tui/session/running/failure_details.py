@@ -62,7 +62,9 @@ async def _with_node_data(session: Session, run: ScenarioRun, result: ScenarioRe
     if run.folder is None:
         return replace(result, findings=(*result.findings, not_kept_finding("the run has no folder")))
     session.report_phase(Phase.VERIFYING, "keeping the nodes' data")
-    path, finding = await asyncio.to_thread(keeper.keep, nodes, run.folder.path, session.exiting.is_set)
+    checks = session.final_checks
+    with checks.bounded_step():
+        path, finding = await asyncio.to_thread(keeper.keep, nodes, run.folder.path, checks.stopped.is_set)
     return replace(result, node_data=path, findings=(*result.findings, finding))
 
 

@@ -17,7 +17,7 @@ from confman_tui.cluster.caught_up import CatchUpTracker, LaggingNode, nodes_to_
 from confman_tui.cluster.membership import RaftMember
 from confman_tui.cluster.states import ClusterView
 from confman_tui.history.finding import Evidence
-from confman_tui.history.write_verdict import UnreadNode, Verification
+from confman_tui.history.write_verdict import StopCause, UnreadNode, Verification
 from confman_tui.results.findings import UNVERIFIED_WRITES_NOTE
 from confman_tui.results.formatting import name_list
 from confman_tui.session.cluster_access.connection import ClusterConnection
@@ -26,7 +26,11 @@ from confman_tui.session.events import Phase, VerificationEnded
 from confman_tui.session.running.claim_check import check_claim
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
+from confman_tui.session.shutdown_deadline import STALL_TIMEOUT_S
 from confman_tui.settings.faults.kinds import ALL_FAULTS
+
+_WAIT_ON_QUIT_S = STALL_TIMEOUT_S / 2
+"""How long lagging nodes are waited for if the user has quit, so that the others are read before that is a stall."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,6 +76,8 @@ async def verify_run(session: Session, run: ScenarioRun, history: RunHistory) ->
         violations=violations,
         has_other_members=any(member.voter for member in sources.unreadable_members),
     )
+    if verification.unread and session.stop_verifying.is_set():
+        verification = replace(verification, stop_cause=session.final_checks.stop_cause or StopCause.SKIPPED)
     if await check_claim(session, run, history.started, [durability_finding(verification)]):
         verification = without_losses(verification, expired=have_keys_expired(run.findings))
     if verification.checked or verification.seeded:
@@ -97,7 +103,10 @@ async def _choose_nodes_to_read(
     # A client agent or a balancer has no copy of its own, so it is read only if no server can be.
     servers = [node for node in readable if node not in monitor.membership.proxies]
     if has_work:
-        absent += await reader.catch_up(servers, session.settings.wait_s, session.stop_verifying)
+        wait_s = session.settings.wait_s
+        if session.user_quit.is_set():
+            wait_s = min(wait_s, _WAIT_ON_QUIT_S)
+        absent += await reader.catch_up(servers, wait_s, session.stop_verifying)
     if reader.reads_leader_only and (leader := monitor.view.write_endpoint) is not None:
         return _ReadBackSources([leader], (), [])
     nodes = _without(servers or readable, absent)
@@ -137,6 +146,7 @@ async def _wait_for_all_caught_up(session: Session, status: _CatchUpStatus, phas
     monitor = session.cluster.monitor
     stop = session.stop_verifying
     announced = ""
+    began = session.clock()
 
     def over(view: ClusterView) -> bool:
         nonlocal announced
@@ -145,7 +155,8 @@ async def _wait_for_all_caught_up(session: Session, status: _CatchUpStatus, phas
         if left and text != announced and not stop.is_set():
             announced = text
             session.report_phase(Phase.VERIFYING, f"waiting for {text}")
-        return not left or stop.is_set()
+        is_out_of_time = session.user_quit.is_set() and session.clock() - began >= _WAIT_ON_QUIT_S
+        return not left or stop.is_set() or is_out_of_time
 
     session.report_phase(Phase.VERIFYING, phase_text)
     with contextlib.suppress(StoppedError):

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Protocol
 
@@ -17,12 +17,14 @@ from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.core.text.plural import plural_s
 from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
-from confman_tui.history.write_verdict import BrokenKey
+from confman_tui.history.write_verdict import BrokenKey, StopCause
 from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.statements import RejectedWritesUnread
 from confman_tui.session.cluster_access.connection import ClusterConnection
-from confman_tui.session.events import Event, LateWritesFound, Phase, PhaseChanged, RunAmended
+from confman_tui.session.cluster_access.dataset import ProgressReporter
+from confman_tui.session.events import Event, LateWritesFound, Level, NoticeGiven, Phase, PhaseChanged, RunAmended
+from confman_tui.session.final_checks import FinalChecks
 from confman_tui.session.result_tree import ResultTree
 from confman_tui.session.saving.node_data import with_note_on_late_failure
 from confman_tui.session.saving.run_recorder import ScenarioRun
@@ -30,6 +32,9 @@ from confman_tui.session.saving.run_saver import RunSaver
 from confman_tui.wording.verdicts import late_phantoms_text
 
 READ_TIMEOUT_ON_QUIT_S = 1.0
+"""How long the reading may go on after the checks were stopped."""
+_FIRST_RESPONSE_WAIT_S = 2.0
+"""How long to wait if no node responds: quitting may just have resumed them."""
 
 
 class LateWritesHost(Protocol):
@@ -37,7 +42,7 @@ class LateWritesHost(Protocol):
 
     tree: ResultTree
     saver: RunSaver
-    user_quit: asyncio.Event
+    final_checks: FinalChecks
     clock: Clock
 
     def emit(self, event: Event) -> None: ...
@@ -49,6 +54,7 @@ class LateWriteCheck:
     """Re-reads one cluster's rejected writes to find any that were applied late. Used on the session's loop."""
 
     def __init__(self, cluster: ClusterConnection, session: LateWritesHost) -> None:
+        self.is_running = False
         self._cluster = cluster
         self._session = session
         self._rejected_writes = RefusedWrites()
@@ -68,19 +74,43 @@ class LateWriteCheck:
     async def check_before_removal(self) -> None:
         """Read the remaining rejected writes now, because the runs' data is about to be removed."""
         if self._rejected_writes.unread_count:
-            await self._reread_rejected_writes()
+            with self._running():
+                await self._reread_rejected_writes()
 
     async def check_at_shutdown(self, late_s: float) -> None:
         """Re-read all rejected writes for the last time, at least ``late_s`` seconds after the last rejection."""
         if not (count := len(self._rejected_writes)):
             return
-        wait_s = self._rejected_writes.last_write_ended_at + late_s - self._session.clock()
-        if wait_s > 0 and not self._session.user_quit.is_set():
-            self._report_phase(f"waiting {wait_s:.0f} s for late effects of rejected writes")
-            await sleep_or_until_set(wait_s, self._session.user_quit)
-        self._report_phase(f"{count:,} rejected write{plural_s(count)} again, for late effects")
-        await self._reread_rejected_writes()
+        with self._running():
+            await self._wait_for_late_effects(self._rejected_writes.last_write_ended_at + late_s)
+            self._report_phase(f"{count:,} rejected write{plural_s(count)} again, for late effects")
+            with contextlib.suppress(StoppedError):
+                waiting = self._cluster.monitor.wait_for(lambda view: bool(view.responding), _FIRST_RESPONSE_WAIT_S)
+                await unless_stopped(waiting, self._session.final_checks.stopped, 0.0)
+            await self._reread_rejected_writes()
         self._rejected_writes = RefusedWrites()
+
+    @contextlib.contextmanager
+    def _running(self) -> Iterator[None]:
+        self.is_running = True
+        try:
+            yield
+        finally:
+            self.is_running = False
+
+    async def _wait_for_late_effects(self, until: float) -> None:
+        session = self._session
+        checks = session.final_checks
+        wait_s = until - session.clock()
+        if wait_s <= 0:
+            return
+        if not checks.stopped.is_set():
+            self._report_phase(f"waiting {wait_s:.0f} s for late effects of rejected writes")
+            with checks.bounded_step():
+                await sleep_or_until_set(wait_s, checks.stopped)
+        if checks.stop_cause is StopCause.SKIPPED:
+            text = "the wait for late effects of rejected writes (--late) was skipped"
+            session.emit(NoticeGiven(Level.WARNING, text, session.clock()))
 
     async def _reread_rejected_writes(self) -> None:
         """Report what was found, and how much was not read, even if the reading is cut short."""
@@ -90,17 +120,21 @@ class LateWriteCheck:
         responding = [node for node in monitor.responding_nodes() if node in nodes]
         reading = LatePhantomResult(write_count=len(self._rejected_writes))
         stop = asyncio.Event()
+        checks = self._session.final_checks
+        progress = ProgressReporter(Phase.VERIFYING, self._session.emit, self._session.clock)
         try:
             with contextlib.suppress(StoppedError):
-                rereading = self._rejected_writes.reread(self._cluster.client, responding, nodes, stop, reading)
-                await unless_stopped(rereading, self._session.user_quit, READ_TIMEOUT_ON_QUIT_S)
+                rereading = self._rejected_writes.reread(
+                    self._cluster.client, responding, nodes, stop, reading, progress
+                )
+                await unless_stopped(rereading, checks.stopped, READ_TIMEOUT_ON_QUIT_S)
         finally:
             stop.set()
             for name, keys in reading.phantoms_by_run.items():
                 self._amend(self._runs[name], keys)
             unread = reading.write_count - reading.read_count
             if unread > 0 and not all(map(self._was_not_read_back, self._runs.values())):
-                statement = RejectedWritesUnread(unread=unread, of=reading.write_count)
+                statement = RejectedWritesUnread(unread=unread, of=reading.write_count, stop_cause=checks.stop_cause)
                 self._session.report_finding(Finding.of_statement(EXIT_OK, statement))
 
     def _result_of(self, run: ScenarioRun) -> ScenarioResult | None:

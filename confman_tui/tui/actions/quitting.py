@@ -41,7 +41,7 @@ class QuitActions(BaseApp):
     next_hunt: HuntPlan | None = None
     """What runs once the dashboard has closed."""
     _last_progress_event: ProgressMade | None = None
-    _last_cleanup_progress_at = float("-inf")
+    _last_progress_at = float("-inf")
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
         super().__init__(session, options, lag=lag)
@@ -80,7 +80,7 @@ class QuitActions(BaseApp):
                 if self.state.running_scenario
                 else f"{self.state.phase.value} goes on"
             )
-            facts = (f"{what}. Quitting stops it, saves its results so far and cleans up the data.",)
+            facts = (f"{what}. Quitting stops it, checks and saves its results so far, and cleans up the data.",)
             dialog = ConfirmDialog("Quit?", facts, "", "quit", q_is_yes=True)
             self.push_screen(dialog, lambda sure: self.begin_quit() if sure else None)
         else:
@@ -116,25 +116,28 @@ class QuitActions(BaseApp):
             self.push_screen(HuntForm(self.options.plan_hunt, self.options.launch), on_chosen)
 
     def begin_quit(self) -> None:
-        """Ask the session to clean up and end, and return to the dashboard meanwhile."""
+        """Ask the session to finish its checks, clean up and end, and return to the dashboard meanwhile."""
         if self.quit_started_at is not None:
             return
         self.quit_started_at = self.options.clock()
-        self.session.quit()
+        self.session.quit(finish_checks=not self.state.are_checks_stopped)
         while self.screen is not self.dashboard and len(self.screen_stack) > 1:
             self.pop_screen()
         self.draw()
 
     def enforce_quit_timeout(self) -> None:
-        """Quit now if shutdown has timed out. Cleanup progress restarts the timeout, except after a signal."""
+        """Quit now if shutdown has timed out. Progress of the checks or the cleanup restarts the timeout, except
+        after a signal."""
         if self.quit_started_at is None:
             return
         now = self.options.clock()
+        if self.session.is_finishing_checks():
+            self._last_progress_at = now
         if self.state.progress is not self._last_progress_event:
             self._last_progress_event = self.state.progress
             if self.state.phase is Phase.CLEANING and self.signal_exit_code is None:
-                self._last_cleanup_progress_at = now
-        if now - max(self.quit_started_at, self._last_cleanup_progress_at) >= self.options.quit_timeout_s:
+                self._last_progress_at = now
+        if now - max(self.quit_started_at, self._last_progress_at) >= self.options.quit_timeout_s:
             self.quit_now()
 
     def quit_now(self) -> None:

@@ -48,7 +48,12 @@ class RunActions(BaseApp):
             self.action_run(name)
 
     def action_stop(self) -> None:
-        self.session.stop()
+        if self.quit_started_at is None:
+            self.session.stop()
+            return
+        self.state.are_checks_stopped = True
+        self.session.skip_checks()
+        self.draw()
 
     def action_rate_up(self) -> None:
         self.session.change_rate(RATE_STEP)

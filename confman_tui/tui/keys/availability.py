@@ -55,7 +55,7 @@ class KeyContext:
 def why_unavailable(action: str, context: KeyContext) -> str | None:
     state = context.state
     if context.quitting:
-        return None if action == "quit" else f"Quitting; {shown_key('quit', state.keymap)} quits at once."
+        return _why_unavailable_while_quitting(action, state)
     if state.watch_summary is not None and action in LOAD_AND_FAULT_ACTIONS:
         return READ_ONLY_TEXT
     if state.command and action in _ACTIONS_BESIDE_A_COMMAND:
@@ -67,6 +67,13 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
     if action in _FAULT_ACTIONS:
         return _why_fault_action_unavailable(action, state)
     return _why_control_unavailable(action, state) or _why_view_unavailable(action, context)
+
+
+def _why_unavailable_while_quitting(action: str, state: UiState) -> str | None:
+    if action == "quit" or (action == "stop" and state.has_checks_to_skip):
+        return None
+    skip = f"{shown_key('stop', state.keymap)} skips the checks, " if state.has_checks_to_skip else ""
+    return f"Quitting; {skip}{shown_key('quit', state.keymap)} quits at once."
 
 
 def _why_control_unavailable(action: str, state: UiState) -> str | None:

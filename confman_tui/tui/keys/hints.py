@@ -19,6 +19,8 @@ CHOOSE_RUN = "choose_run"
 
 
 def key_bar_label(action: Action, context: KeyContext) -> str:
+    if context.quitting:
+        return {"stop": "skip checks", "quit": "quit at once"}.get(action.id, action.label)
     if action.id == "pause":
         paused = context.state.nodes_with_fault(FaultKind.PAUSE)
         return f"resume {name_of(paused[0], context.state.names)}" if paused else action.label

@@ -71,6 +71,8 @@ class UiState:
     """The rows of the results table, by scenario name."""
     drill_row: Row = field(default_factory=lambda: Row(DRILL_SCENARIO))
     keymap: Mapping[str, str] = field(default_factory=dict)
+    are_checks_stopped: bool = False
+    """Whether the program ends without its open checks: the user has skipped them, or a signal has arrived."""
     verbose: bool = False
     """Whether usual states and this program's own diagnostics are shown too."""
     downtime_limit_s: float | None = None
@@ -164,6 +166,12 @@ class UiState:
     def busy(self) -> bool:
         """Whether quitting now would lose something that is running."""
         return self.phase in BUSY_PHASES
+
+    @property
+    def has_checks_to_skip(self) -> bool:
+        """Whether a session that is quitting has checks in progress or ahead."""
+        is_checked_phase = self.phase in (Phase.RUNNING, Phase.DRILL, Phase.STOPPING, Phase.VERIFYING)
+        return is_checked_phase and not self.are_checks_stopped
 
     @property
     def steady(self) -> bool:

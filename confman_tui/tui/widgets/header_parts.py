@@ -176,16 +176,15 @@ def no_leader_reason(view: ClusterView, state: UiState) -> str:
     return f"{term}, electing"
 
 
-def _phase_progress_parts(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
+def _phase_progress_parts(frame: Frame, look: ThemeStyles, width: int, bar_rank: int = 5) -> list[Part]:
     """Return a progress bar with its counts or, if the total is unknown, the time that the phase has taken."""
     state = frame.state
     parts = []
     progress = state.progress
     if progress is not None and progress.total > 0:
         unit = _PROGRESS_UNITS.get(progress.activity, "")
-        parts.append(
-            Part(numbers.progress_bar(progress.done / progress.total, 16 if width >= 100 else 8), look.accent, 5)
-        )
+        bar = numbers.progress_bar(progress.done / progress.total, 16 if width >= 100 else 8)
+        parts.append(Part(bar, look.accent, bar_rank))
         done = f"{numbers.count(progress.done)}/{numbers.count(progress.total)} {unit}".rstrip()
         parts.append(Part(done, look.text, 3))
         if progress.rate > 0 and progress.activity not in (Phase.FINDING, Phase.WAITING):
@@ -203,12 +202,7 @@ def activity_parts(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     """Return pieces that show what the session is doing, its progress if known, and the key that stops it."""
     state = frame.state
     if frame.quit_started_at is not None:
-        word = _PHASE_LABELS[state.phase] if state.phase is not Phase.IDLE else "stopping"
-        elapsed = numbers.short_seconds(frame.now - frame.quit_started_at)
-        return [
-            Part(f"quitting: {word} · {elapsed}", f"bold {look.warn}", 1, "quitting"),
-            Part(f"{shown_key('quit', state.keymap)} quits at once", look.dim, 4),
-        ]
+        return _quitting_parts(frame, frame.now - frame.quit_started_at, look, width)
     row = state.rows.get(state.running_scenario or "")
     if row is not None and row.start_event is not None and state.phase in (Phase.RUNNING, Phase.STOPPING):
         return _run_progress_parts(frame, row, look, width)
@@ -229,6 +223,19 @@ def activity_parts(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
         does = "cancels" if state.deferred_run is not None and not state.deferred_run.after else "stops"
         parts.append(Part(f"{shown_key('stop', state.keymap)} {does} it", look.dim, 8))
     return parts
+
+
+def _quitting_parts(frame: Frame, elapsed_s: float, look: ThemeStyles, width: int) -> list[Part]:
+    state = frame.state
+    word = {Phase.IDLE: "stopping", Phase.VERIFYING: "checking"}.get(state.phase, _PHASE_LABELS[state.phase])
+    parts = [Part(f"quitting: {word}", f"bold {look.warn}", 1, "quitting")]
+    if state.phase in (Phase.VERIFYING, Phase.CLEANING):
+        parts += _phase_progress_parts(frame, look, width, bar_rank=2)
+    else:
+        parts.append(Part(numbers.short_seconds(elapsed_s), look.text, 3))
+    if state.has_checks_to_skip:
+        return [*parts, Part(f"{shown_key('stop', state.keymap)} skips the checks", look.dim, 10)]
+    return [*parts, Part(f"{shown_key('quit', state.keymap)} quits at once", look.dim, 6)]
 
 
 def _next_scenario_parts(state: UiState, look: ThemeStyles) -> list[Part]:

@@ -111,7 +111,16 @@ def test_the_clock_has_no_other_speeds():
     assert clock.speed == SPEEDS[0] == 0.25
 
 
-_QUIET = {"start", "report_tui_lag", "preview_fault", "preview_drill", "quit", "leftover_data_text", "join"}
+_QUIET = {
+    "start",
+    "report_tui_lag",
+    "preview_fault",
+    "preview_drill",
+    "quit",
+    "leftover_data_text",
+    "is_finishing_checks",
+    "join",
+}
 _ARGUMENTS: dict[str, tuple[Any, ...]] = {
     "confirm_seeding": (SeedVolume(1, 1),),
     "run_scenarios": (["write-10u"],),
