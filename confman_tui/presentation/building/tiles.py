@@ -19,10 +19,10 @@ from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import counted, milliseconds, name_list
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
+from confman_tui.results.measured_downtime import NO_DOWNTIME, MeasuredDowntime
 from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED, Certainty, Number, duration, format_number
 from confman_tui.results.statistics.drill_rounds import measured_downtimes
-from confman_tui.results.statistics.measured_downtime import NO_DOWNTIME, MeasuredDowntime
 from confman_tui.results.statistics.repeats import median_of, merge_verifications, repetitions_of
 from confman_tui.results.tree import runs_in
 

@@ -14,6 +14,7 @@ from confman_tui.results.formatting import (
     rounded,
     two_decimals,
 )
+from confman_tui.results.measured_downtime import unproven_downtime
 from confman_tui.results.model import DrillRound
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.drill_rounds import (
@@ -25,7 +26,6 @@ from confman_tui.results.statistics.drill_rounds import (
     round_metrics,
     statistic_names_to_show,
 )
-from confman_tui.results.statistics.measured_downtime import unproven_downtime
 from confman_tui.results.timeline.run_timeline import stalled_writes_text
 
 _ELECTION_PHASE_TITLES = tuple(

@@ -8,9 +8,9 @@ from statistics import median
 from confman_tui.core.percentiles import percentile, percentile_is_max
 from confman_tui.results.formatting import rounded
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
+from confman_tui.results.measured_downtime import NO_DOWNTIME, MeasuredDowntime
 from confman_tui.results.metrics import ROUND_METRICS
 from confman_tui.results.model import DrillRound
-from confman_tui.results.statistics.measured_downtime import NO_DOWNTIME, MeasuredDowntime
 
 _ELECTION_FIELD_BY_METRIC = {
     **{metric.name: metric.election_field for metric in ROUND_METRICS if metric.election_field},

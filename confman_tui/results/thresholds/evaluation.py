@@ -15,9 +15,9 @@ from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles, per
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model import merged_latencies
+from confman_tui.results.measured_downtime import unproven_downtime
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
-from confman_tui.results.statistics.measured_downtime import unproven_downtime
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved
 from confman_tui.results.thresholds.metrics import (
     ALWAYS_KNOWN_COUNTS,

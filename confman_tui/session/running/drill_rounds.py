@@ -28,14 +28,14 @@ from confman_tui.faults.report import (
     without_effect,
 )
 from confman_tui.history.statement import Statement
-from confman_tui.results.model import ScenarioResult
-from confman_tui.results.statements import NodeLost
-from confman_tui.results.statistics.measured_downtime import (
+from confman_tui.results.measured_downtime import (
     NO_DOWNTIME,
     MeasuredDowntime,
     longest_of,
     unproven_downtime,
 )
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.statements import NodeLost
 from confman_tui.session.events import DrillEnded, DrillRound
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
 from confman_tui.session.running.drill_rules import (

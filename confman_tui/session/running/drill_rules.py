@@ -16,6 +16,7 @@ from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
 from confman_tui.results.findings import findings_of
+from confman_tui.results.measured_downtime import MeasuredDowntime
 from confman_tui.results.statements import (
     DowntimeNearLimit,
     DowntimeNotChecked,
@@ -27,7 +28,6 @@ from confman_tui.results.statements import (
     RoundsWithoutWrites,
 )
 from confman_tui.results.statistics.drill_rounds import measured_downtimes
-from confman_tui.results.statistics.measured_downtime import MeasuredDowntime
 from confman_tui.session.events import DrillEnded, DrillRound
 
 MIN_WRITES_PER_S = 5.0
