@@ -14,9 +14,11 @@ from confman_tui.checks.reads.finding import MAX_CHECKED_READS, RegisterReadsChe
 from confman_tui.checks.values import UnwrittenValues
 from confman_tui.checks.watches import EventsDelivered
 from confman_tui.clients.node_names import short_names
+from confman_tui.core.errors import Reason
 from confman_tui.results.formatting import counted
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statements import HistoryTruncated, NothingToCheck
+from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import REPORT_IT, Advice, AdviceContext, Wording, in_brackets, nodes_text
 
 _STRICTER_READS = "where clients need the newest value, use reads that the system promises to be linearizable"
@@ -25,8 +27,8 @@ _STRICTER_READS = "where clients need the newest value, use reads that the syste
 class RegisterReadsCheckedWording(Wording[RegisterReadsChecked]):
     advice = Advice("reads", "run for longer, so that there are enough reads to check")
     too_many = advice.unless("there were too many", "run for less time, so that all reads can be checked")
-    stale = Advice("stale reads", _STRICTER_READS)
-    not_linearizable = Advice("not linearizable", _STRICTER_READS)
+    stale = Advice(Reason.STALE_READS, _STRICTER_READS)
+    not_linearizable = Advice(label_of(Reason.NOT_LINEARIZABLE), _STRICTER_READS)
     promised = not_linearizable.unless("the system promises that they are", REPORT_IT)
     promise_unknown = not_linearizable.unless(
         "only a plug-in knows the promise", "if the store promises linearizable reads, report it with the evidence"
@@ -88,14 +90,14 @@ def _stale_read_details(verdict: ReadsVerdict, names: NodeNames) -> Iterator[str
 
 
 class TwoLeadersWording(Wording[TwoLeaders]):
-    advice = Advice("two leaders", REPORT_IT)
+    advice = Advice(Reason.TWO_LEADERS, REPORT_IT)
 
     def sentence(self, found: TwoLeaders, names: NodeNames) -> str:
         return f"two leaders in term {found.term}: {nodes_text(found, names)} each claimed it, and acknowledged writes"
 
 
 class UnwrittenValuesWording(Wording[UnwrittenValues]):
-    advice = Advice("unwritten value", REPORT_IT)
+    advice = Advice(Reason.UNWRITTEN_VALUE, REPORT_IT)
 
     def sentence(self, found: UnwrittenValues, names: NodeNames) -> str:
         return f"{nodes_text(found, names)} returned {counted(found.unwritten, 'value')} that nobody wrote to that key"

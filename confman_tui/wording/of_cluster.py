@@ -5,6 +5,7 @@ from __future__ import annotations
 from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.end_state import NodeDown, NodeNotServing, NodeOutOfService
 from confman_tui.checks.observed import ClusterNotObserved
+from confman_tui.core.errors import Reason
 from confman_tui.faults.statements import WritesDidNotResume
 from confman_tui.results.formatting import counted, name_list
 from confman_tui.results.number import duration, format_number
@@ -20,7 +21,7 @@ from confman_tui.wording.base import Advice, NoteWording, Wording, in_brackets, 
 
 
 class NodeCrashedWording(Wording[NodeCrashed]):
-    advice = Advice("node crashed", "read the node's log in the run's folder")
+    advice = Advice(Reason.NODE_CRASHED, "read the node's log in the run's folder")
 
     def sentence(self, found: NodeCrashed, names: NodeNames) -> str:
         times = f" ({found.times:,} times)" if found.times > len(found.nodes) else ""
@@ -28,7 +29,7 @@ class NodeCrashedWording(Wording[NodeCrashed]):
 
 
 class NodeDownWording(Wording[NodeDown]):
-    advice = Advice.to_look_at_nodes("node down")
+    advice = Advice.to_look_at_nodes(Reason.NODE_DOWN)
 
     def sentence(self, found: NodeDown, names: NodeNames) -> str:
         return f"{nodes_text(found, names)} is down"
@@ -42,7 +43,7 @@ class NodeNotServingWording(Wording[NodeNotServing]):
 
 
 class NodeOutOfServiceWording(Wording[NodeOutOfService]):
-    advice = Advice("node out of service", "read that node's log for those seconds")
+    advice = Advice(Reason.NODE_OUT_OF_SERVICE, "read that node's log for those seconds")
 
     def sentence(self, found: NodeOutOfService, names: NodeNames) -> str:
         seconds = {"down": found.down_s, "not ready": found.not_ready_s, "behind": found.behind_s}
@@ -53,14 +54,14 @@ class NodeOutOfServiceWording(Wording[NodeOutOfService]):
 
 
 class WritesDidNotResumeWording(Wording[WritesDidNotResume]):
-    advice = Advice.to_look_at_nodes("writes did not resume", follows_from_fault=True)
+    advice = Advice.to_look_at_nodes(Reason.WRITES_DID_NOT_RESUME, follows_from_fault=True)
 
     def sentence(self, found: WritesDidNotResume, names: NodeNames) -> str:
         return f"no write was accepted in the last {found.seconds:.1f} s{in_brackets(found.why)}"
 
 
 class ClusterNotObservedWording(Wording[ClusterNotObserved]):
-    advice = Advice("not observed", "run it again from a machine that stays awake and connected")
+    advice = Advice(Reason.NOT_OBSERVED, "run it again from a machine that stays awake and connected")
 
     def sentence(self, found: ClusterNotObserved, names: NodeNames) -> str:
         return f"{found.seconds:.1f} s of {found.total_s:.1f} s were not observed: {found.why}"

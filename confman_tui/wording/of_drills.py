@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from confman_tui.core.errors import Reason
 from confman_tui.load.run_model import Cause
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames
@@ -17,11 +18,12 @@ from confman_tui.results.statements import (
     RoundsNotChecked,
     RoundsWithoutWrites,
 )
+from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import MEASURE_PRECISELY, RUN_AGAIN, Advice, AdviceContext, NoteWording, Wording
 
 _SEE_THE_ROUNDS = "remove the cause that each round names"
 _MORE_USERS = f"{_SEE_THE_ROUNDS}; too few writes need more users"
-_OVER_LIMIT = Advice("write downtime over the limit", "lower the election timeout, or raise --max-unavailable")
+_OVER_LIMIT = Advice(label_of(Reason.DOWNTIME_OVER_LIMIT), "lower the election timeout, or raise --max-unavailable")
 
 
 class DowntimeWithinLimitWording(NoteWording[DowntimeWithinLimit]):
@@ -53,7 +55,7 @@ class RoundsWithoutWritesWording(Wording[RoundsWithoutWrites]):
 
 
 class DowntimeNotCheckedWording(Wording[DowntimeNotChecked]):
-    advice = Advice("downtime limit not checked", _MORE_USERS)
+    advice = Advice(Reason.DOWNTIME_NOT_CHECKED, _MORE_USERS)
 
     def sentence(self, found: DowntimeNotChecked, names: NodeNames) -> str:
         return f"the limit of {found.limit_s:g} s could not be checked in {found.rounds} of {found.of} rounds"
@@ -71,8 +73,8 @@ class DowntimeNearLimitWording(Wording[DowntimeNearLimit]):
 
 
 class RoundsNotCheckedWording(Wording[RoundsNotChecked]):
-    advice = Advice("rounds not checked", _MORE_USERS)
-    of_all = Advice("no round checked", _MORE_USERS)
+    advice = Advice(Reason.ROUNDS_NOT_CHECKED, _MORE_USERS)
+    of_all = Advice(Reason.NO_ROUND_CHECKED, _MORE_USERS)
     stopped = of_all.unless("the drill was stopped", RUN_AGAIN)
 
     def sentence(self, found: RoundsNotChecked, names: NodeNames) -> str:
@@ -97,7 +99,7 @@ def _fitted_to_load(advice: Advice, context: AdviceContext) -> Advice:
 
 
 class HaltedWording(Wording[Halted]):
-    advice = Advice.to_look_at_nodes("halted")
+    advice = Advice.to_look_at_nodes(Reason.HALTED)
 
     def sentence(self, found: Halted, names: NodeNames) -> str:
         return f"halted after {found.rounds} of {found.of} rounds"

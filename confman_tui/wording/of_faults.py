@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.cluster.elections import DowntimeKind
+from confman_tui.core.errors import Reason
 from confman_tui.faults.statements import (
     DownAgain,
     FaultAfterLoad,
@@ -24,6 +25,7 @@ from confman_tui.faults.statements import (
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statements import NodeLost
 from confman_tui.results.tree import ran_own_cluster
+from confman_tui.results.verdict import label_of
 from confman_tui.settings.faults.kinds import PAST_TENSE
 from confman_tui.wording.base import (
     REMOVE_THE_CAUSE,
@@ -35,9 +37,9 @@ from confman_tui.wording.base import (
     nodes_text,
 )
 
-_NOT_INJECTED = Advice("fault not injected", REMOVE_THE_CAUSE)
-_LEFT_DOWN = Advice("ended with a node down", "bring the node back before the run ends")
-_NOT_RECOVERED = Advice("node did not come back", "read the node's log; raise --wait for a slow start")
+_NOT_INJECTED = Advice(Reason.FAULT_NOT_INJECTED, REMOVE_THE_CAUSE)
+_LEFT_DOWN = Advice(label_of(Reason.NODE_LEFT_DOWN), "bring the node back before the run ends")
+_NOT_RECOVERED = Advice(Reason.NOT_RECOVERED, "read the node's log; raise --wait for a slow start")
 
 
 class FaultCountsWording(NoteWording[FaultCounts]):
@@ -104,7 +106,7 @@ class FaultUnconfirmedWording(Wording[FaultUnconfirmed]):
 
 class FaultNotUndoneWording(Wording[FaultNotUndone]):
     advice = _LEFT_DOWN
-    of_links = Advice("fault not undone", "undo the fault, with the printed command if there is one")
+    of_links = Advice(Reason.FAULT_NOT_UNDONE, "undo the fault, with the printed command if there is one")
 
     def sentence(self, found: FaultNotUndone, names: NodeNames) -> str:
         state = "left down" if found.fault.ends_process else f"still {PAST_TENSE[found.fault]}"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from confman_tui.core.errors import Reason
 from confman_tui.history.statement import Quote
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statements import NotCheckedAgain
@@ -12,14 +13,14 @@ ON_ANY_REASON = Advice("verdict", REMOVE_THE_CAUSE)
 ON_FAILED_RUN = Advice("failed", "see why with `confman-tui runs show`, and a failed run's ID")
 ON_UNLIKE_RUNS = Advice("not comparable", "run both sides with the same settings")
 ON_MESSAGES = (
-    Advice("aborted", REMOVE_THE_CAUSE),
-    Advice("files not written", "free some space, or choose another --output-dir"),
-    Advice("limit not found", SEARCH_AGAIN),
-    Advice("no leader", "start a majority of the voters"),
-    Advice("polls refused", "check the credentials, and the rate limit for this client"),
+    Advice(Reason.ABORTED, REMOVE_THE_CAUSE),
+    Advice(Reason.FILES_NOT_WRITTEN, "free some space, or choose another --output-dir"),
+    Advice(Reason.LIMIT_NOT_FOUND, SEARCH_AGAIN),
+    Advice(Reason.NO_LEADER, "start a majority of the voters"),
+    Advice(Reason.POLLS_REFUSED, "check the credentials, and the rate limit for this client"),
     Advice("alarms", "free space in the cluster, and disarm the alarm"),
     Advice.to_look_at_nodes("end state"),
-    Advice("unplanned incident", "run it again on an idle machine"),
+    Advice(Reason.UNPLANNED_INCIDENT, "run it again on an idle machine"),
     Advice("no results", "wait for the run, or run it again"),
     Advice("history", "run it again, and keep all files of its folder"),
     ON_FAILED_RUN,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.checks.data_location import DataInMemory
+from confman_tui.core.errors import Reason
 from confman_tui.faults.unsynced_report import (
     DemoWithoutFsync,
     FileLostData,
@@ -28,7 +29,7 @@ class DataInMemoryWording(Wording[DataInMemory]):
 
 
 class NothingWrittenWording(Wording[NothingWritten]):
-    advice = Advice("fsync not tested", "keep the node's data in {dir}, in files that you may change")
+    advice = Advice(Reason.FSYNC_NOT_TESTED, "keep the node's data in {dir}, in files that you may change")
 
     def sentence(self, found: NothingWritten, names: NodeNames) -> str:
         return f"fsync was not tested: nothing was written in the folder of {nodes_text(found, names)}"

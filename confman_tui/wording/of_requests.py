@@ -7,6 +7,7 @@ from dataclasses import replace
 from confman_tui.checks.client_stall import ClientStall, LongestStall
 from confman_tui.checks.downtime import WriteDowntime
 from confman_tui.checks.failed_requests import UnexplainedFailures
+from confman_tui.core.errors import Reason
 from confman_tui.load.metrics.failure_rows import shown_error_text
 from confman_tui.load.run_model import CAUSE_TEXT, Cause
 from confman_tui.results.client_findings import (
@@ -49,7 +50,7 @@ class LongestStallWording(NoteWording[LongestStall]):
 
 
 class UnexplainedFailuresWording(Wording[UnexplainedFailures]):
-    advice = Advice("requests failed", "look up their cause, and read the nodes' logs")
+    advice = Advice(Reason.REQUESTS_FAILED, "look up their cause, and read the nodes' logs")
 
     def sentence(self, found: UnexplainedFailures, names: NodeNames) -> str:
         error = names.resolve(shown_error_text(found.error or ""))
@@ -58,14 +59,14 @@ class UnexplainedFailuresWording(Wording[UnexplainedFailures]):
 
 
 class NoSuccessWording(Wording[NoSuccess]):
-    advice = Advice.to_look_at_nodes("no request succeeded", follows_from_fault=True)
+    advice = Advice.to_look_at_nodes(Reason.NO_SUCCESS, follows_from_fault=True)
 
     def sentence(self, found: NoSuccess, names: NodeNames) -> str:
         return str(found.word)
 
 
 class RequestsThrottledWording(Wording[RequestsThrottled]):
-    advice = Advice("throttled", "raise the rate limit for this client")
+    advice = Advice(Reason.THROTTLED, "raise the rate limit for this client")
     in_open_loop = advice.unless("with --rate", "raise the rate limit, or lower --rate")
 
     def sentence(self, found: RequestsThrottled, names: NodeNames) -> str:

@@ -22,15 +22,18 @@ from confman_tui.results.statements import (
 )
 from confman_tui.results.statistics.trend import not_steady_text
 from confman_tui.results.thresholds.text import threshold_failure_text
+from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import MEASURE_PRECISELY, RUN_AGAIN, Advice, AdviceContext, Wording
 
 SEARCH_AGAIN = "remove what ended the search, and search again"
-_STOPPED_EARLY = Advice("stopped early", RUN_AGAIN)
+_STOPPED_EARLY = Advice(Reason.STOPPED_EARLY, RUN_AGAIN)
 
 
 class ThresholdNotMetWording(Wording[ThresholdNotMet]):
-    advice = Advice("threshold failed", "look at the graphs of the run's report")
-    without_data = Advice("threshold without data", "choose a scenario and flags that give the data that it lacks")
+    advice = Advice(label_of(Reason.THRESHOLD_FAILED), "look at the graphs of the run's report")
+    without_data = Advice(
+        label_of(Reason.THRESHOLD_UNKNOWN), "choose a scenario and flags that give the data that it lacks"
+    )
     imprecise = without_data.unless("the limit is within a downtime's ±", MEASURE_PRECISELY)
 
     def sentence(self, found: ThresholdNotMet, names: NodeNames) -> str:
@@ -45,7 +48,7 @@ class ThresholdNotMetWording(Wording[ThresholdNotMet]):
 
 
 class GeneratorWasLimitWording(Wording[GeneratorWasLimit]):
-    advice = Advice("generator-bound", "add --workers, or use an idle machine")
+    advice = Advice(Reason.GENERATOR_BOUND, "add --workers, or use an idle machine")
     with_workers = advice.unless("with --workers", "use more workers, or an idle machine")
 
     def sentence(self, found: GeneratorWasLimit, names: NodeNames) -> str:
@@ -59,7 +62,7 @@ class GeneratorWasLimitWording(Wording[GeneratorWasLimit]):
 
 
 class NotSteadyWording(Wording[NotSteady]):
-    advice = Advice("not steady", "look at the graphs of the run's report for when it changed")
+    advice = Advice(Reason.NOT_STEADY, "look at the graphs of the run's report for when it changed")
     climbed = advice.unless("throughput climbed", "leave the climb out with --warmup")
     generator_bound = advice.unless("it fell in a generator-bound run", "remove the generator's limit first")
     keys_piled_up = advice.unless("it fell as the run's keys piled up", "measure with a workload that adds no keys")
@@ -88,7 +91,7 @@ class StoppedEarlyWording(Wording[StoppedEarly]):
 
 class NothingMeasuredWording(Wording[NothingMeasured]):
     advice = _STOPPED_EARLY
-    in_warmup = Advice("stopped in warm-up", "let it run past the warm-up")
+    in_warmup = Advice(Reason.STOPPED_IN_WARMUP, "let it run past the warm-up")
 
     def sentence(self, found: NothingMeasured, names: NodeNames) -> str:
         return f"{found.stop}, before any request was measured"
@@ -107,21 +110,21 @@ class SeriesStoppedEarlyWording(Wording[SeriesStoppedEarly]):
 
 
 class RunInterruptedWording(Wording[RunInterrupted]):
-    advice = Advice("interrupted", RUN_AGAIN)
+    advice = Advice(Reason.INTERRUPTED, RUN_AGAIN)
 
     def sentence(self, found: RunInterrupted, names: NodeNames) -> str:
         return "the program was ended while it ran"
 
 
 class ResultsInvalidWording(Wording[ResultsInvalid]):
-    advice = Advice("results invalid", "read the worker's output, and run it again")
+    advice = Advice(label_of(Reason.RESULTS_INVALID), "read the worker's output, and run it again")
 
     def sentence(self, found: ResultsInvalid, names: NodeNames) -> str:
         return f"the results are invalid: {found.why}"
 
 
 class NoRateSustainedWording(Wording[NoRateSustained]):
-    advice = Advice("no rate sustained", "start lower with --rate, or relax --threshold")
+    advice = Advice(Reason.NO_RATE_SUSTAINED, "start lower with --rate, or relax --threshold")
     not_measured = advice.unless("the search ended early", SEARCH_AGAIN)
 
     def sentence(self, found: NoRateSustained, names: NodeNames) -> str:

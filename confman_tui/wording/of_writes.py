@@ -7,10 +7,12 @@ from dataclasses import replace
 from confman_tui.checks.claim import ClaimExpired, ClaimGone, ClaimLost, KeysExpired, KeysRemoved, TierTaken
 from confman_tui.checks.counters import SwapsCounted
 from confman_tui.checks.durability.finding import WritesReadBack, violations_text
+from confman_tui.core.errors import Reason
 from confman_tui.history.write_verdict import StopCause, Verification
 from confman_tui.results.formatting import counted
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statements import KeysLeftBehind, RejectedWritesUnread
+from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import (
     REMOVE_THE_CAUSE,
     REPORT_IT,
@@ -38,8 +40,8 @@ class WritesReadBackWording(Wording[WritesReadBack]):
     advice = Advice("durability", "check that every node is up and has caught up", follows_from_fault=True)
     lost = Advice("lost writes", _SEE_THE_KEYS)
     diverged = Advice("diverged writes", _SEE_THE_KEYS)
-    phantom = Advice("refused writes present", _SEE_THE_KEYS)
-    not_checked = Advice("writes not checked", REMOVE_THE_CAUSE, follows_from_fault=True)
+    phantom = Advice(Reason.LATE_PHANTOMS, _SEE_THE_KEYS)
+    not_checked = Advice(label_of(Reason.WRITES_NOT_CHECKED), REMOVE_THE_CAUSE, follows_from_fault=True)
     nodes_missing = replace(not_checked, when="nodes could not be read", text="bring the nodes back, or raise --wait")
     behind = replace(not_checked, when="a node had not caught up", text="raise --wait, so that every node catches up")
     none_acknowledged = replace(not_checked, when="no write was acknowledged", text="look up why the writes failed")
@@ -95,7 +97,7 @@ def _read_back_counts(v: Verification) -> str:
 
 
 class RejectedWritesUnreadWording(Wording[RejectedWritesUnread]):
-    advice = Advice("late check cut short", "keep every node up until the program has ended")
+    advice = Advice(Reason.LATE_CHECK_CUT_SHORT, "keep every node up until the program has ended")
     skipped = advice.unless(_WHY_STOPPED[StopCause.SKIPPED], _LET_IT_FINISH)
     interrupted = advice.unless(_WHY_STOPPED[StopCause.INTERRUPTED], _LET_IT_END)
     stalled = advice.unless(_WHY_STOPPED[StopCause.STALLED], _SEE_WHY_STALLED)
@@ -194,7 +196,7 @@ class KeysRemovedWording(Wording[KeysRemoved]):
 
 class KeysLeftBehindWording(Wording[KeysLeftBehind]):
     advice = Advice(
-        "keys left behind", "run `confman-tui clean` when the cluster serves, with credentials that may delete"
+        Reason.KEYS_LEFT_BEHIND, "run `confman-tui clean` when the cluster serves, with credentials that may delete"
     )
 
     def sentence(self, found: KeysLeftBehind, names: NodeNames) -> str:
