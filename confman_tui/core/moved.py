@@ -651,7 +651,8 @@ settings.help: BY_COMMAND>HELP_OVERRIDES
 settings.launch_file > settings.local_cluster.launch_file
 settings.launch_settings > settings.local_cluster.launch_settings
 settings.options: Verify>VerifyMode
-settings.options.load: TRIAL_S>CAPACITY_TRIAL_S
+settings.options.load: TRIAL_S>settings.command_table.CAPACITY_TRIAL_S
+  CAPACITY_TRIAL_S>settings.command_table.CAPACITY_TRIAL_S
 settings.options.screen > settings.options.tui: ScreenOptions>TuiOptions
 settings.options.watching > settings.options.monitoring
 settings.origins > settings.sources.origins: Draft>SettingsDraft
@@ -661,8 +662,21 @@ settings.resolution: Resolved>ResolvedSettings check_keys>check_key_bindings
 settings.scenarios: custom>scenario_from_workload ran_as>name_with_users SWEPT>SWEEP_SCENARIOS
   STREAM_PER_USER>WATCHER_OR_LEASE_PER_USER WORKLOAD_KEY>WORKLOAD_HOTKEY names>builtin_names suite>default_scenarios
   Reads>ReadRouting
-settings.setting: WORDS>ARGUMENT_USAGE MAKES_LOAD>LOAD_COMMANDS WATCHES>LOAD_OR_WATCH POLLS>POLLING_COMMANDS
-  READS_RUNS>SAVED_RUN_COMMANDS MONITORING>MONITORING_COMMANDS
+settings.setting: WORDS>settings.command_table.ARGUMENT_USAGE MAKES_LOAD>settings.command_table.LOAD_COMMANDS
+  WATCHES>settings.command_table.LOAD_OR_WATCH POLLS>settings.command_table.POLLING_COMMANDS
+  READS_RUNS>settings.command_table.SAVED_RUN_COMMANDS MONITORING>settings.command_table.MONITORING_COMMANDS
+  BENCH>settings.command_table.BENCH DEMO>settings.command_table.DEMO CLEAN>settings.command_table.CLEAN
+  DRILL>settings.command_table.DRILL CAPACITY>settings.command_table.CAPACITY SWEEP>settings.command_table.SWEEP
+  AB>settings.command_table.AB HUNT>settings.command_table.HUNT STATUS>settings.command_table.STATUS
+  WATCH>settings.command_table.WATCH WORKER>settings.command_table.WORKER RUNS>settings.command_table.RUNS
+  COMPARE>settings.command_table.COMPARE REPORT>settings.command_table.REPORT REPLAY>settings.command_table.REPLAY
+  EXPORT>settings.command_table.EXPORT CHECK>settings.command_table.CHECK DOCS>settings.command_table.DOCS
+  SUBCOMMANDS>settings.command_table.SUBCOMMANDS ARGUMENT_USAGE>settings.command_table.ARGUMENT_USAGE
+  BENCH_ONLY>settings.command_table.BENCH_ONLY BENCH_OR_DRILL>settings.command_table.BENCH_OR_DRILL
+  BENCH_OR_SWEEP>settings.command_table.BENCH_OR_SWEEP LOAD_COMMANDS>settings.command_table.LOAD_COMMANDS
+  LOAD_OR_WATCH>settings.command_table.LOAD_OR_WATCH MONITORING_COMMANDS>settings.command_table.MONITORING_COMMANDS
+  POLLING_COMMANDS>settings.command_table.POLLING_COMMANDS NEEDS_CLUSTER>settings.command_table.NEEDS_CLUSTER
+  SAVED_RUN_COMMANDS>settings.command_table.SAVED_RUN_COMMANDS EVERY_COMMAND>settings.command_table.EVERY_COMMAND
 settings.settings_file > settings.sources.settings_file
 settings.shell_words > settings.local_cluster.shell_words
 settings.sources: origins_of>settings.sources.precedence.origins_of Flags>settings.sources.precedence.Flags

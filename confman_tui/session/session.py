@@ -39,7 +39,6 @@ from confman_tui.session.shutdown_deadline import ShutdownDeadline
 from confman_tui.session.workers import WORKER_REPORT_WAIT_S, WorkerWaiter, worker_plan
 from confman_tui.settings import Settings, volume
 from confman_tui.settings.scenarios import DRILL_NAME
-from confman_tui.settings.setting import MONITORING_COMMANDS
 from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
 from confman_tui.settings.workload import Workload
 from confman_tui.storage.files.output_folder import check_writable
@@ -331,7 +330,7 @@ class Session:
             if not found.assumed or (await find_cluster(settings)).assumed:
                 raise
             return await self._connect(demo=False)
-        if not self.interactive and settings.command not in MONITORING_COMMANDS:
+        if not self.interactive and not settings.traits.only_monitors:
             await self.require_consistent_members()
         return cluster
 

@@ -8,36 +8,6 @@ from dataclasses import MISSING, dataclass, field
 from typing import Any
 
 from confman_tui.settings import values
-from confman_tui.settings.command_table import AB as AB
-from confman_tui.settings.command_table import ARGUMENT_USAGE as ARGUMENT_USAGE
-from confman_tui.settings.command_table import BENCH as BENCH
-from confman_tui.settings.command_table import BENCH_ONLY as BENCH_ONLY
-from confman_tui.settings.command_table import BENCH_OR_DRILL as BENCH_OR_DRILL
-from confman_tui.settings.command_table import BENCH_OR_SWEEP as BENCH_OR_SWEEP
-from confman_tui.settings.command_table import CAPACITY as CAPACITY
-from confman_tui.settings.command_table import CHECK as CHECK
-from confman_tui.settings.command_table import CLEAN as CLEAN
-from confman_tui.settings.command_table import COMPARE as COMPARE
-from confman_tui.settings.command_table import DEMO as DEMO
-from confman_tui.settings.command_table import DOCS as DOCS
-from confman_tui.settings.command_table import DRILL as DRILL
-from confman_tui.settings.command_table import EVERY_COMMAND as EVERY_COMMAND
-from confman_tui.settings.command_table import EXPORT as EXPORT
-from confman_tui.settings.command_table import HUNT as HUNT
-from confman_tui.settings.command_table import LOAD_COMMANDS as LOAD_COMMANDS
-from confman_tui.settings.command_table import LOAD_OR_WATCH as LOAD_OR_WATCH
-from confman_tui.settings.command_table import MONITORING_COMMANDS as MONITORING_COMMANDS
-from confman_tui.settings.command_table import NEEDS_CLUSTER as NEEDS_CLUSTER
-from confman_tui.settings.command_table import POLLING_COMMANDS as POLLING_COMMANDS
-from confman_tui.settings.command_table import REPLAY as REPLAY
-from confman_tui.settings.command_table import REPORT as REPORT
-from confman_tui.settings.command_table import RUNS as RUNS
-from confman_tui.settings.command_table import SAVED_RUN_COMMANDS as SAVED_RUN_COMMANDS
-from confman_tui.settings.command_table import STATUS as STATUS
-from confman_tui.settings.command_table import SUBCOMMANDS as SUBCOMMANDS
-from confman_tui.settings.command_table import SWEEP as SWEEP
-from confman_tui.settings.command_table import WATCH as WATCH
-from confman_tui.settings.command_table import WORKER as WORKER
 
 PROGRAM = "confman-tui"
 ENV_PREFIX = "CONFMAN_BENCH_"
