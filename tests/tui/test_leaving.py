@@ -101,6 +101,7 @@ async def test_q_waits_for_the_checks_and_shows_their_progress_until_s_skips_the
     async with open_screen(tmp_path, size=(80, 24)) as board:
         board.session.closes_at_once = False
         board.session.has_open_checks = True
+        board.app.action_hold()
         await board.press("q")
         board.clock.now += 600
         await board.emit(PhaseChanged(Phase.VERIFYING, board.clock.now), ProgressMade(Phase.VERIFYING, 40, 129, 9, 10))

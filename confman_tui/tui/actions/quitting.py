@@ -120,6 +120,7 @@ class QuitActions(BaseApp):
         if self.quit_started_at is not None:
             return
         self.quit_started_at = self.options.clock()
+        self.frozen_frame = None  # a held view would hide the progress
         self.session.quit(finish_checks=not self.state.are_checks_stopped)
         while self.screen is not self.dashboard and len(self.screen_stack) > 1:
             self.pop_screen()
