@@ -7,7 +7,7 @@ from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND, ClusterError
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.history.finding import Finding
-from confman_tui.results.statements import KeysLeftBehind
+from confman_tui.results.reasons.statements import KeysLeftBehind
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged, Sink
 from confman_tui.session.shutdown_deadline import ShutdownDeadline

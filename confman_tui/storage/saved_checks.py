@@ -15,8 +15,8 @@ from confman_tui.checks.registry import run_checks
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.reasons.statements import NotCheckedAgain, NothingToCheck
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.statements import NotCheckedAgain, NothingToCheck
 from confman_tui.settings.tiers import REGISTER_NAMESPACE
 from confman_tui.storage.files.history_file import HISTORY_CHECK, SavedHistory, read_history, truncation_finding
 from confman_tui.storage.files.output_folder import ResultsError

@@ -16,8 +16,8 @@ from confman_tui.checks.watches import EventsDelivered
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.errors import Reason
 from confman_tui.results.formatting import counted
+from confman_tui.results.reasons.statements import HistoryTruncated, NothingToCheck
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.statements import HistoryTruncated, NothingToCheck
 from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import REPORT_IT, Advice, AdviceContext, Wording, in_brackets, nodes_text
 

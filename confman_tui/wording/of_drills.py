@@ -7,8 +7,7 @@ from dataclasses import replace
 from confman_tui.core.errors import Reason
 from confman_tui.load.run_model import Cause
 from confman_tui.results.number import duration, format_number
-from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.statements import (
+from confman_tui.results.reasons.statements import (
     DowntimeNearLimit,
     DowntimeNotChecked,
     DowntimeOverLimit,
@@ -18,6 +17,7 @@ from confman_tui.results.statements import (
     RoundsNotChecked,
     RoundsWithoutWrites,
 )
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import MEASURE_PRECISELY, RUN_AGAIN, Advice, AdviceContext, NoteWording, Wording
 

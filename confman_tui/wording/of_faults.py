@@ -22,8 +22,8 @@ from confman_tui.faults.statements import (
     RecoveryNotObserved,
     ReturnedEarly,
 )
+from confman_tui.results.reasons.statements import NodeLost
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.statements import NodeLost
 from confman_tui.results.tree import ran_own_cluster
 from confman_tui.results.verdict import label_of
 from confman_tui.settings.faults.kinds import PAST_TENSE

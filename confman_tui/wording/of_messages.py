@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from confman_tui.core.errors import Reason
 from confman_tui.history.statement import Quote
+from confman_tui.results.reasons.statements import NotCheckedAgain
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.statements import NotCheckedAgain
 from confman_tui.wording.base import REMOVE_THE_CAUSE, Advice, Wording
 from confman_tui.wording.of_runs import SEARCH_AGAIN
 

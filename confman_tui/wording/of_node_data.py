@@ -15,8 +15,8 @@ from confman_tui.faults.unsynced_report import (
     UnsyncedDataNotDropped,
 )
 from confman_tui.results.formatting import counted
+from confman_tui.results.reasons.statements import NodeDataChanging, NodeDataKept, NodeDataNotKept, NodeDataTooLarge
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.statements import NodeDataChanging, NodeDataKept, NodeDataNotKept, NodeDataTooLarge
 from confman_tui.settings.values import format_size
 from confman_tui.wording.base import Advice, NoteWording, Wording, nodes_text
 

@@ -17,8 +17,8 @@ from confman_tui.results.client_findings import (
     RequestsThrottled,
 )
 from confman_tui.results.findings import LocustfileProblem, LocustfileRan
+from confman_tui.results.reasons.statements import NoSuccess, SearchThrottled
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.statements import NoSuccess, SearchThrottled
 from confman_tui.wording.base import (
     REMOVE_THE_CAUSE,
     Advice,

@@ -6,8 +6,7 @@ from dataclasses import replace
 
 from confman_tui.core.errors import Reason
 from confman_tui.results.model import ThresholdState
-from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.statements import (
+from confman_tui.results.reasons.statements import (
     GeneratorWasLimit,
     NoRateSustained,
     NothingMeasured,
@@ -20,6 +19,7 @@ from confman_tui.results.statements import (
     StoppedEarly,
     ThresholdNotMet,
 )
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.trend import not_steady_text
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import label_of

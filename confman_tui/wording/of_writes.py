@@ -10,8 +10,8 @@ from confman_tui.checks.durability.finding import WritesReadBack, violations_tex
 from confman_tui.core.errors import Reason
 from confman_tui.history.write_verdict import StopCause, Verification
 from confman_tui.results.formatting import counted
+from confman_tui.results.reasons.statements import KeysLeftBehind, RejectedWritesUnread
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.statements import KeysLeftBehind, RejectedWritesUnread
 from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import (
     REMOVE_THE_CAUSE,

@@ -14,8 +14,8 @@ from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded, Trend
+from confman_tui.results.reasons.statements import GeneratorWasLimit, NodeLost, ResultsInvalid
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
-from confman_tui.results.statements import GeneratorWasLimit, NodeLost, ResultsInvalid
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics
 from confman_tui.results.statistics.trend import not_steady_text
 from confman_tui.results.thresholds.text import pass_fail_count_text

@@ -26,7 +26,7 @@ from confman_tui.results.client_findings import RequestsThrottled
 from confman_tui.results.disruptions import RunFault
 from confman_tui.results.model import Trend
 from confman_tui.results.number import duration, format_number
-from confman_tui.results.statements import DowntimeNotChecked, RoundsNotChecked
+from confman_tui.results.reasons.statements import DowntimeNotChecked, RoundsNotChecked
 from confman_tui.results.statistics.repeats import repeated, spread_by_metric
 from confman_tui.results.timeline.cluster_events import ClusterChanged
 from confman_tui.results.timeline.run_timeline import RunTimeline, outages_from_elections

@@ -27,7 +27,7 @@ from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.model import ThresholdOutcome, ThresholdState, Unit
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
-from confman_tui.results.statements import RejectedWritesUnread
+from confman_tui.results.reasons.statements import RejectedWritesUnread
 from confman_tui.results.verdict import label_of
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session

@@ -11,7 +11,7 @@ from confman_tui import docs
 from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Note, SavedStatement
-from confman_tui.results.statements import Halted
+from confman_tui.results.reasons.statements import Halted
 from confman_tui.storage.files.formats import from_json
 from confman_tui.storage.files.scenario_json import findings_document
 from confman_tui.wording.advice import advice_on_finding, all_advice

@@ -8,6 +8,7 @@ from statistics import median
 
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.checks.downtime import CHECK as DOWNTIME
+from confman_tui.cluster.downtime.measured import NO_DOWNTIME, MeasuredDowntime
 from confman_tui.cluster.elections import DowntimeKind
 from confman_tui.history.finding import FindingStatus
 from confman_tui.history.write_verdict import Verification
@@ -19,7 +20,6 @@ from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import counted, milliseconds, name_list
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
-from confman_tui.results.measured_downtime import NO_DOWNTIME, MeasuredDowntime
 from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED, Certainty, Number, duration, format_number
 from confman_tui.results.statistics.drill_rounds import measured_downtimes

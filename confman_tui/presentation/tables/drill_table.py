@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from confman_tui.cluster.downtime.measured import unproven_downtime
 from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S
 from confman_tui.presentation.tables.election_text import PHASE_NAMES, term_change_text
 from confman_tui.presentation.tables.table import Table, Tone
@@ -14,7 +15,6 @@ from confman_tui.results.formatting import (
     rounded,
     two_decimals,
 )
-from confman_tui.results.measured_downtime import unproven_downtime
 from confman_tui.results.model import DrillRound
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.drill_rounds import (

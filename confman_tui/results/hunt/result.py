@@ -9,7 +9,7 @@ from functools import cached_property
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_OK
 from confman_tui.history.finding import Finding
 from confman_tui.results.hunt.model import Hunt, HuntTrial, Violation, ViolationKind
-from confman_tui.results.statements import NoTrialCounted, PatternsNotTried
+from confman_tui.results.reasons.statements import NoTrialCounted, PatternsNotTried
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 
 HUNT_WAS_STOPPED = "the hunt was stopped"

@@ -10,7 +10,7 @@ from confman_tui.core.errors import Reason
 from confman_tui.core.quorum import quorum_of
 from confman_tui.faults.statements import DownAgain, NotRecovered
 from confman_tui.history.finding import Finding
-from confman_tui.results.statements import NodeLost, NoSuccess
+from confman_tui.results.reasons.statements import NodeLost, NoSuccess
 
 _OF_A_LOST_QUORUM = frozenset(
     {

@@ -16,7 +16,7 @@ from confman_tui.core.errors import (
 from confman_tui.history.finding import Finding
 from confman_tui.results.findings import LOCUSTFILE_CHECK, findings_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdState
-from confman_tui.results.statements import NothingMeasured
+from confman_tui.results.reasons.statements import NothingMeasured
 
 OVERLOAD_CODES = (EXIT_THRESHOLD, EXIT_NO_SUCCESS, EXIT_GENERATOR_BOUND)
 """The exit codes of a run whose request rate was too high."""

@@ -22,7 +22,7 @@ from confman_tui.load.run_model import Cause
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState
-from confman_tui.results.statements import (
+from confman_tui.results.reasons.statements import (
     GeneratorWasLimit,
     NoRateSustained,
     NoSuccess,

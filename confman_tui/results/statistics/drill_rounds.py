@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from statistics import median
 
+from confman_tui.cluster.downtime.measured import NO_DOWNTIME, MeasuredDowntime
 from confman_tui.core.percentiles import percentile, percentile_is_max
 from confman_tui.results.formatting import rounded
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
-from confman_tui.results.measured_downtime import NO_DOWNTIME, MeasuredDowntime
 from confman_tui.results.metrics import ROUND_METRICS
 from confman_tui.results.model import DrillRound
 

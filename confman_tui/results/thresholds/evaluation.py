@@ -10,12 +10,12 @@ from operator import mul
 from typing import Protocol
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
+from confman_tui.cluster.downtime.measured import unproven_downtime
 from confman_tui.cluster.elections import Election, ElectionCause, cause_counts
 from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles, percentile
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model import merged_latencies
-from confman_tui.results.measured_downtime import unproven_downtime
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved

@@ -11,6 +11,12 @@ from typing import Protocol
 
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.cluster.downtime.gaps import WriteStream
+from confman_tui.cluster.downtime.measured import (
+    NO_DOWNTIME,
+    MeasuredDowntime,
+    longest_of,
+    unproven_downtime,
+)
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import ClusterError
@@ -28,14 +34,8 @@ from confman_tui.faults.report import (
     without_effect,
 )
 from confman_tui.history.statement import Statement
-from confman_tui.results.measured_downtime import (
-    NO_DOWNTIME,
-    MeasuredDowntime,
-    longest_of,
-    unproven_downtime,
-)
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.statements import NodeLost
+from confman_tui.results.reasons.statements import NodeLost
 from confman_tui.session.events import DrillEnded, DrillRound
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
 from confman_tui.session.running.drill_rules import (

@@ -9,6 +9,7 @@ from itertools import pairwise
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.gaps import WriteStream
+from confman_tui.cluster.downtime.measured import MeasuredDowntime
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeView
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE
@@ -16,8 +17,7 @@ from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
 from confman_tui.results.findings import findings_of
-from confman_tui.results.measured_downtime import MeasuredDowntime
-from confman_tui.results.statements import (
+from confman_tui.results.reasons.statements import (
     DowntimeNearLimit,
     DowntimeNotChecked,
     DowntimeOverLimit,

@@ -20,7 +20,7 @@ from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import BrokenKey, StopCause
 from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
-from confman_tui.results.statements import RejectedWritesUnread
+from confman_tui.results.reasons.statements import RejectedWritesUnread
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.events import Event, LateWritesFound, Level, NoticeGiven, Phase, PhaseChanged, RunAmended

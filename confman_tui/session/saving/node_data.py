@@ -15,7 +15,7 @@ from confman_tui.faults.control import DemoControl
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.statements import NodeDataChanging, NodeDataKept, NodeDataNotKept, NodeDataTooLarge
+from confman_tui.results.reasons.statements import NodeDataChanging, NodeDataKept, NodeDataNotKept, NodeDataTooLarge
 from confman_tui.results.verdict import Verdict
 from confman_tui.storage.files.output_folder import os_error_text
 

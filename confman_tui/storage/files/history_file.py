@@ -18,7 +18,7 @@ from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import MAX_SAVED_OPERATIONS, RECORD, OperationLog
 from confman_tui.history.operation import Kind
-from confman_tui.results.statements import HistoryTruncated
+from confman_tui.results.reasons.statements import HistoryTruncated
 from confman_tui.storage.files.output_folder import ResultsError, replacing
 
 HISTORY_FILE_NAME = "history.bin.gz"

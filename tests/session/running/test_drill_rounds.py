@@ -9,7 +9,7 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.tables.drill_table import rounds_table
-from confman_tui.results.statements import NodeLost
+from confman_tui.results.reasons.statements import NodeLost
 from confman_tui.results.statistics.drill_rounds import downtimes, round_downtime
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import DrillRound
