@@ -10,7 +10,7 @@ from confman_tui.checks.durability.finding import WritesReadBack, violations_tex
 from confman_tui.core.errors import Reason
 from confman_tui.history.write_verdict import StopCause, Verification
 from confman_tui.results.formatting import counted
-from confman_tui.results.reasons.statements import KeysLeftBehind, RejectedWritesUnread
+from confman_tui.results.reasons.statements import KeysLeftBehind, LateWaitSkipped, RejectedWritesUnread
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import (
@@ -51,9 +51,7 @@ class WritesReadBackWording(Wording[WritesReadBack]):
 
     def sentence(self, found: WritesReadBack, names: NodeNames) -> str:
         v = found.verification
-        note = names.resolve(v.note)
-        if v.stop_cause is not None:
-            note = "; ".join(filter(None, (note, _WHY_STOPPED[v.stop_cause])))
+        note = read_back_note(v, names)
         counts = _read_back_counts(v)
         if v.inconclusive and not v.failed:
             return f"acknowledged writes could not be checked: {note or 'nothing was read back'} ({counts})"
@@ -78,6 +76,12 @@ class WritesReadBackWording(Wording[WritesReadBack]):
         if v.not_caught_up:
             return self.behind
         return self.none_acknowledged if v.has_writes and not v.acknowledged else self.not_checked
+
+
+def read_back_note(verification: Verification, names: NodeNames) -> str:
+    """Say what was left unchecked, and why."""
+    why_stopped = "" if verification.stop_cause is None else _WHY_STOPPED[verification.stop_cause]
+    return "; ".join(filter(None, (names.resolve(verification.note), why_stopped)))
 
 
 def _read_back_counts(v: Verification) -> str:
@@ -108,6 +112,13 @@ class RejectedWritesUnreadWording(Wording[RejectedWritesUnread]):
 
     def advice_on(self, found: RejectedWritesUnread, context: AdviceContext) -> Advice:
         return self.advice if found.stop_cause is None else _advice_on_stop(self, found.stop_cause)
+
+
+class LateWaitSkippedWording(Wording[LateWaitSkipped]):
+    advice = RejectedWritesUnreadWording.skipped
+
+    def sentence(self, found: LateWaitSkipped, names: NodeNames) -> str:
+        return f"the last {found.seconds:.1f} s of the wait for late effects of rejected writes (--late) were skipped"
 
 
 def _advice_on_stop(wording: WritesReadBackWording | RejectedWritesUnreadWording, cause: StopCause) -> Advice:

@@ -8,7 +8,7 @@ import pytest
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_OK, Reason
 from confman_tui.history.write_verdict import StopCause
 from confman_tui.presentation.building.advice import advice_for_run
-from confman_tui.results.reasons.statements import RejectedWritesUnread
+from confman_tui.results.reasons.statements import LateWaitSkipped, RejectedWritesUnread
 from confman_tui.session.events import Phase, ProgressMade, SampleRecorded
 from confman_tui.session.running.activities import Activity, ActivityRunner
 from confman_tui.session.running.series import run_scenarios_in_turn
@@ -56,6 +56,20 @@ def cut_short_soon(session, cause):
     actions = {StopCause.SKIPPED: partial(session.stop_checks, cause), StopCause.INTERRUPTED: session.interrupt}
     if cause in actions:
         asyncio.get_running_loop().call_later(2.0, actions[cause])
+
+
+@pytest.mark.parametrize("cause", [None, StopCause.SKIPPED])
+async def test_only_a_skipped_wait_for_late_effects_is_a_warning(cause):
+    async with (
+        SlowReads() as cluster,
+        open_session("--duration 2 --late 30", cluster, interactive=True) as (session, _),
+    ):
+        await run_scenarios_in_turn(session, names=["write-1u"])
+        session.quit()
+        cut_short_soon(session, cause)
+        await session.close()
+    kinds = [reason.finding.kind for reason in session.result.verdict.reasons]
+    assert (LateWaitSkipped.kind in kinds) == (cause is not None)
 
 
 async def test_a_slow_read_back_of_the_stopped_run_is_finished():

@@ -1,6 +1,7 @@
 """Every kind of statement has its words, and keeps the form in which it was saved."""
 
 import re
+from dataclasses import replace
 from pathlib import Path
 
 import msgspec
@@ -44,7 +45,9 @@ def test_every_label_is_in_the_glossary():
 @pytest.mark.parametrize(("saved", "sentence"), RELEASED, ids=[saved.kind for saved, _ in RELEASED])
 def test_a_released_statement_is_saved_and_worded_as_it_was(saved, sentence):
     statement = read_statement(saved)
-    assert statement.saved() == saved
+    again = statement.saved()
+    released_values = {name: again.values[name] for name in saved.values}  # a kind may gain fields
+    assert replace(again, values=released_values) == saved
     assert statement_text(statement) == sentence
 
 

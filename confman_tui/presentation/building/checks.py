@@ -24,6 +24,7 @@ from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_v
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.tree import AnyResult, runs_in
 from confman_tui.wording.finding_text import finding_text
+from confman_tui.wording.of_writes import read_back_note
 
 
 def shown_finding(finding: Finding, results: Sequence[AnyResult], names: NodeNames) -> Finding:
@@ -60,7 +61,7 @@ def _undecided_reads_text(reads: ReadsVerdict | None) -> str:
 
 def durability_text(v: Verification, names: NodeNames, results: Sequence[ScenarioResult] = ()) -> str:
     """Say first what went wrong in reading the writes back; empty if there was nothing to read back."""
-    note = names.resolve(v.note)
+    note = read_back_note(v, names)
     if v.failed:
         return "; ".join(filter(None, (violations_text(v), note)))
     nodes = f" from {v.nodes_read} of {counted(v.nodes, 'node')}" if v.nodes else ""

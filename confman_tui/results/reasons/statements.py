@@ -197,6 +197,14 @@ class RejectedWritesUnread(Statement, frozen=True):
     stop_cause: StopCause | None = None
 
 
+class LateWaitSkipped(Statement, frozen=True):
+    """The user skipped the last ``seconds`` of ``--late``."""
+
+    kind = "late_wait_skipped"
+    word = Reason.LATE_CHECK_CUT_SHORT
+    seconds: float
+
+
 class KeysLeftBehind(Statement, frozen=True):
     kind = "keys_left_behind"
     why: str

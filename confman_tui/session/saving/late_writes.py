@@ -20,10 +20,10 @@ from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import BrokenKey, StopCause
 from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
-from confman_tui.results.reasons.statements import RejectedWritesUnread
+from confman_tui.results.reasons.statements import LateWaitSkipped, RejectedWritesUnread
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import ProgressReporter
-from confman_tui.session.events import Event, LateWritesFound, Level, NoticeGiven, Phase, PhaseChanged, RunAmended
+from confman_tui.session.events import Event, LateWritesFound, Phase, PhaseChanged, RunAmended
 from confman_tui.session.final_checks import FinalChecks
 from confman_tui.session.result_tree import ResultTree
 from confman_tui.session.saving.node_data import with_note_on_late_failure
@@ -109,8 +109,8 @@ class LateWriteCheck:
             with checks.bounded_step():
                 await sleep_or_until_set(wait_s, checks.stopped)
         if checks.stop_cause is StopCause.SKIPPED:
-            text = "the wait for late effects of rejected writes (--late) was skipped"
-            session.emit(NoticeGiven(Level.WARNING, text, session.clock()))
+            skipped = LateWaitSkipped(seconds=max(0.0, until - session.clock()))
+            session.report_finding(Finding.of_statement(EXIT_OK, skipped))
 
     async def _reread_rejected_writes(self) -> None:
         """Report what was found, and how much was not read, even if the reading is cut short."""
