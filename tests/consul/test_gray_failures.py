@@ -49,7 +49,8 @@ def test_voters_are_counted_without_the_permission_to_list_them(tmp_path):
 
 
 def test_a_server_recovered_alone_contradicts_the_one_left_without_a_quorum(tmp_path):
-    with consul_cluster() as cluster:
+    # A server that syncs its catalog without a leader holds its status back for this long, by default 7 s.
+    with consul_cluster(config={"performance": {"raft_multiplier": 1, "rpc_hold_timeout": "100ms"}}) as cluster:
         rogue = cluster.leader()
         dead, left = (server for server in cluster.servers if server is not rogue)
         rogue.kill()
