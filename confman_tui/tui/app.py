@@ -16,6 +16,7 @@ from textual.dom import DOMNode
 from textual.screen import Screen
 
 from confman_tui.checks.durability.finding import violations_text
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.session import event_text
 from confman_tui.session.commands import SessionCommands
@@ -54,6 +55,7 @@ from confman_tui.tui.state.window_fitter import WindowFitter
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.keybar import KeyBar
 from confman_tui.tui.widgets.scenario_table import MORE, ScenarioTable
+from confman_tui.wording.of_writes import read_back_note
 from confman_tui.wording.verdicts import late_phantoms_text
 
 TICK_S = 0.25
@@ -194,7 +196,8 @@ class ConfmanApp(
         elif isinstance(event, LateWritesFound):
             self.toast(late_phantoms_text(event.scenario, event.keys), "error")
         elif isinstance(event, VerificationEnded) and event.result.inconclusive:
-            self.toast(f"The acknowledged writes of {event.scenario} were not checked: {event.result.note}", "warning")
+            why = read_back_note(event.result, NodeNames(self.state.names))
+            self.toast(f"The acknowledged writes of {event.scenario} were not checked: {why}", "warning")
         elif isinstance(event, ThresholdsChanged) and not self.state.searching_capacity:
             for threshold in event.broken:
                 self.toast(f"{event.scenario}: {threshold_failure_text(threshold)}", "warning")

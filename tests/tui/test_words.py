@@ -301,3 +301,10 @@ async def test_the_card_of_a_node_that_ended_by_itself_says_why_until_it_answers
         board.clock.now += 5
         await board.emit(ClusterChanged(screen_story.view(board.clock.now), 0.0, news=True))
         assert "data damaged" not in board.text()
+
+
+async def test_the_toast_on_unchecked_writes_calls_a_node_by_its_name(tmp_path):
+    async with open_screen(tmp_path, (120, 40)) as board:
+        board.app.state.names = {node: f"node-{number}" for number, node in enumerate(screen_story.NODES, 1)}
+        await board.emit(VerificationEnded("write-1u", Verification(5, unread=5, note="not read: :6100 (down)")))
+        assert any("not read: node-1 (down)" in toast for toast in board.toasts())

@@ -18,6 +18,7 @@ from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model import merged_latencies
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved
 from confman_tui.results.thresholds.metrics import (
     ALWAYS_KNOWN_COUNTS,
@@ -109,7 +110,8 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
         return check_value(threshold, None, "windows are only checked during a run")
     outcome, watch, family = result.outcome, result.watch, threshold.definition.family
     if family is MetricFamily.WRITE_VERIFICATION:
-        return check_value(threshold, *_verification_value(threshold, result.verification))
+        value, why = _verification_value(threshold, result.verification)
+        return check_value(threshold, value, NodeNames(result.node_names).resolve(why))
     if family is MetricFamily.RESULT:
         ((row, value),) = values_in(result, lambda row: row.name == threshold.definition.field)
         return check_value(threshold, value, f"{row.label} was not measured")

@@ -317,3 +317,9 @@ def test_a_limit_inside_the_interval_of_a_downtime_does_not_pass(limit, state):
 def test_an_election_with_few_writes_does_not_prove_that_there_was_no_downtime(margin_s, state):
     election = result_samples.election(without_writes_s=None, write_uncertainty_s=margin_s)
     assert judged("unavailable.max<0.1s", replace(RESULT, outages=(), elections=(election,))).state is state
+
+
+def test_the_reason_for_missing_data_calls_a_node_by_its_name():
+    unread = Verification(5, unread=5, note=f"not read: {result_samples.NODES[0]}")
+    run = replace(RESULT, verification=unread, node_names={result_samples.NODES[0]: "node-1"})
+    assert judged("lost.count==0", run).why.endswith("not read: node-1")
