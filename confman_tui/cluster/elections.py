@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 
+from confman_tui.cluster.election_events import NO_CONTEXT, ElectionContext, ElectionEvent
 from confman_tui.cluster.fault_command import FaultCommand as FaultCommand
 from confman_tui.cluster.unobserved import Blindness
 from confman_tui.settings.faults.kinds import POWER_CUT
@@ -209,6 +210,9 @@ class Election:
     client_stall_s: float | None = None
     stalled_users: int = 0
     """The number of load users whose requests stalled, for up to ``client_stall_s`` seconds."""
+    events: tuple[ElectionEvent, ...] = ()
+    """What the nodes were seen to do, in order. No verdict depends on it."""
+    context: ElectionContext = NO_CONTEXT
 
     @property
     def stalled(self) -> bool:

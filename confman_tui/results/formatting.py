@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from datetime import datetime
 from typing import Any
 
@@ -12,6 +12,8 @@ import msgspec
 from confman_tui.clients.node_names import full_name
 from confman_tui.core.text.cell_width import wrapped
 
+NodeNamer = Callable[[str | None], str]
+"""Maps a node's base URL (None for an unknown node) to its display name."""
 UNKNOWN_TEXT = "-"
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections import deque
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from copy import copy
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -20,6 +20,7 @@ from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.disruptions import Outage
+from confman_tui.results.formatting import NodeNamer as NodeNamer
 from confman_tui.results.formatting import name_list, node_display_name
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.seconds_bucket import SlicedSecond
@@ -41,8 +42,6 @@ from confman_tui.results.timeline.roles import MAX_RECORDS, Roles, Track
 from confman_tui.results.timeline.waits import Period, WaitLog
 from confman_tui.settings.faults.kinds import ALL_FAULTS, format_fault
 
-NodeNamer = Callable[[str | None], str]
-"""Maps a node's base URL (None for an unknown node) to its display name."""
 _DOWNTIME_END_CONFIRMATION_TIMEOUT_S = 1.0
 """A downtime that seems to have ended is dropped unless a `WindowClosed` event confirms it within this time."""
 _ACKNOWLEDGEMENT_HOLDS_S = 1.0

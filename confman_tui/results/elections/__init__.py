@@ -1,0 +1,1 @@
+"""Collects, explains and words what the nodes did in an election."""
