@@ -1,0 +1,222 @@
+"""Derives the lanes of an election's picture from its events: one for each node, and one for writes.
+
+A node has a role, such as candidate, and may have a condition, such as down, which hides the role. Each lasts until an
+event changes it. For example, "killed at 0 s, restarted at 2 s, follows at 3 s" gives leader, down, unknown and follower:
+nothing shows what the node did in the second after its restart.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from enum import StrEnum
+from math import inf
+
+from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind, EventSource
+from confman_tui.cluster.elections import Election, FaultKind
+
+
+class LaneState(StrEnum):
+    """The value is the legend's label."""
+
+    LEADER = "leader"
+    FOLLOWER = "follower"
+    FOLLOWS_OLD_LEADER = "follows the old leader"
+    NO_LEADER = "no leader"
+    CANDIDATE = "candidate"
+    DOWN = "down"
+    UNRESPONSIVE = "unresponsive"
+    CUT_OFF = "cut off"
+    WRITES = "writes succeed"
+    NO_WRITES = "write downtime"
+    UNKNOWN = "unknown"
+
+
+@dataclass(frozen=True, slots=True)
+class LaneSpan:
+    state: LaneState
+    start_s: float
+    end_s: float
+
+
+@dataclass(frozen=True, slots=True)
+class MarkSymbol:
+    glyph: str
+    label: str
+    priority: int
+    """Where marks would overlap, the one with the highest priority is drawn."""
+    shows_term: bool = False
+
+
+MARK_SYMBOLS = {
+    ElectionEventKind.FAULT: MarkSymbol("⚑", "fault", 9),
+    ElectionEventKind.TIMEOUT: MarkSymbol("○", "timeout", 3),
+    ElectionEventKind.PRE_VOTE: MarkSymbol("◇", "pre-vote", 4),
+    ElectionEventKind.CAMPAIGN: MarkSymbol("◆", "campaign", 8, shows_term=True),
+    ElectionEventKind.NEW_TERM: MarkSymbol("↑", "new term", 2, shows_term=True),
+    ElectionEventKind.VOTE: MarkSymbol("✓", "vote", 5),
+    ElectionEventKind.REJECTION: MarkSymbol("✗", "rejection", 6),
+    ElectionEventKind.NO_REPLY: MarkSymbol("?", "no reply", 1),
+    ElectionEventKind.WIN: MarkSymbol("★", "win", 10, shows_term=True),
+    ElectionEventKind.STEP_DOWN: MarkSymbol("▼", "step-down", 7),
+    ElectionEventKind.SNAPSHOT: MarkSymbol("■", "snapshot", 0),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class LaneMark:
+    at_s: float
+    kind: ElectionEventKind
+    symbol: MarkSymbol
+    term: int | None
+    """The term to print after the glyph, where there is room."""
+    row: int
+    """The index of the mark's event in `Election.events`, and in the picture's rows."""
+
+
+@dataclass(frozen=True, slots=True)
+class ElectionLane:
+    label: str
+    node: str | None
+    """None for the lane of writes."""
+    spans: tuple[LaneSpan, ...]
+    """These cover the picture's time range, in order and without gaps."""
+    marks: tuple[LaneMark, ...] = ()
+
+
+_StateChange = tuple[float, LaneState]
+_FAULT_KINDS = {kind.value: kind for kind in FaultKind}
+_ROLE_AFTER = {
+    ElectionEventKind.TIMEOUT: LaneState.NO_LEADER,
+    ElectionEventKind.LEADER_LOST: LaneState.NO_LEADER,
+    ElectionEventKind.PRE_VOTE: LaneState.NO_LEADER,
+    ElectionEventKind.VOTE: LaneState.NO_LEADER,
+    ElectionEventKind.STEP_DOWN: LaneState.NO_LEADER,
+    ElectionEventKind.CAMPAIGN: LaneState.CANDIDATE,
+    ElectionEventKind.WIN: LaneState.LEADER,
+    ElectionEventKind.SERVING: LaneState.LEADER,
+    ElectionEventKind.FOLLOW: LaneState.FOLLOWER,
+}
+
+
+def node_lane(election: Election, node: str, label: str, start_s: float, end_s: float) -> ElectionLane:
+    marks = []
+    for row, event in enumerate(election.events):
+        symbol = MARK_SYMBOLS.get(event.kind)
+        if event.node == node and symbol is not None:
+            marks.append(LaneMark(event.at_s, event.kind, symbol, event.term if symbol.shows_term else None, row))
+    # Metrics are read too rarely to say when a state began.
+    events = [event for event in election.events if event.node == node and event.source is not EventSource.METRICS]
+    changes = list(_changes_from_events(election, node, events) if events else _changes_from_steps(election, node))
+    return ElectionLane(label, node, _spans(changes, start_s, end_s), tuple(marks))
+
+
+def writes_lane(election: Election, start_s: float, end_s: float) -> ElectionLane:
+    """Return the lane of writes, which is unknown until a write after the election shows how long they had failed."""
+    changes = [(-inf, LaneState.UNKNOWN)]
+    if election.first_write_s is not None:
+        if not election.writes_from_poll:
+            changes = [(-inf, LaneState.WRITES)]
+        if election.without_writes_s is not None:
+            changes.append((election.first_write_s - election.without_writes_s, LaneState.NO_WRITES))
+        changes.append((election.first_write_s, LaneState.WRITES))
+    return ElectionLane("writes", None, _spans(changes, start_s, end_s))
+
+
+def _changes_from_steps(election: Election, node: str) -> Iterator[_StateChange]:
+    """Yield what the measured times say about a node without events."""
+    yield -inf, LaneState.UNRESPONSIVE if node in election.context.absent else LaneState.UNKNOWN
+    if node == election.old_leader:
+        yield -inf, LaneState.LEADER
+        yield 0.0, LaneState.UNKNOWN
+    if node == election.new_leader and election.elected_s is not None:
+        yield election.elected_s, LaneState.LEADER
+
+
+def _changes_from_events(election: Election, node: str, events: Sequence[ElectionEvent]) -> Iterator[_StateChange]:
+    status = _initial_status(election, node, events[0])
+    yield -inf, status.state
+    for event in events:
+        status.apply(event, election.old_leader)
+        yield event.at_s, status.state
+
+
+@dataclass(slots=True)
+class _NodeStatus:
+    role: LaneState
+    silence: LaneState | None = None
+    """`LaneState.DOWN` or `LaneState.UNRESPONSIVE`."""
+    is_cut_off: bool = False
+
+    @property
+    def state(self) -> LaneState:
+        if self.silence is not None:
+            return self.silence
+        return LaneState.CUT_OFF if self.is_cut_off else self.role
+
+    def apply(self, event: ElectionEvent, old_leader: str | None) -> None:
+        match event.kind:
+            case ElectionEventKind.FAULT if event.reason in _FAULT_KINDS:
+                self._apply_fault(_FAULT_KINDS[event.reason])
+            case ElectionEventKind.DOWN:
+                self._fall_silent(LaneState.DOWN)
+            case ElectionEventKind.UNRESPONSIVE:
+                self._fall_silent(self.silence or LaneState.UNRESPONSIVE)
+            case ElectionEventKind.BACK:
+                self.silence = None
+            case ElectionEventKind.LEADER_LOST if self.role is LaneState.CANDIDATE:
+                pass
+            case ElectionEventKind.LEADER_LOST if self.role is LaneState.LEADER and event.node != old_leader:
+                pass  # a late report of what came before its win
+            case kind if kind in _ROLE_AFTER:
+                self.role = _ROLE_AFTER[kind]
+                if event.source is EventSource.POLL or self.silence is LaneState.UNRESPONSIVE:
+                    self.silence = None
+
+    def _apply_fault(self, fault: FaultKind) -> None:
+        """Apply what is certain about a fault. A graceful stop takes time, so only polls say when the node is down."""
+        match fault:
+            case FaultKind.KILL:
+                self._fall_silent(LaneState.DOWN)
+            case FaultKind.PAUSE:
+                self._fall_silent(LaneState.UNRESPONSIVE)
+            case FaultKind.RESTART | FaultKind.RESUME:
+                self.silence = None
+            case FaultKind.HEAL:
+                if self.is_cut_off and self.role is not LaneState.NO_LEADER:
+                    self.role = LaneState.UNKNOWN
+                self.is_cut_off = False
+            case _ if fault.affects_links and fault.removes_node:
+                self.is_cut_off = True
+
+    def _fall_silent(self, silence: LaneState) -> None:
+        self.silence = silence
+        self.role = LaneState.UNKNOWN
+
+
+def _initial_status(election: Election, node: str, first: ElectionEvent) -> _NodeStatus:
+    if node == election.old_leader:
+        return _NodeStatus(LaneState.LEADER)
+    if first.reason == FaultKind.RESTART:
+        return _NodeStatus(LaneState.UNKNOWN, LaneState.DOWN)
+    if first.reason == FaultKind.RESUME or node in election.context.absent:
+        return _NodeStatus(LaneState.UNKNOWN, LaneState.UNRESPONSIVE)
+    if first.kind is ElectionEventKind.BACK or first.reason == FaultKind.HEAL or election.old_leader is None:
+        return _NodeStatus(LaneState.UNKNOWN)
+    return _NodeStatus(LaneState.FOLLOWS_OLD_LEADER)
+
+
+def _spans(changes: Sequence[_StateChange], start_s: float, end_s: float) -> tuple[LaneSpan, ...]:
+    spans: list[LaneSpan] = []
+    since = start_s
+    ends = [*(at_s for at_s, _ in changes[1:]), end_s]
+    for (_, state), next_change_s in zip(changes, ends, strict=True):
+        until = min(next_change_s, end_s)
+        if until <= since:
+            continue
+        if spans and spans[-1].state is state:
+            spans[-1] = replace(spans[-1], end_s=until)
+        else:
+            spans.append(LaneSpan(state, since, until))
+        since = until
+    return tuple(spans)

@@ -1,0 +1,178 @@
+"""The picture of one election, which the TUI's view and the HTML report lay out."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from confman_tui.checks.client_stall import worst_stall
+from confman_tui.cluster.election_events import ElectionEvent
+from confman_tui.cluster.elections import Election
+from confman_tui.presentation.graphs.election_lanes import (
+    MARK_SYMBOLS,
+    ElectionLane,
+    LaneState,
+    MarkSymbol,
+    node_lane,
+    writes_lane,
+)
+from confman_tui.results.elections.event_text import election_event_text, hidden_votes_text
+from confman_tui.results.elections.phases import ElectionPhase, phases_of
+from confman_tui.results.formatting import NodeNamer, counted, seconds
+from confman_tui.results.number import duration, format_number
+from confman_tui.results.timeline.run_timeline import election_cause_text, stalled_writes_text
+
+_MARGIN_SHARE = 0.05
+"""The time range exceeds the events by this share on each side, to show the states before and after them."""
+_MIN_RANGE_S = 0.01
+
+
+@dataclass(frozen=True, slots=True)
+class ElectionRow:
+    """An event as the cells of a list."""
+
+    time: str
+    node: str
+    """Empty for the first write."""
+    glyph: str
+    """Empty if the event has no mark."""
+    text: str
+    source: str
+    line: str
+    """The log line, which is a server's text; empty for other sources."""
+    event: ElectionEvent
+
+
+@dataclass(frozen=True, slots=True)
+class ElectionPicture:
+    """Times are seconds since `Election.origin`. Texts may be empty."""
+
+    title_parts: tuple[str, ...]
+    """Such as ``Election 1 of 2``, ``node-1 → node-2``, ``term 2 → 4`` and ``write downtime 2.95 s``."""
+    explanation: str
+    notes: tuple[str, ...]
+    """Sentences, the most important first."""
+    hidden_votes: str
+    """Why no votes are shown. It is not among the notes, so that a list of elections can say it once."""
+    start_s: float
+    end_s: float
+    lanes: tuple[ElectionLane, ...]
+    """The nodes, then the writes."""
+    phases: tuple[ElectionPhase, ...]
+    rows: tuple[ElectionRow, ...]
+
+    @property
+    def legend_states(self) -> tuple[LaneState, ...]:
+        used = {span.state for lane in self.lanes for span in lane.spans}
+        return tuple(state for state in LaneState if state in used)
+
+    @property
+    def legend_symbols(self) -> tuple[MarkSymbol, ...]:
+        used = {mark.symbol for lane in self.lanes for mark in lane.marks}
+        return tuple(symbol for symbol in MARK_SYMBOLS.values() if symbol in used)
+
+    def share(self, at_s: float) -> float:
+        """Return the position of a time in the picture, from 0 to 1."""
+        return (at_s - self.start_s) / (self.end_s - self.start_s)
+
+
+def election_picture(
+    election: Election, number: int, count: int, name_of: NodeNamer, now: float | None = None
+) -> ElectionPicture:
+    """Return the picture of election ``number`` (from 1) of ``count``. ``now`` (epoch seconds) marks an ongoing one."""
+    elapsed_s = None if now is None else max(0.0, now - election.origin)
+    start_s, end_s = _time_range(election, elapsed_s)
+    lanes = [node_lane(election, node, name_of(node), start_s, end_s) for node in _nodes(election)]
+    title_parts = (
+        f"Election {number:,} of {count:,}",
+        _leaders_text(election, name_of, is_ongoing=now is not None),
+        _terms_text(election),
+        _cost_text(election, elapsed_s),
+    )
+    return ElectionPicture(
+        title_parts=tuple(filter(None, title_parts)),
+        explanation=election_cause_text(election, name_of),
+        notes=tuple(filter(None, _notes(election, name_of))),
+        hidden_votes=hidden_votes_text(election) if now is None else "",
+        start_s=start_s,
+        end_s=end_s,
+        lanes=(*lanes, writes_lane(election, start_s, end_s)),
+        phases=phases_of(election),
+        rows=tuple(_row(event, election, name_of) for event in election.events),
+    )
+
+
+def phase_text(phase: ElectionPhase) -> str:
+    return f"{phase.kind.value} {seconds(phase.seconds)}"
+
+
+def _nodes(election: Election) -> list[str]:
+    named = {election.old_leader, election.new_leader, *election.context.absent}
+    named.update(event.node for event in election.events)
+    unlisted = sorted(node for node in named if node and node not in election.context.nodes)
+    return [*election.context.nodes, *unlisted]
+
+
+def _time_range(election: Election, elapsed_s: float | None) -> tuple[float, float]:
+    steps = (election.lost_s, election.elected_s, election.first_write_s, elapsed_s)
+    times = [0.0, _MIN_RANGE_S, *(event.at_s for event in election.events)]
+    times += [at_s for at_s in steps if at_s is not None]
+    margin_s = _MARGIN_SHARE * (max(times) - min(times))
+    if elapsed_s is not None:
+        return min(times) - margin_s, max(times)
+    return min(times) - margin_s, max(times) + margin_s
+
+
+def _leaders_text(election: Election, name_of: NodeNamer, *, is_ongoing: bool) -> str:
+    if election.stalled:
+        return f"{name_of(election.new_leader)} is still the leader"
+    if election.new_leader is not None:
+        outcome = name_of(election.new_leader)
+    else:
+        outcome = "electing" if is_ongoing else "no winner"
+    return outcome if election.old_leader is None else f"{name_of(election.old_leader)} → {outcome}"
+
+
+def _terms_text(election: Election) -> str:
+    terms = dict.fromkeys(str(term) for term in (election.term_before, election.term_after) if term is not None)
+    return f"term {' → '.join(terms)}" if terms else ""
+
+
+def _cost_text(election: Election, elapsed_s: float | None) -> str:
+    if election.without_writes_s is not None:
+        return f"write downtime {format_number(duration(election.without_writes_s, election.write_uncertainty_s))}"
+    if election.first_write_s is not None:
+        return "no write downtime"
+    if election.elected_s is not None:
+        return f"{'back' if election.stalled else 'elected'} after {seconds(election.elected_s)}"
+    return "" if elapsed_s is None else f"for {seconds(elapsed_s)}"
+
+
+def _notes(election: Election, name_of: NodeNamer) -> Iterator[str]:
+    if stall := worst_stall([election]):
+        yield _sentence(str(stall))
+    if election.stuck_writes:
+        yield _sentence(stalled_writes_text(election, name_of))
+    if election.recover90_s is not None:
+        yield f"Throughput was back at 90 % after {seconds(election.recover90_s)}."
+    if election.writes_from_poll and election.without_writes_s is not None:
+        yield "Without writes in flight, write downtime counts from the last healthy poll."
+    if left_out := election.context.events_left_out:
+        yield f"Left out: {counted(left_out, 'event')} from the middle of this election."
+
+
+def _sentence(text: str) -> str:
+    return f"{text[:1].upper()}{text[1:]}."
+
+
+def _row(event: ElectionEvent, election: Election, name_of: NodeNamer) -> ElectionRow:
+    symbol = MARK_SYMBOLS.get(event.kind)
+    return ElectionRow(
+        time=f"{event.at_s:z.2f} s",
+        node="" if event.node is None else name_of(event.node),
+        glyph="" if symbol is None else symbol.glyph,
+        text=election_event_text(event, election, name_of),
+        source=event.source.value,
+        line=event.line,
+        event=event,
+    )
