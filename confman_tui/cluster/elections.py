@@ -215,6 +215,13 @@ class Election:
     context: ElectionContext = NO_CONTEXT
 
     @property
+    def elected_s(self) -> float | None:
+        """`serving_s` for display: no later than the first write, which can precede the poll that shows the leader."""
+        if self.serving_s is None or self.first_write_s is None:
+            return self.serving_s
+        return min(self.serving_s, self.first_write_s)
+
+    @property
     def stalled(self) -> bool:
         """Whether the old leader was lost for a while but continues in its term."""
         if self.term_after is None:  # a client agent reports no term
