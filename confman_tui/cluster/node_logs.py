@@ -9,6 +9,7 @@ from heapq import merge
 
 from confman_tui.core.text.log_lines import LogLevel
 
+LOG_POLL_INTERVAL_S = 0.1
 _LINE_OVERHEAD_CHARS = 32
 """What a line takes besides its text, so that empty lines count too."""
 _MARKED_RANK, _ERROR_RANK = 3, 4
@@ -25,6 +26,8 @@ class NodeLogLine:
     """Printable, and without our secrets."""
     marked: bool = False
     """Whether the line matches one of the launch's ``marks``."""
+    uncertainty_s: float = 0.0
+    """How much earlier the line may have been logged, if ``at`` is not its own time."""
 
     @property
     def rank(self) -> int:

@@ -13,8 +13,11 @@ from pathlib import Path
 import msgspec
 import psutil
 
+from confman_tui.cluster.election_events import LoggedEvent
 from confman_tui.cluster.node_logs import BoundedLog, NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
+from confman_tui.cluster.raft_logs.event_limit import EventLimit
+from confman_tui.cluster.raft_logs.reader import RaftLogReader
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import receive, send
 from confman_tui.core.secret import Secret, remember
@@ -47,7 +50,11 @@ class ReaderCommand(msgspec.Struct, frozen=True):
     """If not 0, a reading is taken at once, and carries this number."""
 
 
-class NodeReading(msgspec.Struct, frozen=True):
+class EventsRead(msgspec.Struct, frozen=True, tag=True):
+    events: tuple[LoggedEvent, ...]
+
+
+class NodeReading(msgspec.Struct, frozen=True, tag=True):
     at: float
     usage: tuple[NodeUsage, ...]
     lines: tuple[NodeLogLine, ...]
@@ -110,14 +117,19 @@ def _read_until_input_ends(options: ReaderOptions, sink: int) -> None:
     meters = {node: _NodeMeter(node, folder) for node, folder in folders.items()}
     tails = [LogTail(node, folder / LOG_FILE, options.marks) for node, folder in folders.items()]
     log, pids, due_at, reported_skips = BoundedLog(MAX_LOG_CHARS_PER_READING), dict[str, int](), float("inf"), 0
+    reader = RaftLogReader(list(folders))
+    limit = EventLimit()
     while True:
         request = 0
         if select.select([STDIN], [], [], max(0.0, min(_LOG_POLL_INTERVAL_S, due_at - time.monotonic())))[0]:
             command = receive(STDIN, ReaderCommand)
             pids, request = command.pids, command.request
-        for tail in tails:
-            now = time.monotonic() + options.clock_offset_s
-            log.extend(tail.read(now, time.time() - now))
+        now = time.monotonic() + options.clock_offset_s
+        lead_s = time.time() - now
+        lines = [line for tail in tails for line in tail.read(now, lead_s)]
+        log.extend(lines)
+        if events := tuple(event for event in reader.read(lines) if limit.admits(event, now)):
+            send(sink, EventsRead(events))
         if request or time.monotonic() >= due_at:
             at, due_at = time.monotonic() + options.clock_offset_s, time.monotonic() + PERIOD_S
             usage = tuple(meter.read(pids.get(node), exactly=bool(request)) for node, meter in meters.items())

@@ -9,6 +9,7 @@ from enum import StrEnum
 from typing import Literal
 
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
+from confman_tui.cluster.election_events import LoggedEvent
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
@@ -176,6 +177,14 @@ class NodesSampled:
     lines: tuple[NodeLogLine, ...] = ()
     skipped_lines: int = 0
     """How many less important lines were left out, because there were too many."""
+
+
+@dataclass(frozen=True, slots=True)
+class RaftEventsLogged:
+    """What the nodes of a demo or launched cluster have just logged about elections. It is neither saved nor shown:
+    the elections carry their events."""
+
+    events: tuple[LoggedEvent, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -358,6 +367,7 @@ Event = (
     | ThresholdsChanged
     | GeneratorWatched
     | NodesSampled
+    | RaftEventsLogged
     | GeneratorLimitReached
     | ScenarioEnded
     | FaultCaused

@@ -16,6 +16,7 @@ from confman_tui.session.events import (
     MetricsScraped,
     NodesSampled,
     PhaseChanged,
+    RaftEventsLogged,
     WatchModeChanged,
 )
 from confman_tui.storage.files.event_lines import dropped_events_text
@@ -107,6 +108,8 @@ class Recording:
             self.write(at, event)
 
     def write(self, at: float, event: Event) -> None:
+        if isinstance(event, RaftEventsLogged):
+            return
         if isinstance(event, NodesSampled) and event.lines:
             kept = most_important(event.lines, MAX_RECORDED_LOG_CHARS)
             event = replace(event, lines=kept, skipped_lines=event.skipped_lines + len(event.lines) - len(kept))

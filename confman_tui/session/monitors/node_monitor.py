@@ -15,8 +15,8 @@ from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
 from confman_tui.core.secret import known_secrets
 from confman_tui.faults.control import DemoControl, EndedNode
 from confman_tui.faults.unsynced_report import kill_statement, untested_statements
-from confman_tui.observer.node_reader import NodeReading, ReaderCommand, ReaderOptions
-from confman_tui.session.events import Level, NodesSampled, NoticeGiven, Sink
+from confman_tui.observer.node_reader import EventsRead, NodeReading, ReaderCommand, ReaderOptions
+from confman_tui.session.events import Level, NodesSampled, NoticeGiven, RaftEventsLogged, Sink
 from confman_tui.wording.finding_text import statement_text
 
 EXIT_POLL_INTERVAL_S = 0.2
@@ -24,7 +24,8 @@ READING_TIMEOUT_S = 5.0
 
 
 class NodeMonitor:
-    """Emits `NodesSampled` every second, and a notice when a node ends by itself. Used on the session's loop."""
+    """Emits `NodesSampled` every second, `RaftEventsLogged` at once, and a notice when a node ends by itself.
+    Used on the session's loop."""
 
     def __init__(
         self,
@@ -55,7 +56,8 @@ class NodeMonitor:
         except OSError as error:
             self._warn_of_missing_reader(str(error.strerror))
             return
-        pipe = process.message_pipe(asyncio.get_running_loop(), NodeReading, self._on_reading, self._on_reader_end)
+        loop = asyncio.get_running_loop()
+        pipe = process.message_pipe(loop, NodeReading | EventsRead, self._on_reading, self._on_reader_end)
         self._reader = (process, pipe)
         pipe.send(ReaderOptions(folders, self._nodes.marks, known_secrets(), self._clock() - time.monotonic()))
         await self.read_now()
@@ -111,7 +113,10 @@ class NodeMonitor:
             statement = kill_statement(loss)
             self._emit(NoticeGiven(Level.INFO, statement_text(statement), loss.at, statement=statement.saved()))
 
-    def _on_reading(self, reading: NodeReading) -> None:
+    def _on_reading(self, reading: NodeReading | EventsRead) -> None:
+        if isinstance(reading, EventsRead):
+            self._emit(RaftEventsLogged(reading.events))
+            return
         self._emit(NodesSampled(reading.at, reading.usage, reading.lines, reading.skipped_lines))
         if reading.request == self._request:
             self._request_done.set()

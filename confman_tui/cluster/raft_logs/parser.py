@@ -1,0 +1,47 @@
+"""What the parsers of all Raft libraries have in common."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import ClassVar
+
+from confman_tui.cluster.election_events import ElectionEventKind, RaftLibrary
+from confman_tui.cluster.node_logs import NodeLogLine
+
+NUMBER = r"[0-9]{1,18}(?![0-9])"
+"""A term or an index. A longer number would not fit into 64 bits."""
+
+
+@dataclass(frozen=True, slots=True)
+class ParsedEvent:
+    """A `LoggedEvent` whose nodes still have the library's names for them, such as member IDs."""
+
+    kind: ElectionEventKind
+    term: int | None = None
+    peer: str = ""
+    reason: str = ""
+    in_pre_vote: bool = False
+    votes: int | None = None
+    by_peer: bool = False
+    """Whether the peer did this to the node that logged it, like a vote that the candidate logs."""
+    line: NodeLogLine | None = None
+    """An earlier line that is the event's, if only the current line tells what that one meant."""
+
+
+class LogParser(ABC):
+    """Parses the log of one node. A pattern must match from the beginning of a line: further on, a server may quote
+    a key or a value that looks like a message."""
+
+    library: ClassVar[RaftLibrary]
+    keywords: ClassVar[tuple[str, ...]]
+    """Each line that the parser needs has one of these. They find such lines in a log that is too long to parse."""
+
+    def __init__(self) -> None:
+        self.own_names: set[str] = set()
+        """What other nodes' logs call this node, besides its base URL."""
+
+    @abstractmethod
+    def parse(self, line: NodeLogLine) -> Iterator[ParsedEvent]:
+        """Yield the events of the node's next line."""
