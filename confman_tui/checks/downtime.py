@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.cluster.elections import DowntimeReason
+from confman_tui.cluster.downtime.part_lists import main_reason, parts_text, totals_by_cause, totals_text
+from confman_tui.cluster.elections import DowntimePart, DowntimeReason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Note
 from confman_tui.history.write_verdict import Verification
@@ -23,9 +24,12 @@ class WriteDowntime(Note, frozen=True):
 
 
 def downtime_finding(
-    outages_s: Sequence[float], reasons: Sequence[DowntimeReason | None] = (), verification: Verification | None = None
+    outages_s: Sequence[float],
+    reasons: Sequence[DowntimeReason | None] = (),
+    verification: Verification | None = None,
+    parts: Sequence[DowntimePart] = (),
 ) -> Finding:
-    """Build the finding from the outages' lengths and, if known, the reason for each."""
+    """Build the finding from the outages' lengths and, if known, the reason for each and the parts of all."""
     known = [reason for reason in reasons if reason is not None]
     events = max(1, len(outages_s) - sum(reason.continues for reason in known)) if outages_s else 0
     statement = WriteDowntime(
@@ -33,16 +37,28 @@ def downtime_finding(
         max_s=max(outages_s, default=0.0),
         gaps=len(outages_s),
         total_s=sum(outages_s),
-        why=reasons_text(known, verification),
+        why=reasons_text(known, verification, parts),
     )
     status = FindingStatus.WARNING if outages_s else FindingStatus.PASSED
     return Finding.of_check(CHECK, status, statement, metrics={"outages": events, "max_s": statement.max_s})
 
 
-def reasons_text(reasons: Sequence[DowntimeReason], verification: Verification | None) -> str:
-    parts = list(dict.fromkeys(reason.text for reason in reasons))
-    if (slow := next((reason for reason in reasons if reason.timeout_s), None)) is None:
-        return "; ".join(parts)
+def reasons_text(
+    reasons: Sequence[DowntimeReason], verification: Verification | None, parts: Sequence[DowntimePart] = ()
+) -> str:
+    """Say what caused the outages, which have one of ``reasons`` each, with the advice of the longest cause."""
+    causes = totals_by_cause(parts)
+    if not parts:
+        texts = list(dict.fromkeys(reason.text for reason in reasons))
+    elif len(causes) == 1:
+        texts = [causes[0].text]
+    elif len(reasons) == 1:
+        texts = [parts_text(parts)]
+    else:
+        texts = [totals_text(parts)]
+    main = main_reason(parts, next((reason for reason in reasons if reason.advice), None))
+    if main is None or not main.advice:
+        return "; ".join(texts)
     if verification is not None and verification.conclusive and verification.unknown:
-        parts.append(f"{verification.recovered:,} of {verification.unknown:,} indeterminate writes were applied")
-    return "; ".join([*parts, slow.advice])
+        texts.append(f"{verification.recovered:,} of {verification.unknown:,} indeterminate writes were applied")
+    return "; ".join([*texts, main.advice])

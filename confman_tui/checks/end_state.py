@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
-from confman_tui.cluster.elections import DowntimeReason
+from confman_tui.cluster.downtime.part_lists import parts_text
+from confman_tui.cluster.elections import DowntimePart, DowntimeReason
 from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Problem, Role, Severity
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
@@ -116,6 +117,7 @@ def end_state_finding(
     problems_of_members: Sequence[Statement] = (),
     *,
     reason: DowntimeReason | None = None,
+    parts: Sequence[DowntimePart] = (),
     is_ours: bool = False,
 ) -> Finding | None:
     """Return None if the run ended well. ``down`` has the member name, or "", of each node that is down and that the
@@ -126,7 +128,7 @@ def end_state_finding(
     status = FindingStatus.WARNING
     code = EXIT_OK
     if open_outage_s >= MIN_FINAL_OUTAGE_S:
-        why = reason.text if reason else None
+        why = parts_text(parts, reason) or None
         problems.append(WritesDidNotResume(seconds=open_outage_s, why=why))
         if not is_ours:
             status = FindingStatus.FAILED

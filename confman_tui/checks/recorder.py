@@ -12,6 +12,7 @@ from confman_tui.checks.stalled_writes import STALL_THRESHOLD_S, SlowWrite
 from confman_tui.cluster.downtime.causes import DowntimeExplainer
 from confman_tui.cluster.downtime.gaps import WriteActivity, WriteStream, take_all
 from confman_tui.cluster.downtime.write_record import IDLE_S
+from confman_tui.cluster.elections import Fault
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import WRITES, Kind, Operation
@@ -76,6 +77,9 @@ class HistoryRecorder:
         """Log a write for the durability check without counting it towards write downtime."""
         with self._lock:
             self._unpacked.append(operation)
+
+    def record_fault(self, fault: Fault) -> None:
+        self.downtime_explainer.divider.record_fault(fault)
 
     def set_request_timeout(self, timeout_s: float) -> None:
         """Say how long the load's requests wait before they fail."""

@@ -12,6 +12,8 @@ from confman_tui.cluster.unobserved import Blindness
 from confman_tui.settings.faults.kinds import POWER_CUT
 from confman_tui.settings.faults.kinds import FaultKind as FaultKind
 
+SAME_ONSET_S = 1.0
+"""An outage that begins within this time of a fault begins with it: requests may be in flight or late."""
 BY_USER = "you"
 """The value of `Fault.by` (who caused the fault) for faults injected with a key press."""
 
@@ -98,6 +100,29 @@ class DowntimeReason:
 
 
 @dataclass(frozen=True, slots=True)
+class DowntimePart:
+    """A stretch of write downtime with one cause."""
+
+    kind: DowntimeKind | None
+    """None if it is not known."""
+    seconds: float
+    timeout_s: float | None = None
+    """The request timeout, if writes were slower than that."""
+
+    @property
+    def reason(self) -> DowntimeReason | None:
+        return None if self.kind is None else DowntimeReason(self.kind, timeout_s=self.timeout_s)
+
+    @property
+    def had_leader(self) -> bool:
+        return self.reason is not None and self.reason.had_leader
+
+    @property
+    def text(self) -> str:
+        return "unexplained" if self.reason is None else self.reason.text
+
+
+@dataclass(frozen=True, slots=True)
 class WriteWindow:
     """A period in which no write was acknowledged."""
 
@@ -123,6 +148,14 @@ class WriteWindow:
     end_bounds: tuple[float, float] | None = None
     """The (earliest, latest) time at which writes became impossible, and possible again. Without an ``end``, the second
     is when the attempts ceased, if they have. Early versions recorded neither."""
+    parts: tuple[DowntimePart, ...] = ()
+    """Its causes in their order, while ``reason`` describes only how it ended. Empty if they are not known."""
+
+    @property
+    def likely_start(self) -> float:
+        if self.end is None or self.seconds is None:
+            return self.start
+        return self.end - self.seconds if self.start_bounds is None else sum(self.start_bounds) / 2
 
     @property
     def seconds(self) -> float | None:
@@ -220,6 +253,14 @@ class Election:
         if self.serving_s is None or self.first_write_s is None:
             return self.serving_s
         return min(self.serving_s, self.first_write_s)
+
+    @property
+    def earlier_downtime_s(self) -> float:
+        """For how long writes had been down before `origin`; 0 if the downtime began with the election."""
+        if self.without_writes_s is None or self.first_write_s is None:
+            return 0.0
+        earlier_s = self.without_writes_s - self.first_write_s
+        return earlier_s if earlier_s > self.write_uncertainty_s + SAME_ONSET_S else 0.0
 
     @property
     def stalled(self) -> bool:

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from enum import Enum, auto
 
 from confman_tui.cluster.caught_up import why_behind
-from confman_tui.cluster.elections import DowntimeReason, Fault
+from confman_tui.cluster.elections import DowntimePart, DowntimeReason, Fault
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState, NodeView
 from confman_tui.settings.faults.kinds import FaultKind
 
@@ -98,7 +98,13 @@ class FaultCycle:
     downtime_reason: DowntimeReason | None = None
     """Why no write was acknowledged during ``leaderless_s``; None if it is not known."""
     leaderless_s: float | None = None
-    """How long the cluster had been without a working leader when the fault was cut short for that reason."""
+    """For how long since its injection there had been no working leader, when the fault was cut short for that."""
+    downtime_parts: tuple[DowntimePart, ...] = ()
+    """The parts of ``leaderless_s``."""
+    earlier_outage_s: float = 0.0
+    """How long that outage had lasted before the fault."""
+    was_undone_as_precaution: bool = False
+    """Whether it was cut short before its own limit, because of that earlier outage. This is not a failure."""
     finished_at: float | None = None
     """When the command that injects the fault finished."""
     effect_at: float | None = None

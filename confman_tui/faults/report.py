@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
+from confman_tui.cluster.downtime.part_lists import main_reason, parts_text_with_advice
 from confman_tui.cluster.elections import Election
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
 from confman_tui.faults.lifecycle import FaultCycle
@@ -21,6 +22,7 @@ from confman_tui.faults.statements import (
     FaultWithoutEffect,
     GracefulKill,
     NotRecovered,
+    OutageBeforeFault,
     RecoveredAfterLoad,
     RecoveredTooLate,
     RecoveryNotObserved,
@@ -48,7 +50,7 @@ def _failures(
 ) -> Iterator[Statement]:
     """Yield a statement for each fault that was cut short, and each node that did not recover."""
     for cycle in cycles:
-        if cycle.leaderless_s is not None:
+        if cycle.leaderless_s is not None and not cycle.was_undone_as_precaution:
             yield cut_short(cycle)
     for cycle in filter(failed_to_recover, left):
         yield left_down(cycle, advice_for)
@@ -62,6 +64,7 @@ def _failures(
 
 
 def _missed_faults(cycles: Sequence[FaultCycle], skipped: Sequence[str], load_ended_at: float) -> Iterator[Statement]:
+    yield from (cut_short(cycle) for cycle in cycles if cycle.was_undone_as_precaution)
     yield from (without_effect(cycle) for cycle in cycles if cycle.effect_at is None)
     yield from (Quote(text, Reason.FAULT_NOT_INJECTED) for text in skipped)
     for cycle in cycles:
@@ -162,13 +165,20 @@ def has_failed_to_restart(cycles: Iterable[FaultCycle]) -> bool:
 
 def cut_short(cycle: FaultCycle) -> Statement:
     """State that a fault was cut short because the cluster had no leader, or acknowledged no write."""
-    reason = cycle.downtime_reason
+    seconds = cycle.leaderless_s or 0.0
+    if cycle.was_undone_as_precaution:
+        return OutageBeforeFault(
+            nodes=(cycle.node,), fault=cycle.fault.kind, seconds=seconds, earlier_s=cycle.earlier_outage_s
+        )
+    reason = main_reason(cycle.downtime_parts, cycle.downtime_reason)
     return FaultCutShort(
         nodes=(cycle.node,),
         fault=cycle.fault.kind,
-        seconds=cycle.leaderless_s or 0.0,
+        seconds=seconds,
         downtime=reason.kind if reason else None,
-        why="; ".join(filter(None, (reason.text, reason.advice))) if reason else None,
+        why=parts_text_with_advice(cycle.downtime_parts, reason) or None,
+        earlier_s=cycle.earlier_outage_s,
+        has_several_causes=len(cycle.downtime_parts) > 1,
     )
 
 

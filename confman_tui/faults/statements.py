@@ -39,10 +39,23 @@ class FaultCutShort(Statement, frozen=True):
     seconds: float
     downtime: DowntimeKind | None
     why: str | None
+    earlier_s: float = 0.0
+    """How long the outage had lasted before the fault."""
+    has_several_causes: bool = False
 
     @property
     def word(self) -> Reason:
         return _CUT_SHORT_WORDS[self.downtime]
+
+
+class OutageBeforeFault(Statement, frozen=True):
+    """The fault was undone after only ``seconds``, because of an outage that began ``earlier_s`` before it."""
+
+    kind = "outage_before_fault"
+    word = Reason("outage before the fault")
+    fault: FaultKind
+    seconds: float
+    earlier_s: float
 
 
 class FaultWithoutEffect(Statement, frozen=True):

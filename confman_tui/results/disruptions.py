@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from confman_tui.cluster.elections import DowntimeReason, Fault, FaultKind
+from confman_tui.cluster.downtime.part_lists import main_reason, parts_text
+from confman_tui.cluster.elections import SAME_ONSET_S, DowntimePart, DowntimeReason, Fault, FaultKind
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,6 +73,20 @@ class Outage:
     start_uncertainty_s: float = 0.0
     end_uncertainty_s: float = 0.0
     """The error (±) of each edge, which add up to ``uncertainty_s``. Early versions saved neither."""
+    parts: tuple[DowntimePart, ...] = ()
+    """Its causes in their order, whose lengths add up to ``seconds``. Empty if they are not known."""
+
+    @property
+    def why(self) -> str:
+        return parts_text(self.parts, self.reason)
+
+    @property
+    def main_reason(self) -> DowntimeReason | None:
+        return main_reason(self.parts, self.reason)
+
+    def began_before(self, at: float) -> bool:
+        """Return whether it began so much earlier that nothing at this time can have caused it."""
+        return self.start + (self.start_uncertainty_s or self.uncertainty_s) + SAME_ONSET_S < at
 
     @property
     def end(self) -> float:
@@ -80,6 +95,13 @@ class Outage:
     @property
     def latest_end(self) -> float:
         return self.end + self.end_uncertainty_s
+
+
+def parts_of_all(outages: Sequence[Outage]) -> list[DowntimePart]:
+    """Return the parts of these outages; none if any has a reason but was not divided."""
+    if any(outage.reason is not None and not outage.parts for outage in outages):
+        return []
+    return [part for outage in outages for part in outage.parts]
 
 
 def downtime_events(outages: Iterable[Outage]) -> list[list[Outage]]:

@@ -22,6 +22,7 @@ from confman_tui.history.statement import Statement
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.client_findings import client_findings
+from confman_tui.results.disruptions import Outage, parts_of_all
 from confman_tui.results.formatting import counted
 from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
@@ -82,7 +83,16 @@ def _derive_findings(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Fi
 def _scenario_downtime_findings(runs: Sequence[ScenarioResult], verification: Verification | None) -> Iterator[Finding]:
     if any(run.outages or (run.watch and _has_recorded_writes(run)) for run in runs):
         outages = [outage for run in runs for outage in run.outages]
-        yield downtime_finding([one.seconds for one in outages], [one.reason for one in outages], verification)
+        yield _outages_finding(outages, verification)
+
+
+def _outages_finding(outages: Sequence[Outage], verification: Verification | None) -> Finding:
+    reasons = [outage.reason for outage in outages]
+    return downtime_finding([outage.seconds for outage in outages], reasons, verification, parts_of_all(outages))
+
+
+def _had_leader(outage: Outage) -> bool:
+    return any(reason is not None and reason.had_leader for reason in (outage.reason, outage.main_reason))
 
 
 def _drill_downtime_findings(drills: Sequence[DrillEnded]) -> Iterator[Finding]:
@@ -92,11 +102,9 @@ def _drill_downtime_findings(drills: Sequence[DrillEnded]) -> Iterator[Finding]:
             yield downtime_finding([gap for gap in gaps if gap])
         if isinstance(load := drill.measured, ScenarioResult):
             # the rounds show only the length of downtime that no election explains
-            led = [outage for outage in load.outages if outage.reason is not None and outage.reason.had_leader]
+            led = [outage for outage in load.outages if _had_leader(outage)]
             if led:
-                reasons = [outage.reason for outage in led]
-                finding = downtime_finding([outage.seconds for outage in led], reasons, load.verification)
-                yield replace(finding, check=_DOWNTIME_WITH_A_LEADER)
+                yield replace(_outages_finding(led, load.verification), check=_DOWNTIME_WITH_A_LEADER)
 
 
 def _has_recorded_writes(run: ScenarioResult) -> bool:

@@ -9,6 +9,7 @@ from enum import StrEnum
 from confman_tui.checks.client_stall import worst_stall
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import format_stale_read, reads_finding
+from confman_tui.cluster.downtime.part_lists import parts_text_with_advice
 from confman_tui.cluster.elections import Election, ElectionCause, WriteWindow
 from confman_tui.cluster.health.model import HealthFinding, Problem, Role, Severity
 from confman_tui.cluster.states import Fact, FactKind
@@ -248,11 +249,12 @@ def deferred_run_text(event: RunDeferred | DeferredRunDropped) -> str:
 def _downtime_line(window: WriteWindow, end: float) -> EventLine | None:
     """Describe a downtime that has ended; None if it only continues a run of slow acknowledgements."""
     reason = window.reason
-    if reason is not None and reason.continues:
+    if reason is not None and reason.continues and len(window.parts) < 2:
         return None
     text = f"writes resumed after {formatting.short_seconds(window.seconds or 0.0)} of downtime"
     text += f" ({window.intended:,} scheduled meanwhile)" if window.intended else ""
-    text += f": {'; '.join(filter(None, (reason.text, reason.advice)))}" if reason is not None else ""
+    if why := parts_text_with_advice(window.parts, reason):
+        text += f": {why}"
     return EventLine(end, "↻", text, Topic.CLUSTER, Level.WARNING)
 
 
@@ -286,7 +288,7 @@ def _cluster_change_line(fact: Fact, node_name: NodeNamer) -> EventLine:
         FactKind.ELECTED: ("☆", f"{node} elected{term}, not serving yet{detail}", news),
         FactKind.LEADER_SERVING: ("★", f"{node} leads{term}{detail}", news),
         FactKind.ALL_AGREE: ("●", f"all agree on {node}{term}{detail}", news),
-        FactKind.FOLLOWS_DEAD_LEADER: ("◌", f"{node} follows a dead leader{detail}", bad),
+        FactKind.FOLLOWS_DEAD_LEADER: ("◌", f"{node} follows a lost leader{detail}", bad),
         FactKind.FORMER_LEADER: ("◒", f"{node} was leader, not yet a follower{detail}", news),
         FactKind.STALE_LEADER: ("⚠", f"{node} is a stale leader{term}{detail}", bad),
         FactKind.SPLIT_CLAIM: ("⚠", f"two nodes claim to lead{term}{detail}", bad),

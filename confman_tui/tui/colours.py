@@ -54,7 +54,7 @@ STATE_HELP = {
     NodeState.LEARNER: "replicates the log, has no vote and gets no load",
     NodeState.PROXY: "not a server: forwards requests to the servers",
     NodeState.REMOVED: "no longer a member of the cluster",
-    NodeState.FOLLOWER_OF_DEAD: "reports ready, but its leader is gone",
+    NodeState.FOLLOWER_OF_DEAD: "reports ready, but its leader does not respond or lead",
     NodeState.NOT_READY: "knows no leader, or has no vote",
     NodeState.STALE_LEADER: "claims to be leader in an old term",
     NodeState.REFUSED: "nothing listens on its port",

@@ -17,6 +17,7 @@ from confman_tui.faults.statements import (
     FaultWithoutEffect,
     GracefulKill,
     NotRecovered,
+    OutageBeforeFault,
     RecoveredAfterLoad,
     RecoveredTooLate,
     RecoveryNotObserved,
@@ -66,7 +67,9 @@ class FaultCutShortWording(Wording[FaultCutShort]):
     def sentence(self, found: FaultCutShort, names: NodeNames) -> str:
         during = f"for {found.seconds:.0f} s while {nodes_text(found, names)} was {PAST_TENSE[found.fault]}"
         advice = "" if found.downtime == DowntimeKind.REFUSED else "; a longer --wait allows a longer election"
-        if found.downtime == DowntimeKind.NO_LEADER:
+        if found.earlier_s:
+            during += f" (the outage began {found.earlier_s:.0f} s before that)"
+        if found.downtime == DowntimeKind.NO_LEADER and not found.has_several_causes:
             return f"the cluster had no working leader {during}, so the fault was cut short{advice}"
         why = f": {found.why}" if found.why else ""
         return f"no write was acknowledged {during}, so the fault was cut short{why}{advice}"
@@ -75,6 +78,15 @@ class FaultCutShortWording(Wording[FaultCutShort]):
         if found.downtime in (DowntimeKind.REFUSED, DowntimeKind.SLOW):
             return self.with_leader
         return self.unreachable if found.downtime is DowntimeKind.UNREACHABLE else self.advice
+
+
+class OutageBeforeFaultWording(Wording[OutageBeforeFault]):
+    advice = Advice("outage before the fault", "let writes resume before the next fault, or raise --wait")
+
+    def sentence(self, found: OutageBeforeFault, names: NodeNames) -> str:
+        fault = f"{nodes_text(found, names)} was {PAST_TENSE[found.fault]}"
+        began = f"the outage began {found.earlier_s:.0f} s before {fault}"
+        return f"{began}, so that fault was cut short after {found.seconds:.1f} s"
 
 
 class FaultWithoutEffectWording(Wording[FaultWithoutEffect]):

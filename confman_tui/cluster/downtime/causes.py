@@ -8,9 +8,16 @@ from dataclasses import replace
 from itertools import pairwise
 from math import inf
 
-from confman_tui.cluster.elections import DowntimeKind, DowntimeReason, WriteWindow
+from confman_tui.cluster.downtime.part_lists import fitted
+from confman_tui.cluster.downtime.parts import (
+    NEW_LEADER_GRACE_S,
+    POLL_LAG_S,
+    DowntimeDivider,
+    Failure,
+    why_no_leader_is_seen,
+)
+from confman_tui.cluster.elections import DowntimeKind, DowntimePart, DowntimeReason, WriteWindow
 from confman_tui.cluster.states import HEALTHY_STATES, REFUSAL_STATES, ClusterView
-from confman_tui.cluster.unobserved import Blindness
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.tiers import PROBE_NAMESPACE
@@ -19,21 +26,11 @@ _MAX_FAILURES = 2000
 _MAX_LEADER_CHANGES = 256
 _TIMEOUT_SHARE = 0.95
 """A write that fails after this share of its timeout has timed out: timers may fire slightly early."""
-_NEW_LEADER_GRACE_S = 2.0
-"""Writes may fail for this long after an election, while the new leader takes up its work."""
 _LATE_POLL_S = 1.0
 """A leader that is out of sight for less than this, and for a small part of the downtime, has only responded late."""
-_POLL_LAG_S = 0.5
-"""A new leader may acknowledge a write this long before a poll shows that it leads."""
-
-
-def why_no_leader_is_seen(view: ClusterView) -> DowntimeKind | None:
-    """Return what a view without a leader shows; None if it has one. "No leader" needs a member that says so."""
-    if view.leader is not None:
-        return None
-    if view.blindness is Blindness.UNREACHABLE:
-        return DowntimeKind.UNREACHABLE
-    return DowntimeKind.NO_LEADER if view.member_lacks_leader else DowntimeKind.LEADER_UNREACHABLE
+_LONG_DOWNTIME_S = 30.0
+_DIVIDE_EVERY_S = 1.0
+"""How often a long downtime in progress is divided again: the work grows with its length."""
 
 
 class DowntimeExplainer:
@@ -52,11 +49,27 @@ class DowntimeExplainer:
         """The nodes that neither lead nor follow the leader, and so can't serve however well the cluster works."""
         self._unable_at: dict[str, float] = {}
         self._slow_ends: deque[float] = deque(maxlen=_MAX_LEADER_CHANGES)
+        self.divider = DowntimeDivider()
+        self._divided_at = -inf
+        self._ongoing_parts: tuple[DowntimePart, ...] = ()
 
     def record_failed_write(self, write: Operation) -> None:
         (self._failures_on_unable_nodes if write.node in self._unable_nodes else self._failures).append(write)
+        self.divider.record_failure(write.start, self._failure_of(write))
+
+    def _failure_of(self, write: Operation) -> Failure:
+        could_have_served = self._could_have_served(write)
+        if not self._timed_out(write):
+            return Failure(DowntimeKind.REFUSED, could_have_served=could_have_served)
+        if not could_have_served:
+            return Failure(None, could_have_served=False)
+        return Failure(DowntimeKind.SLOW, self._request_timeout_within(write.end - write.start))
+
+    def _request_timeout_within(self, waited_s: float) -> float | None:
+        return self.request_timeout_s if waited_s >= _TIMEOUT_SHARE * self.request_timeout_s else None
 
     def record_view(self, view: ClusterView) -> None:
+        self.divider.record_view(view)
         if not self._leaders or self._leaders[-1][1] != view.leader:
             self._leaders.append((view.at, view.leader))
         why = why_no_leader_is_seen(view)
@@ -68,7 +81,7 @@ class DowntimeExplainer:
             self._unable_at.update(dict.fromkeys(self._unable_nodes, view.at))
 
     def explain(self, window: WriteWindow, now: float) -> WriteWindow:
-        """Return the window with its reason. Pass finished windows in order, so that slow ones can be joined."""
+        """Return the window with its reason and parts. Pass finished windows in order, so that slow ones are joined."""
         end = window.end or now
         reason = window.reason or self._reason(window.start, self._new_leader_seen_soon_after(end) or end)
         if reason is not None and reason.kind is DowntimeKind.SLOW:
@@ -77,10 +90,20 @@ class DowntimeExplainer:
             reason = replace(reason, continues=continues)
             if window.end is not None:
                 self._slow_ends.append(window.end)
-        return replace(window, reason=reason)
+        window = replace(window, reason=reason)
+        return replace(window, parts=self._parts_of(window, now))
+
+    def _parts_of(self, window: WriteWindow, now: float) -> tuple[DowntimePart, ...]:
+        is_ongoing = window.end is None and window.end_bounds is None
+        if not is_ongoing or now - window.start < _LONG_DOWNTIME_S:
+            return self.divider.divide(window, now)
+        if now - self._divided_at >= _DIVIDE_EVERY_S:
+            self._divided_at = now
+            self._ongoing_parts = self.divider.divide(window, now)
+        return fitted(self._ongoing_parts, now - window.start)
 
     def _new_leader_seen_soon_after(self, end: float) -> float | None:
-        leaders = [(at, leader) for at, leader in self._leaders if leader and at <= end + _POLL_LAG_S]
+        leaders = [(at, leader) for at, leader in self._leaders if leader and at <= end + POLL_LAG_S]
         known = [leader for at, leader in leaders if at <= end][-1:]
         return next((at for at, leader in leaders if at > end and leader not in known), None)
 
@@ -96,7 +119,7 @@ class DowntimeExplainer:
         leaderless = DowntimeReason(self._leaderless_kind(start, end, led_since))
         after_election = leaderless.kind is DowntimeKind.NO_LEADER
         # Only "no leader" can be told as the first of two reasons; otherwise the longer one counts.
-        if end - led_since < max(_NEW_LEADER_GRACE_S, 0.0 if after_election else led_since - start):
+        if end - led_since < max(NEW_LEADER_GRACE_S, 0.0 if after_election else led_since - start):
             return leaderless
         failed = self._failed_writes(start, end, led_since)
         return self._reason_of_failures(failed, after_election=after_election) or leaderless
@@ -117,10 +140,7 @@ class DowntimeExplainer:
         if not timed_out:
             return None
         longest_s = max(write.end - write.start for write in timed_out)
-        hit_request_timeout = longest_s >= _TIMEOUT_SHARE * self.request_timeout_s
-        return DowntimeReason(
-            DowntimeKind.SLOW, after_election, self.request_timeout_s if hit_request_timeout else None
-        )
+        return DowntimeReason(DowntimeKind.SLOW, after_election, self._request_timeout_within(longest_s))
 
     def _could_have_served(self, write: Operation) -> bool:
         return write.node not in self._unable_nodes and self._unable_at.get(write.node, -inf) < write.start

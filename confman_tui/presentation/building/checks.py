@@ -14,7 +14,7 @@ from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.tiles import acknowledged_text
-from confman_tui.results.disruptions import downtime_events
+from confman_tui.results.disruptions import downtime_events, parts_of_all
 from confman_tui.results.findings import measured_runs
 from confman_tui.results.formatting import counted
 from confman_tui.results.model import ScenarioResult
@@ -87,10 +87,15 @@ def _read_back_problems(v: Verification, names: NodeNames) -> Iterator[str]:
 
 
 def _downtime_text(results: Sequence[ScenarioResult], verification: Verification | None) -> str:
-    """Return what the tile of write downtime leaves out: the total of several outages, and advice. Else empty."""
+    """Return what the tile of write downtime leaves out: the total of outages, their parts, and advice."""
     outages = [outage for result in results for outage in result.outages]
     reasons = [outage.reason for outage in outages if outage.reason is not None]
-    if len(outages) < 2 and not any(reason.advice for reason in reasons):
+    parts = parts_of_all(outages)
+    if (
+        len(outages) < 2
+        and len(parts) < 2
+        and not any(outage.main_reason and outage.main_reason.advice for outage in outages)
+    ):
         return ""
     seconds = sum(outage.seconds for outage in outages)
     margin = sum(outage.uncertainty_s for outage in outages)
@@ -98,7 +103,7 @@ def _downtime_text(results: Sequence[ScenarioResult], verification: Verification
     if len(outages) > 1:
         events = len(downtime_events(outages))
         text += f" in total, in {'one run of slow acknowledgements' if events == 1 else f'{events:,} outages'}"
-    return f"{text}: {reasons_text(reasons, verification)}" if reasons else text
+    return f"{text}: {reasons_text(reasons, verification, parts)}" if reasons else text
 
 
 def named_evidence(evidence: Evidence, names: NodeNames) -> Evidence:

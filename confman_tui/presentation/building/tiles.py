@@ -111,8 +111,8 @@ def _outages_tile(outages: Sequence[Outage]) -> Tile:
     unfinished = any(outage.lasting for outage in outages)
     number = duration(longest.seconds, longest.uncertainty_s, unfinished=unfinished)
     details = [f"longest of {events}"] if events > 1 else []
-    if longest.reason is not None and longest.reason.kind is not DowntimeKind.NO_LEADER:
-        details.append(longest.reason.text)
+    if (reason := longest.main_reason) is not None and reason.kind is not DowntimeKind.NO_LEADER:
+        details.append(f"mainly {reason.text}" if len(longest.parts) > 1 else reason.text)
     text = f"{format_number(number)} write downtime" + (f" ({'; '.join(details)})" if details else "")
     phrase = Phrase(Topic.DOWNTIME, text, f"{format_number(number, with_margin=False)} write downtime")
     detail = "had not ended" if unfinished else f"max of {len(outages):,}" if len(outages) > 1 else ""

@@ -66,7 +66,9 @@ def _incidents(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float
     for election, new_leader in elections:
         yield election.origin, _election_statement(election, new_leader)
     for outage in timeline.outages(-inf, inf, now):
-        is_of_election = any(_overlaps(outage, election) for election, _ in elections)
+        is_of_election = any(
+            _overlaps(outage, election) and not election.earlier_downtime_s for election, _ in elections
+        )
         if not (is_of_election or any(_is_in_run(outage, run) for run in runs)):
             yield outage.start, _outage_statement(outage)
     known_recoveries = {(recovery.node, recovery.at) for run in runs for recovery in run.returns}
@@ -94,7 +96,7 @@ def _outage_statement(outage: Outage) -> Statement:
         downtime_s=outage.seconds,
         uncertainty_s=outage.uncertainty_s,
         is_lasting=outage.lasting,
-        cause=outage.reason.text if outage.reason is not None else "",
+        cause=outage.why,
         fault=None,
     )
     return _with_fault(statement, outage.fault)
@@ -108,7 +110,7 @@ def _election_statement(election: Election, new_leader: str) -> Statement:
     statement = ElectionBetweenRuns(
         nodes=(new_leader,),
         term=election.term_after,
-        downtime_s=election.without_writes_s,
+        downtime_s=election.first_write_s if election.earlier_downtime_s else election.without_writes_s,
         uncertainty_s=election.write_uncertainty_s,
         is_lasting=False,
         cause=election.cause.text if election.cause is not None else "",

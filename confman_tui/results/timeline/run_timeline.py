@@ -10,8 +10,9 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from itertools import takewhile
 
+from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.downtime.write_record import IDLE_S
-from confman_tui.cluster.elections import Election, ElectionCause, Fault, WriteWindow
+from confman_tui.cluster.elections import SAME_ONSET_S, Election, ElectionCause, Fault, WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth, Problem, Severity
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.cluster.watch_summary import WatchSummary
@@ -46,8 +47,6 @@ _DOWNTIME_END_CONFIRMATION_TIMEOUT_S = 1.0
 """A downtime that seems to have ended is dropped unless a `WindowClosed` event confirms it within this time."""
 _ACKNOWLEDGEMENT_HOLDS_S = 1.0
 """A node counts as serving between two acknowledgements that are less than this apart."""
-_FAULT_TOLERANCE_S = 1.0
-"""An outage is attributed to a fault if it began within this time of the fault: requests may be in flight or late."""
 
 
 class RunTimeline:
@@ -185,7 +184,7 @@ class RunTimeline:
 
     def _drop_cut_off_downtimes(self, window: WriteWindow) -> None:
         """Drop the downtimes whose end was not observed and that ``window`` also covers, to avoid counting twice."""
-        while self._abandoned and self._abandoned[-1].start >= window.start - _FAULT_TOLERANCE_S:
+        while self._abandoned and self._abandoned[-1].start >= window.start - SAME_ONSET_S:
             self._abandoned.pop()
 
     def unobserved(self, start: float, end: float) -> tuple[Unobserved, ...]:
@@ -213,13 +212,14 @@ class RunTimeline:
         return tuple(sorted(found, key=lambda outage: outage.start))
 
     def _with_cause(self, outage: Outage, window: WriteWindow) -> Outage:
+        outage = replace(outage, parts=fitted(window.parts, outage.seconds))
         before = self.elections[: bisect_left(self.elections, outage.latest_end, key=lambda election: election.origin)]
         inside = [*takewhile(lambda election: elected_at(election) > window.start, reversed(before))][::-1]
-        if inside:
-            fault = next((election.fault for election in inside if election.fault is not None), None)
+        fault = next((election.fault for election in inside if election.fault is not None), None)
+        if inside and not (fault is not None and outage.began_before(fault.at)):
             cause = next(filter(None, map(election_cause_text, inside)), "") if fault is None else ""
             return replace(outage, fault=fault, cause=cause)
-        reach_s = outage.start_uncertainty_s + _FAULT_TOLERANCE_S
+        reach_s = outage.start_uncertainty_s + SAME_ONSET_S
         near = self.faults_between(outage.start - reach_s, outage.start + reach_s)
         fault = next((fault for fault in reversed(near) if fault.kind in ALL_FAULTS), None)
         was_stalled = window.stood_still_s > outage.seconds / 2
@@ -346,8 +346,7 @@ def stalled_writes_text(election: Election, name_of: NodeNamer = node_display_na
 def outage_text(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
     text = f"write downtime {format_number(duration(outage.seconds, outage.uncertainty_s, unfinished=outage.lasting))}"
     text += ", until the end of the run" if outage.lasting else ""
-    reason = outage.reason.text if outage.reason is not None else ""
-    return "; ".join(filter(None, (text, reason, outage_cause(outage, name_of))))
+    return "; ".join(filter(None, (text, outage.why, outage_cause(outage, name_of))))
 
 
 def outage_cause(outage: Outage, name_of: NodeNamer = node_display_name) -> str:

@@ -51,8 +51,9 @@ class DowntimeReporter:
         """Store the period, with the time for which this program stood still in it, and return it."""
         ended_at = window.end or window.start
         still_s = max((min(end, ended_at) - max(start, window.start) for start, end in self._freezes), default=0.0)
-        reason = window.reason if still_s <= (window.seconds or 0.0) / 2 else None
-        window = self._ended[window.end] = replace(window, stood_still_s=max(still_s, 0.0), reason=reason)
+        if still_s > (window.seconds or 0.0) / 2:
+            window = replace(window, reason=None, parts=())
+        window = self._ended[window.end] = replace(window, stood_still_s=max(still_s, 0.0))
         if len(self._ended) > MAX_RECORDS:
             del self._ended[next(iter(self._ended))]
         return window

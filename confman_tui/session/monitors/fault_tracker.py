@@ -6,11 +6,12 @@ import asyncio
 from collections.abc import Sequence
 from contextlib import suppress
 
-from confman_tui.cluster.downtime.causes import why_no_leader_is_seen
 from confman_tui.cluster.downtime.gaps import WriteStream
-from confman_tui.cluster.elections import DowntimeReason, Fault, FaultKind
+from confman_tui.cluster.downtime.part_lists import latest_parts
+from confman_tui.cluster.downtime.parts import why_no_leader_is_seen
+from confman_tui.cluster.elections import SAME_ONSET_S, DowntimeReason, Fault, FaultKind
 from confman_tui.cluster.states import ClusterView
-from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE
+from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, EXIT_UNAVAILABLE
 from confman_tui.faults import report
 from confman_tui.faults.control import EndedNode, FaultRefusedError
 from confman_tui.faults.deadlines import UndoDeadlines
@@ -31,6 +32,8 @@ COMMAND_LIMIT_S = 60.0
 """The max time to wait for a fault or undo command to finish and take effect."""
 _RENEW_FAST_POLLING_EVERY_S = 1.0
 """How often fast polling is renewed; it would end while a slow fault command has no visible effect yet."""
+_SIMULTANEOUS_S = 0.5
+"""Faults that are injected within this time reach their limit together."""
 _RECENT_WRITE_S = 0.3
 """A write that was acknowledged within this time shows that the cluster works, whatever the polls say."""
 
@@ -46,7 +49,8 @@ class FaultTracker:
         self._recovery_timer = recovery_timer
         self._emit = emit
         self._fast_polling_renewed_at = 0.0
-        self._leaderless_since: float | None = None
+        self._leaderless_since: dict[FaultCycle, float] = {}
+        """When the current outage was first seen under each fault, including those that have ended since."""
         external = injector.external_nodes
         self._deadlines = None if external is None else UndoDeadlines(injector, external)
 
@@ -129,24 +133,43 @@ class FaultTracker:
             self._monitor.observer.poll_faster("a fault or a recovery is in progress")
 
     def _undo_if_leaderless(self, view: ClusterView) -> None:
-        """Undo the active faults if they unintentionally leave no leader, or a leader that completes no writes."""
+        """Undo the active faults if they unintentionally leave no leader, or a leader that completes no writes.
+
+        Each fault has the whole limit from its own injection. To spare a user's cluster, faults on it are all undone
+        once the outage has lasted that long under any of them."""
         active = [cycle for cycle in self.log.awaiting_undo() if cycle.ended_at is None]
         was_acknowledged = view.at - (self._monitor.recorder.stream.last_ack or 0.0) < _RECENT_WRITE_S
         working = was_acknowledged or (view.leader is not None and self._monitor.ongoing_downtime is None)
         if working or not active or any(cycle.may_lose_quorum for cycle in active):
-            self._leaderless_since = None
-            return
-        self._leaderless_since = self._leaderless_since or view.at
-        leaderless_s = view.at - self._leaderless_since
-        if leaderless_s < active[0].limits.leaderless_s:
+            self._leaderless_since.clear()
             return
         for cycle in active:
+            self._leaderless_since.setdefault(cycle, view.at)
+        limit_s = active[0].limits.leaderless_s
+        if view.at - min(self._leaderless_since.values()) < limit_s:
+            return
+        for cycle in active:
+            is_overdue = view.at - self._leaderless_since[cycle] >= limit_s - _SIMULTANEOUS_S
+            is_on_own_cluster = self.injector.fault_methods.demo and cycle.fault.command is None
+            if is_on_own_cluster and not is_overdue:
+                continue
             if cycle.leaderless_s is None:
-                cycle.leaderless_s, cycle.downtime_reason = leaderless_s, self._downtime_reason(view)
-                self._emit_statement(report.cut_short(cycle), Level.ERROR)
+                self._record_cut_short(cycle, view, is_overdue=is_overdue)
             if cycle.ended_at is None:
                 with suppress(FaultRefusedError):  # its command is still running, or there is no way to undo it
                     self.inject(UNDONE_BY[cycle.fault.kind], cycle.node, cycle.fault.by)
+
+    def _record_cut_short(self, cycle: FaultCycle, view: ClusterView, *, is_overdue: bool) -> None:
+        cycle.leaderless_s = view.at - self._leaderless_since[cycle]
+        cycle.was_undone_as_precaution = not is_overdue
+        cycle.downtime_reason = self._downtime_reason(view)
+        earlier_s = self._leaderless_since[cycle] - min(self._leaderless_since.values())
+        if (downtime := self._monitor.ongoing_downtime) is not None:
+            cycle.downtime_parts = latest_parts(downtime.parts, cycle.leaderless_s)
+            earlier_s = max(earlier_s, cycle.fault.at - downtime.start - downtime.uncertainty_s)
+        if earlier_s > SAME_ONSET_S or not is_overdue:
+            cycle.earlier_outage_s = earlier_s
+        self._emit_statement(report.cut_short(cycle), Level.ERROR if is_overdue else Level.WARNING)
 
     def _downtime_reason(self, view: ClusterView) -> DowntimeReason | None:
         if (downtime := self._monitor.ongoing_downtime) is not None and downtime.reason is not None:
@@ -155,8 +178,8 @@ class FaultTracker:
 
     def extend_time_limits(self, unpolled_s: float) -> None:
         """Leave a time without polls out of what the nodes are given to elect a leader and to recover."""
-        if self._leaderless_since is not None:
-            self._leaderless_since += unpolled_s
+        for cycle in self._leaderless_since:
+            self._leaderless_since[cycle] += unpolled_s
         for cycle in self.log.unrecovered():
             cycle.extend_recovery_limit(unpolled_s)
 
@@ -167,7 +190,9 @@ class FaultTracker:
     def cut_short_findings(self) -> list[Finding]:
         """Return a finding for each fault that was cut short outside any run, as after a key press."""
         return [
-            Finding.of_statement(EXIT_UNAVAILABLE, report.cut_short(cycle))
+            Finding.of_statement(
+                EXIT_INCONCLUSIVE if cycle.was_undone_as_precaution else EXIT_UNAVAILABLE, report.cut_short(cycle)
+            )
             for cycle in self.log.cycles
             if cycle.leaderless_s is not None and not cycle.is_cut_short_in_verdict
         ]
@@ -199,6 +224,10 @@ class FaultTracker:
 
     def _on_fault_took_effect(self, fault: Fault) -> None:
         self._start_recovery_timer(fault)
+        self._announce(fault)
+
+    def _announce(self, fault: Fault) -> None:
+        self._monitor.recorder.record_fault(fault)
         self._emit(FaultCaused(fault))
 
     def _start_recovery_timer(self, fault: Fault) -> None:
@@ -224,7 +253,7 @@ class FaultTracker:
                     self._emit_statement(report.without_effect(cycle))
                     self.injector.undo_unconfirmed(cycle)
                 case FaultTransition.UNDONE if cycle.undo is not None:
-                    self._emit(FaultCaused(cycle.undo))
+                    self._announce(cycle.undo)
                 case FaultTransition.UNDO_FAILED if cycle.undo is not None:
                     self._emit_notice(f"{cycle.undo.kind} {name}: {cycle.undo_error}", warn=True)
                 case FaultTransition.RETURNED_EARLY if (undo := external_undo(cycle)) is not None:

@@ -18,6 +18,7 @@ from confman_tui.checks.reads.finding import check_reads, read_promise
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.leader_requests import LeaderRequests
+from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.observation import MIN_UNOBSERVED_S
 from confman_tui.cluster.unobserved import Blindness
 from confman_tui.faults.report import late_recoveries_finding
@@ -209,5 +210,15 @@ def _end_state_finding(run: ScenarioRun, ended: float, members: list[Statement])
     seconds = ended - last.start - sum(one.seconds - one.asleep_s for one in unpolled)
     # A capacity search overloads the cluster on purpose.
     overloaded = run.is_trial and (last.reason is None or last.reason.had_leader)
-    faulted = any(since < ended and last.start < until + AFTERMATH_S for since, until in run.faults.periods())
-    return end_state_finding(down, seconds, members, reason=last.reason, is_ours=faulted or overloaded)
+    faulted = any(
+        since < ended and not last.began_before(since) and last.start < until + AFTERMATH_S
+        for since, until in run.faults.periods()
+    )
+    return end_state_finding(
+        down,
+        seconds,
+        members,
+        reason=last.reason,
+        parts=fitted(last.parts, ended - last.start),
+        is_ours=faulted or overloaded,
+    )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.clients.node_names import short_names
+from confman_tui.cluster.downtime.part_lists import main_reason
 from confman_tui.cluster.states import ALARMING_STATES, STATE_TEXT, UNREACHABLE_STATES, ClusterView, NodeState
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.text.plural import plural_s
@@ -63,7 +64,7 @@ def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
     state = frame.state
     now = frame.now
     if state.open_downtime is not None:
-        reason = state.open_downtime.reason
+        reason = main_reason(state.open_downtime.parts[-1:], state.open_downtime.reason)
         why = f": writes {reason.kind}" if reason is not None and reason.had_leader else ""
         return Part(f" ✕ WRITE DOWNTIME{why} ", look.badge(look.alarm), 0, " ✕ DOWNTIME ", 4)
     if state.running_scenario is not None and (sample := state.sample) is not None and sample.still_stalled:

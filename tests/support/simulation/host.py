@@ -7,7 +7,7 @@ from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any, cast
 
-from confman_tui.cluster.downtime.gaps import WriteStream
+from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.cluster.election_analysis.meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import ClusterView, Poll, PollKind
@@ -55,8 +55,8 @@ class SimulatedHost(ClusterModel):
         self.stop = False
         self.verification: Verification | None = Verification(acknowledged=100, checked=100)
         self.finished = 0
-        self.writes = WriteStream()
-        self.recorder = SimpleNamespace(stream=self.writes)
+        self.recorder = HistoryRecorder()
+        self.writes = self.recorder.stream
         self.machine = ViewMachine(NODES)
         self.log = FaultLog(self.view, FaultTimeLimits(wait_s))
         self.meter = ElectionMeter(self.log, self.writes)

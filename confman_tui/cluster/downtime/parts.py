@@ -1,0 +1,261 @@
+"""Divides a write downtime into parts, each with its own cause. No I/O.
+
+The polls divide it into stretches with and without a leader, and the writes that were sent under a leader tell whether
+that one was slow or refused them. What is usual around an election counts as "no leader", so that an ordinary election
+has one part:
+
+- the time since a fault removed the old leader, which may go on claiming to lead, or else its last `_FALTERING_S` if
+  the downtime or a missed poll began only then;
+- the new leader's time, if that is less than `NEW_LEADER_GRACE_S`.
+
+Example: writes time out from 0 s. The leader misses a poll at 20 s and at 61 s, and is lost at 63 s. Another leads from
+65.7 s, and acknowledges a write at 66 s. The parts are 61 s of slow writes, and 5 s without a leader.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, deque
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from itertools import groupby, pairwise
+from math import ceil, floor
+from typing import NamedTuple
+
+from confman_tui.cluster.downtime.part_lists import fitted, totals_by_cause
+from confman_tui.cluster.elections import DowntimeKind, DowntimePart, DowntimeReason, Fault, WriteWindow
+from confman_tui.cluster.states import ClusterView, NodeState
+from confman_tui.cluster.unobserved import Blindness
+from confman_tui.settings.faults.kinds import ALL_FAULTS
+
+NEW_LEADER_GRACE_S = 2.0
+"""Writes may fail for this long after an election, while the new leader takes up its work."""
+POLL_LAG_S = 0.5
+"""A new leader may acknowledge a write this long before a poll shows that it leads."""
+_FALTERING_S = 3.0
+"""A leader that has stopped working may claim to lead for about this long."""
+_MIN_PART_S = 1.0
+_MIN_CHANGE_OF_FAILURES_S = 2.0
+"""Under one leader, writes must fail in another way for this long to begin another part."""
+_SLOT_S = 0.5
+_MAX_SLOTS = 14_400
+_MAX_CHANGES = 2048
+
+
+def why_no_leader_is_seen(view: ClusterView) -> DowntimeKind | None:
+    """Return what a view without a leader shows; None if it has one. "No leader" needs a member that says so."""
+    if view.leader is not None:
+        return None
+    if view.blindness is Blindness.UNREACHABLE:
+        return DowntimeKind.UNREACHABLE
+    return DowntimeKind.NO_LEADER if view.member_lacks_leader else DowntimeKind.LEADER_UNREACHABLE
+
+
+class _Change(NamedTuple):
+    at: float
+    leader: str | None
+    why_no_leader: DowntimeKind | None
+
+
+class _Stretch(NamedTuple):
+    start: float
+    end: float
+    leader: str | None = None
+    why_no_leader: DowntimeKind | None = DowntimeKind.NO_LEADER
+
+    @property
+    def seconds(self) -> float:
+        return self.end - self.start
+
+
+class Failure(NamedTuple):
+    """How a write failed."""
+
+    kind: DowntimeKind | None
+    """None if it hung on a node that could not have served."""
+    timeout_s: float | None = None
+    could_have_served: bool = True
+
+
+class DowntimeDivider:
+    """Collects views and faults in their order, and failed writes from one other thread at a time."""
+
+    def __init__(self) -> None:
+        self._changes: deque[_Change] = deque(maxlen=_MAX_CHANGES)
+        self._faults: deque[Fault] = deque(maxlen=_MAX_CHANGES)
+        self._failures_by_slot: dict[int, Counter[Failure]] = {}
+
+    def record_view(self, view: ClusterView) -> None:
+        change = _Change(view.at, view.leader, why_no_leader_is_seen(view))
+        if self._changes:
+            latest = self._changes[-1]
+            if (latest.leader, latest.why_no_leader) == (change.leader, change.why_no_leader):
+                return
+            if latest.leader is not None:
+                change = change._replace(at=max(latest.at, _lost_at(latest.leader, view)))
+            if latest.leader is not None and change.leader is not None:
+                self._changes.append(_Change(change.at, None, DowntimeKind.NO_LEADER))
+        self._changes.append(change)
+
+    def record_fault(self, fault: Fault) -> None:
+        self._faults.append(fault)
+
+    def record_failure(self, sent_at: float, failure: Failure) -> None:
+        slot = floor(sent_at / _SLOT_S)
+        if slot not in self._failures_by_slot:
+            if len(self._failures_by_slot) >= _MAX_SLOTS:
+                del self._failures_by_slot[next(iter(self._failures_by_slot))]
+            self._failures_by_slot[slot] = Counter()
+        self._failures_by_slot[slot][failure] += 1
+
+    def divide(self, window: WriteWindow, now: float) -> tuple[DowntimePart, ...]:
+        """Return the parts, whose lengths add up to the window's; none if nothing is known of its cause."""
+        start = window.likely_start
+        seconds = now - start if window.seconds is None else window.seconds
+        stretches = self._stretches(start, start + seconds)
+        stretches = _joined(self._with_elections_widened(_without_late_polls(_with_elections_named(stretches))))
+        parts = _merged(part for stretch in stretches for part in self._parts_of(stretch) if part.seconds > 0)
+        reason = window.reason
+        if len(parts) > 1 or (parts and reason is not None and _corrects(parts[0], reason)):
+            return fitted(parts, seconds)
+        return () if reason is None else (DowntimePart(reason.kind, seconds, reason.timeout_s),)
+
+    def _stretches(self, start: float, end: float) -> list[_Stretch]:
+        """Return what the polls showed. A change just after the end is a stretch without a length."""
+        changes = [change for change in self._changes if change.at <= end + POLL_LAG_S]
+        stretches = [
+            _Stretch(min(max(change.at, start), end), min(following.at, end), change.leader, change.why_no_leader)
+            for change, following in pairwise([*changes, _Change(end, None, None)])
+            if following.at > start
+        ]
+        if stretches and stretches[0].start - start >= _MIN_PART_S:
+            stretches.insert(0, _Stretch(start, stretches[0].start, why_no_leader=None))
+        return stretches
+
+    def _with_elections_widened(self, stretches: Sequence[_Stretch]) -> Iterator[_Stretch]:
+        for before, stretch, after in _with_neighbours(stretches):
+            if stretch.leader is None:
+                yield stretch
+            elif before is not None and stretch.seconds < NEW_LEADER_GRACE_S:
+                yield before._replace(start=stretch.start, end=stretch.end)
+            elif after is not None:
+                lost_at = self._stopped_working_at(stretch)
+                if lost_at > stretch.start:
+                    yield stretch._replace(end=lost_at)
+                yield after._replace(start=lost_at, end=stretch.end)
+            else:
+                yield stretch
+
+    def _stopped_working_at(self, led: _Stretch) -> float:
+        """Return when the loss of a leader began, which polls showed at the stretch's end."""
+        if (removed_at := self._removed_at(led)) is not None:
+            return led.start if removed_at - led.start < _MIN_PART_S else min(removed_at, led.end)
+        if led.seconds < _FALTERING_S:
+            return led.start
+        since = max(led.end - _FALTERING_S, led.start + _MIN_PART_S)
+        return next(
+            (change.at for change in self._changes if since <= change.at < led.end and not change.leader), led.end
+        )
+
+    def _removed_at(self, led: _Stretch) -> float | None:
+        """Return when a fault cut the leader off or ended it; None if none did, or if the leader outlasted it."""
+        removed_at = None
+        for fault in self._faults:
+            if fault.node != led.leader or not led.start - _MIN_PART_S <= fault.at <= led.end + POLL_LAG_S:
+                continue
+            if fault.kind.removes_node:
+                removed_at = removed_at or fault.at
+            elif fault.kind not in ALL_FAULTS and fault.at < led.end - _FALTERING_S:
+                removed_at = None
+        return removed_at
+
+    def _parts_of(self, stretch: _Stretch) -> list[DowntimePart]:
+        if stretch.leader is None:
+            return [DowntimePart(stretch.why_no_leader, stretch.seconds)]
+        slots = range(ceil(stretch.start / _SLOT_S), floor(stretch.end / _SLOT_S))[-_MAX_SLOTS:]
+        failures = {slot: counts.copy() for slot in slots if (counts := self._failures_by_slot.get(slot))}
+        if not failures:
+            return [DowntimePart(DowntimeKind.SLOW, stretch.seconds)]
+        on_able_nodes = any(failure.could_have_served for counts in failures.values() for failure in counts)
+        usual: dict[float, Failure] = {}
+        timeout_s = None
+        for slot, counts in failures.items():
+            for failure, _ in counts.most_common():
+                if failure.could_have_served is on_able_nodes:
+                    usual.setdefault(slot * _SLOT_S, failure)
+                    timeout_s = timeout_s or failure.timeout_s
+        edges = [stretch.start, *list(usual)[1:], stretch.end]
+        parts = _merged(
+            DowntimePart(failure.kind, until - since, timeout_s if failure.kind is DowntimeKind.SLOW else None)
+            for failure, (since, until) in zip(usual.values(), pairwise(edges), strict=True)
+        )
+        main = max(totals_by_cause(parts), key=lambda part: part.seconds)
+        return [
+            part if part.seconds >= _MIN_CHANGE_OF_FAILURES_S else replace(main, seconds=part.seconds) for part in parts
+        ]
+
+
+def _corrects(only_part: DowntimePart, reason: DowntimeReason) -> bool:
+    """Return whether a downtime's single part says more than its reason, which describes how it ended."""
+    return reason.after_election or (
+        only_part.had_leader and not reason.had_leader and only_part.seconds >= _FALTERING_S
+    )
+
+
+def _lost_at(leader: str, view: ClusterView) -> float:
+    """Return when the poll was sent that timed out on the leader, or else the view's time."""
+    silent = (node.since for node in view.nodes if node.node == leader and node.state is NodeState.SILENT)
+    return next(silent, None) or view.at
+
+
+def _with_neighbours(stretches: Sequence[_Stretch]) -> Iterator[tuple[_Stretch | None, _Stretch, _Stretch | None]]:
+    return zip([None, *stretches], stretches, [*stretches[1:], None], strict=False)
+
+
+def _with_elections_named(stretches: Sequence[_Stretch]) -> list[_Stretch]:
+    """Give each time without a leader one cause, apart from a longer one in which nothing was seen. A leader that does
+    not respond and is then replaced was no leader all along."""
+    groups = [list(group) for _, group in groupby(stretches, key=lambda stretch: stretch.leader)]
+    named: list[_Stretch] = []
+    for position, group in enumerate(groups):
+        if group[0].leader is not None:
+            named += group
+            continue
+        leaders = {other[0].leader for other in groups[max(position - 1, 0) : position + 2]} - {None}
+        cause = max(group, key=lambda stretch: stretch.seconds).why_no_leader
+        if len(leaders) > 1 or any(stretch.why_no_leader is DowntimeKind.NO_LEADER for stretch in group):
+            cause = DowntimeKind.NO_LEADER
+        unseen = [stretch for stretch in group if _is_unseen(stretch)]
+        if unseen and sum(stretch.seconds for stretch in group if stretch not in unseen) < _MIN_PART_S:
+            cause = unseen[0].why_no_leader
+        named += (stretch if stretch in unseen else stretch._replace(why_no_leader=cause) for stretch in group)
+    return _joined(named)
+
+
+def _is_unseen(stretch: _Stretch) -> bool:
+    return stretch.why_no_leader in (None, DowntimeKind.UNREACHABLE) and stretch.seconds >= _MIN_PART_S
+
+
+def _without_late_polls(stretches: Sequence[_Stretch]) -> list[_Stretch]:
+    kept = []
+    for before, stretch, after in _with_neighbours(stretches):
+        led = before or after
+        is_out_of_sight = stretch.leader is None and stretch.why_no_leader is not DowntimeKind.NO_LEADER
+        if is_out_of_sight and stretch.seconds < _MIN_PART_S and led is not None:
+            kept.append(led._replace(start=stretch.start, end=stretch.end))
+        else:
+            kept.append(stretch)
+    return _joined(kept)
+
+
+def _joined(stretches: Iterable[_Stretch]) -> list[_Stretch]:
+    groups = (
+        list(group) for _, group in groupby(stretches, key=lambda stretch: (stretch.leader, stretch.why_no_leader))
+    )
+    return [group[0]._replace(end=group[-1].end) for group in groups]
+
+
+def _merged(parts: Iterable[DowntimePart]) -> list[DowntimePart]:
+    return [
+        DowntimePart(kind, sum(part.seconds for part in group), timeout_s)
+        for (kind, timeout_s), group in groupby(parts, key=lambda part: (part.kind, part.timeout_s))
+    ]
