@@ -5,6 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+BRIEF_SILENCE = "brief_silence"
+"""The ``reason`` of `ElectionEventKind.BACK` for a node that had only missed a few polls."""
+
 
 class ElectionEventKind(StrEnum):
     """What a node did, or what happened to it. ``peer``, ``term`` and ``reason`` are fields of `ElectionEvent`."""
@@ -139,9 +142,11 @@ class ElectionContext:
     """What it takes, besides its events, to draw and explain an election."""
 
     nodes: tuple[str, ...] = ()
-    """The polled members, in their usual order."""
+    """The polled voters in their usual order, and then any other node that took part."""
     absent: tuple[str, ...] = ()
     """Those that had stopped responding before the election."""
+    cut_off: tuple[str, ...] = ()
+    """Those that an earlier fault had cut off from the others."""
     voters: int = 0
     library: RaftLibrary | None = None
     """The library whose lines the nodes' logs have; None without logs, or if their format is unknown."""

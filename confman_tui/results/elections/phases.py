@@ -14,6 +14,7 @@ _SIGNS_OF_DETECTION = frozenset(
         ElectionEventKind.LEADER_LOST,
         ElectionEventKind.PRE_VOTE,
         ElectionEventKind.CAMPAIGN,
+        ElectionEventKind.NEW_TERM,
     }
 )
 
@@ -54,11 +55,12 @@ def won_s(election: Election) -> float | None:
 
 def first_detection(election: Election) -> ElectionEvent | None:
     """Return the first event in which a follower gave up the old leader. Metrics are too coarse to date that."""
+    not_followers = (election.old_leader, *election.context.absent, *election.context.cut_off)
     for event in election.events:
         if event.kind is ElectionEventKind.WIN:
             break
         is_dated = event.source is not EventSource.METRICS
-        if event.kind in _SIGNS_OF_DETECTION and event.node != election.old_leader and is_dated:
+        if event.kind in _SIGNS_OF_DETECTION and event.node not in not_followers and is_dated:
             return event
     return None
 
