@@ -745,9 +745,9 @@ tui.charts.ticks: linear_top>linear_top_and_step
 tui.charts.vitals > tui.charts.health: Vital>HealthMetric VITALS>HEALTH_METRICS VitalPlot>HealthMetricPlot
 tui.colours: Look>ThemeStyles
 tui.command_palette > tui.actions.dialogs: ActionProvider>CommandPaletteProvider
-tui.election_card: Step>CardStep steps_of>observed_steps awaited>awaited_step seconds_of>election_duration_s
-  step_words>step_lines gap_words>downtime_and_stall_text text>election_summary_text bars>bars_on_common_scale
-  MOST_BAR>MAX_BAR_WIDTH cause>cause_label bar>steps_bar card>card_lines outcome>outcome_text
+tui.election_card > tui.election.summary: seconds_of>election_duration_s text>election_summary_text cause>cause_label
+  outcome>outcome_text bars>tui.election.bars.bars_on_common_scale
+  bars_on_common_scale>tui.election.bars.bars_on_common_scale
 tui.escape_codes > tui.terminal.escape_codes
 tui.frame > tui.state.frame: ReplayMark>ReplayPosition
 tui.history > tui.time_series
@@ -766,7 +766,7 @@ tui.kept_runs.keys > tui.saved_runs.keys: RUNS>RUN_HISTORY_KEYS hints>key_bar_hi
 tui.kept_runs.listing > tui.saved_runs.listing: Mood>RunMarker verdict_mood>verdict_marker Column>RunColumn
   Order>SortOrder found>filter_rows about>details_line MARK_WIDTH>MARKER_COLUMN_WIDTH BY_TITLE>COLUMNS_BY_TITLE
 tui.kept_runs.opened > tui.saved_runs.run_dialogs: Doing>SavedRunActions state_of>initial_ui_state
-  MOST_CARDS>tui.screens.details.MAX_ELECTION_CARDS OpenedDialog>SavedRunDialog OpenedDrill>SavedDrillDialog
+  OpenedDialog>SavedRunDialog OpenedDrill>SavedDrillDialog
   OpenedSeries>SavedSeriesDialog OpenedWatch>SavedWatchDialog title_of>dialog_title row_of>scenario_row_of
 tui.kept_runs.reading > tui.saved_runs.reading: Listing>SavedRunList listing>list_runs opened>load_run
   compared>load_comparison report>save_report
@@ -802,7 +802,7 @@ tui.scenario_menu > tui.widgets.scenario_menu: other_runs>other_run_menu_entries
 tui.screens.asks > tui.screens.forms: AskDialog>FormDialog
 tui.screens.capacity > tui.screens.forms
 tui.screens.dialog: Host>DialogHost
-tui.screens.event_list: MOST_SHOWN>MAX_EVENTS MOST_ROWS>MAX_INDENTED_ROWS
+tui.screens.event_list: MOST_SHOWN>MAX_EVENTS
 tui.screens.fault: FAULT_WORDS>FAULT_DESCRIPTIONS
 tui.screens.help: BESIDE_WIDTH>TWO_COLUMN_WIDTH MEANING_INDENT>GLOSSARY_INDENT
 tui.screens.overrides > tui.screens.forms
@@ -836,7 +836,6 @@ tui.widgets.graph_base > tui.widgets.graphs.base: PictureWidget>ChartWidget
 tui.widgets.keybar: packed>pack_rows
 tui.widgets.last_run > tui.widgets.verdict_line: LastRun>VerdictLine
 tui.widgets.live_histogram > tui.widgets.graphs.graph
-tui.widgets.log_pane: lines_of>entry_or_card_lines
 tui.widgets.offline: stands>is_offline
 tui.widgets.running_row: row_shown>running_or_last_row
 tui.widgets.scenario_table: Column>ScenarioColumn

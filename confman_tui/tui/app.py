@@ -38,6 +38,7 @@ from confman_tui.session.events import (
     VerificationEnded,
 )
 from confman_tui.tui.actions.dialogs import CommandPaletteProvider, DialogActions
+from confman_tui.tui.actions.elections import ElectionActions
 from confman_tui.tui.actions.faults import FaultActions
 from confman_tui.tui.actions.history import HistoryActions
 from confman_tui.tui.actions.quitting import QuitActions
@@ -84,7 +85,14 @@ def bindings(table: KeyTable) -> list[BindingType]:
 
 
 class ConfmanApp(
-    RunActions, FaultActions, ViewActions, DialogActions, HistoryActions, QuitActions, inherit_bindings=False
+    RunActions,
+    FaultActions,
+    ViewActions,
+    DialogActions,
+    ElectionActions,
+    HistoryActions,
+    QuitActions,
+    inherit_bindings=False,
 ):
     """The dashboard app for a session. `run` returns the exit code; ``crash`` holds an unexpected exception."""
 
@@ -229,6 +237,8 @@ class ConfmanApp(
         moving = not steady and (
             self.state.busy or self.state.open_downtime is not None or self.quit_started_at is not None
         )
+        if self.state.ongoing_election is not None and self.election_view is not None:
+            moving = True
         full_second = self._ticks % SECOND_TICKS == 0
         # during a steady run, each new second is drawn when it comes
         due = full_second and not (steady and self.event_loop_time() - self._text_drawn_at < MAX_STEADY_REDRAW_GAP_S)

@@ -19,6 +19,7 @@ from confman_tui.session.events import Level, NoticeGiven
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.election.screen import ElectionScreen
 from confman_tui.tui.keys.availability import KeyContext
 from confman_tui.tui.keys.hints import KeyHint, available_key_hints
 from confman_tui.tui.keys.keymap import check_keymap
@@ -116,6 +117,11 @@ class BaseApp(CrashRecordingApp):
     def is_verbose(self) -> bool:
         return self.options.verbose
 
+    @property
+    def election_view(self) -> ElectionScreen | None:
+        """The election view while it is open, even below a dialog."""
+        return next((screen for screen in self.screen_stack if isinstance(screen, ElectionScreen)), None)
+
     def shown_key(self, action: str) -> str:
         """Return an action's key as it is displayed; empty if this app lacks the action."""
         return self.KEY_TABLE.shown_key(action, self.options.keymap)
@@ -152,6 +158,7 @@ class BaseApp(CrashRecordingApp):
             log_shown=dashboard.plan is None or dashboard.log_pane.display,
             live=self.window.live,
             quitting=self.quit_started_at is not None,
+            election_selected=dashboard.log_pane.selected_election is not None,
             selected_row=dashboard.selected_row(self.state),
         )
 
@@ -176,6 +183,12 @@ class BaseApp(CrashRecordingApp):
             self._draw_scheduled = False
         dashboard = self.dashboard
         if not (self.is_running and dashboard.is_attached):
+            return
+        if (view := self.election_view) is not None:  # it covers the whole dashboard
+            if Panes.TEXT in panes and view.is_mounted:
+                self._text_drawn_at = self.event_loop_time()
+                with self.batch_update():
+                    view.update_content()
             return
         live = self.current_frame()
         shown = self.frozen_frame or live

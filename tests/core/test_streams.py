@@ -16,7 +16,7 @@ from confman_tui.core.text import glyphs as signs
 from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS
 from confman_tui.tui.charts.lanes import FRESH_GLYPH, REFUSED_GLYPH, STALE_GLYPH
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS
-from confman_tui.tui.election_card import STEPS
+from confman_tui.tui.election.bars import PHASE_GLYPHS
 from confman_tui.tui.saved_runs.listing import RunMarker
 from tests.support.program import environment
 
@@ -56,7 +56,7 @@ GROUPS: dict[str, Iterable[str]] = {
     "causes of failures": CAUSE_GLYPHS.values(),
     "ends of a run": RunMarker,
     "thresholds": THRESHOLD_GLYPHS.values(),
-    "steps of an election": [glyph for _, glyph, _ in STEPS],
+    "phases of an election": PHASE_GLYPHS.values(),
     "reads": [FRESH_GLYPH, STALE_GLYPH, REFUSED_GLYPH],
 }
 

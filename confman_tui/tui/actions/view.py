@@ -80,7 +80,7 @@ class ViewActions(BaseApp):
         """Switch the event log's filter to the next topic. If the log is not on screen, open it as a dialog instead."""
         if not self.key_context().log_shown:
             self.clear_notifications()  # toasts would cover the log, which holds the same texts
-            self.push_screen(EventsDialog(self.state, self.options.clock, self.shown_key("filter")))
+            self.push_screen(EventsDialog(self.current_frame))
             return
         pane = self.dashboard.log_pane
         pane.next_topic()

@@ -30,7 +30,7 @@ LOAD_AND_FAULT_ACTIONS = frozenset(action.id for action in ACTIONS if action.cha
 _ACTIONS_BESIDE_A_COMMAND = LOAD_AND_FAULT_ACTIONS | {"demo", "retry"}
 """What a session that runs one command, such as ``drill``, does not offer."""
 _LOAD_ACTIONS = ("suite", "workload", "capacity", "drill", "sweep", "overrides", "tier", "leftovers", "put_back")
-_FAULT_ACTIONS = ("kill", "pause", "isolate", "partition", "power_cut", "fault", "revive")
+FAULT_ACTIONS = ("kill", "pause", "isolate", "partition", "power_cut", "fault", "revive")
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +50,8 @@ class KeyContext:
     """Whether the view follows the clock instead of being scrolled back or frozen."""
     quitting: bool = False
     selected_row: Row | None = None
+    election_selected: bool = False
+    """Whether the event log's cursor is on an election, which enter then opens."""
 
 
 def why_unavailable(action: str, context: KeyContext) -> str | None:
@@ -64,7 +66,7 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
         return "No cluster is connected."
     if action.startswith(RUN_ACTION_PREFIX) or action in _LOAD_ACTIONS:
         return _why_load_action_unavailable(action, state)
-    if action in _FAULT_ACTIONS:
+    if action in FAULT_ACTIONS:
         return _why_fault_action_unavailable(action, state)
     return _why_control_unavailable(action, state) or _why_view_unavailable(action, context)
 
@@ -100,6 +102,8 @@ def _why_control_unavailable(action: str, state: UiState) -> str | None:
 def _why_view_unavailable(action: str, context: KeyContext) -> str | None:
     state = context.state
     match action:
+        case "election" if state.is_offline and not (state.elections or state.is_replay):
+            return "No cluster is connected."
         case "history":
             return why_history_unavailable(state)
         case "details":

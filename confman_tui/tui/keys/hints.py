@@ -54,9 +54,24 @@ def _rank_now(action: Action, context: KeyContext) -> int:
     has_result = context.state.last_result is not None
     if action.id == "filter" and not context.log_shown:
         return 5
+    if action.id == "suite" and context.state.elections:
+        return 5
     if action.id == "history" and has_result:
         return 1
     return 2 if action.id == "graphs" and context.table_is_a_page and has_result else action.rank
+
+
+def _is_worth_offering(action: Action, context: KeyContext) -> bool:
+    state = context.state
+    match action.id:
+        case "retry":
+            return state.phase is Phase.OFFLINE
+        case "election":
+            return bool(state.elections) or state.ongoing_election is not None
+        case "details":
+            return not context.election_selected
+        case _:
+            return True
 
 
 def available_key_hints(
@@ -72,7 +87,7 @@ def available_key_hints(
     for action in table.actions:
         if action.rank >= 99 or keymap.get(action.id) == "" or why_not(action.id, context) is not None:
             continue
-        if action.id == "retry" and context.state.phase is not Phase.OFFLINE:
+        if not _is_worth_offering(action, context):
             continue
         ids = grouped.get(action.id)
         if ids is None:

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from textual.keys import KEY_NAME_REPLACEMENTS, KEY_TO_UNICODE_NAME, Keys
 
 from confman_tui.core.errors import UsageError
-from confman_tui.tui.keys.table import ACTIONS, ACTIONS_BY_ID
+from confman_tui.tui.keys.table import ACTIONS, ACTIONS_BY_ID, Action, KeyTable
 from confman_tui.tui.text import clean
 
 KEY_SHARING_ACTIONS = frozenset({"retry", "revive"})
@@ -38,6 +38,15 @@ def check_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
                 raise UsageError(f"keys: {other} and {own} share the key {clean(key, 40)!r}; each needs its own")
     free = [one.id for one in ACTIONS if one.key not in taken or {taken[one.key], one.id} == KEY_SHARING_ACTIONS]
     return {**{one.id: "" for one in ACTIONS if one.id not in free}, **keymap}
+
+
+def actions_of_key(key: str, table: KeyTable, keymap: Mapping[str, str]) -> list[Action]:
+    """Return the actions that a pressed key, as Textual names it, is bound to."""
+    return [
+        action
+        for action in table.actions
+        if key in map(_canonical_name, _split_key_list(keymap.get(action.id, action.key)))
+    ]
 
 
 def _split_key_list(keys: str) -> list[str]:

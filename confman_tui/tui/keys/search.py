@@ -24,6 +24,7 @@ SYNONYMS = {
     "series": "curve chart plot results knee",
     "leftovers": "clean cleanup delete",
     "drill": "failover chaos upgrade downtime",
+    "election": "explain explanation cause votes campaign term winner",
     "rounds": "failover table",
     "kill": "crash terminate fail failover election fault",
     "pause": "freeze suspend hang unpause sigcont fault",

@@ -170,6 +170,17 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
             return next((mark for mark in marks if mark.at > after), None)
         return next((mark for mark in reversed(marks) if mark.at < here + JUMP_LEAD_S - JUMP_SLACK_S), None)
 
+    def _end_of_election_ahead(self) -> float | None:
+        here = self.clock()
+        return next((last for first, last in self.keyframes.election_reports.values() if first > here), None)
+
+    def has_election_ahead(self) -> bool:
+        return self._end_of_election_ahead() is not None
+
+    def skip_to_election_ahead(self) -> None:
+        if (end := self._end_of_election_ahead()) is not None:
+            self.seek(end)
+
     def action_replay_pause(self) -> None:
         if self.clock.ended:
             self.clock.pause(False)

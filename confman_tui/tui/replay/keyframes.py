@@ -10,7 +10,7 @@ from confman_tui.cluster.elections import Election
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, Event, FaultCaused
 from confman_tui.tui.charts.axis import TimeWindow
-from confman_tui.tui.election_card import election_summary_text as election_text
+from confman_tui.tui.election.summary import election_summary_text as election_text
 from confman_tui.tui.state import updates
 from confman_tui.tui.state.event_log import fault_text
 from confman_tui.tui.state.ui_state import UiState
@@ -62,6 +62,8 @@ class Keyframes:
         self._event_counts: list[int] = []
         self._keyframes: list[Keyframe] = []
         elections: dict[float, Election] = {}
+        self.election_reports: dict[float, tuple[float, float]] = {}
+        """By each election's origin, the times of its first report and of its last before another election began."""
         self.faults: list[Bookmark] = []
         apart = max(MIN_EVENTS_APART, len(recording) // MAX_KEYFRAMES)
         now = Keyframe(initial_state())
@@ -78,8 +80,14 @@ class Keyframes:
                 self.faults.append(Bookmark(event.fault.at, fault_text(event.fault, now.state.names)))
             elif isinstance(event, ElectionAdvanced | ElectionMeasured):
                 elections[event.election.origin] = event.election
+                self._note_report(event.election.origin, at)
         names = now.state.names
         self.elections = [Bookmark(at, election_text(election, names)) for at, election in sorted(elections.items())]
+
+    def _note_report(self, origin: float, at: float) -> None:
+        first, _ = self.election_reports.setdefault(origin, (at, at))
+        if origin == next(reversed(self.election_reports)):
+            self.election_reports[origin] = (first, at)
 
     def after_events(self, count: int) -> Keyframe:
         """Return the TUI's state after the first ``count`` events."""

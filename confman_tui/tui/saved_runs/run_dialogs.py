@@ -31,6 +31,7 @@ from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, stream_plots
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.election.messages import BandClicked, ElectionChosen
 from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
 from confman_tui.tui.hunt.dialog import HuntDialog
 from confman_tui.tui.node_names import address_names, display_names
@@ -117,6 +118,15 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
     def on_cluster_timeline_view_changed(self) -> None:
         self._draw_graphs()
 
+    def saved_elections(self) -> UiState:
+        return UiState({}, names=dict(self._names), elections=list(self.elections))
+
+    def on_band_clicked(self, message: BandClicked) -> None:
+        message.stop()
+        saved = self.saved_elections()
+        if (election := message.election_of(saved)) is not None:
+            self.post_message(ElectionChosen(election.origin, saved))
+
     def action_zoom(self, zoom_in: bool) -> None:
         if self._window.zoom_in() if zoom_in else self._window.zoom_out():
             self._draw_graphs()
@@ -187,6 +197,11 @@ class SavedDrillDialog(RoundsDialog, SavedRunDialog):
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
         super().__init__(initial_ui_state(run), renderer)
         self.saved_run, self.run_actions = run, actions
+
+    def saved_elections(self) -> UiState:
+        load = self.saved_run.result
+        chosen_names = {} if load is None else load.node_names
+        return UiState({}, names={**self._state.names, **chosen_names}, elections=list(self.elections))
 
 
 class SavedSeriesDialog(SeriesDialog, SavedRunDialog):

@@ -20,12 +20,11 @@ from confman_tui.results.formatting import count, format_target_rate, millisecon
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.run_timeline import generator_bound_text
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
-from confman_tui.tui.election_card import card_lines
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box, DialogHost
 from confman_tui.tui.screens.result_dialog import (
     Block,
-    ResultDialog,
+    ResultWithElections,
     closing_blocks,
     head_block,
     sections_in,
@@ -33,11 +32,8 @@ from confman_tui.tui.screens.result_dialog import (
 )
 from confman_tui.tui.state.rows import Row
 
-MAX_ELECTION_CARDS = 20
-"""Only the latest elections get a card; the report has all."""
 
-
-class DetailsDialog(ResultDialog):
+class DetailsDialog(ResultWithElections):
     """Shows a scenario's metrics: of the current run so far, or of the last finished run."""
 
     def __init__(self, row: Row, names: Mapping[str, str], renderer: ChartRenderer) -> None:
@@ -75,9 +71,9 @@ class DetailsDialog(ResultDialog):
         self.write("verdict", head_block(page), *wide)
         columns = sections_in(page, "column")
         middle = (len(columns) + 1) // 2
-        cards = [partial(card_lines, election, self._names) for election in page.elections[-MAX_ELECTION_CARDS:]]
+        self.offer_elections(page.elections)
         self.write("metrics", *columns[:middle])
-        self.write("rest", page.events, *cards, *columns[middle:], *self.last_blocks(), *closing_blocks(page))
+        self.write("rest", page.events, *columns[middle:], *self.last_blocks(), *closing_blocks(page))
         self.draw(page.graphs[-1:])
 
     def last_blocks(self) -> list[Block]:

@@ -52,10 +52,10 @@ FirstSteps = tuple[tuple[str, str], ...]
 _BENCHMARK_STEPS: FirstSteps = (
     ("run.write-10u", "Run a load: ten users who write"),
     ("kill", "Kill the leader, and watch the election"),
+    ("election", "Open the election: who won, and why"),
     ("revive", "Restart it, and undo any other fault"),
     ("stop", "Stop the run"),
     ("details", "Open the results of the selected run"),
-    ("suite", "Run all default scenarios"),
     ("capacity", "Find the cluster's limit"),
     ("drill", "Measure several elections in a drill"),
     ("overrides", "Change the settings: users, rate, duration"),
@@ -65,6 +65,7 @@ _BENCHMARK_STEPS: FirstSteps = (
 )
 _WATCH_STEPS: FirstSteps = (
     ("members", "Members, their health, and what to do"),
+    ("election", "Open the last election: who won, and why"),
     ("filter", "Open or filter the events"),
     ("graphs", "Show the next graph"),
     ("back", "Go back in time"),
@@ -73,7 +74,6 @@ _WATCH_STEPS: FirstSteps = (
     ("zoom_out", "Show more time"),
     ("hold", "Freeze the view"),
     ("history", "Open, replay or compare saved runs"),
-    ("picture", "Save a screenshot"),
     ("palette", "Find any command by name"),
     ("quit", "Quit, and print the verdict"),
 )
@@ -81,11 +81,11 @@ _REPLAY_STEPS: FirstSteps = (
     ("replay.pause", "Pause or resume"),
     ("replay.next", "Go to the next election"),
     ("replay.previous", "Go to the election before"),
+    ("election", "Open the election: who won, and why"),
     ("replay.back", "Go back by 5 s"),
     ("replay.forward", "Go forward by 5 s"),
     ("replay.slower", "Half the speed"),
     ("replay.faster", "Twice the speed"),
-    ("replay.tenth0", "Go to the start"),
     ("details", "Open the results of the selected run"),
     ("graphs", "Show the next graph"),
     ("palette", "Find any command by name"),
@@ -95,13 +95,14 @@ _REPLAY_STEPS: FirstSteps = (
 _PANE_KEYS = (
     ("tab", "the next pane: timeline, table, events"),
     ("↑ ↓", "in the table: choose a scenario; enter opens its details from any pane"),
-    ("↑ ↓ pgup pgdn", "in the events: choose a line; esc: the newest again"),
+    ("↑ ↓ pgup pgdn", "in the events: choose a line; enter opens an election; esc: the newest again"),
+    ("n N", "in an election: the next, the previous; enter: an event's log line; fault keys work"),
     ("← →", "in the timeline: move the cursor; esc hides it"),
     ("░ ┆ │", "through the timeline and its graphs: downtime, a fault, a new leader"),
     ("▒ · /", "other gaps in the graphs: a stall of the users, no load, not observed"),
     ("◦", "in the lane of writes: only the probe wrote, and no user"),
     ("esc", "after going back in time: back to live"),
-    ("mouse", "keys in the last line, rows and the timeline can be clicked"),
+    ("mouse", "keys in the last line, rows and an election's band can be clicked"),
 )
 
 

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from bisect import bisect_right
+from bisect import bisect_right, insort
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from typing import ClassVar, cast
 
 from rich.cells import cell_len
@@ -12,7 +13,7 @@ from textual.binding import Binding, BindingType
 from textual.content import Content
 
 from confman_tui.cluster.node_logs import NodeLogLine
-from confman_tui.core.text.log_lines import LogLevel, message_of
+from confman_tui.core.text.log_lines import LogLevel, level_of, message_of
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.inside_nodes import mark_glyph
 from confman_tui.tui.colours import ThemeStyles
@@ -26,6 +27,8 @@ REDRAW_INTERVAL_S = 0.25
 _FILTERS = (("", 0), ("without debug lines", 1), ("warnings, marks and errors", 2), ("marks and errors", 3))
 """Each filter's name, and the lowest `NodeLogLine.rank` that it shows."""
 _MAX_CHOSEN_ROWS = 3
+_SAME_LINE_S = 1.0
+"""A line with an event's text is that event's line only if their times are at most this far apart."""
 
 
 class _LogLines(Lines):
@@ -84,6 +87,7 @@ class NodeLogsDialog(Dialog[None]):
         ),
         Binding("end", "scroll(1000000000)", "Latest", show=False),
     ]
+    MOVE_KEYS = "← → cursor · ↑ ↓ line"
 
     def __init__(
         self, state: Callable[[], UiState], moment: Callable[[], float | None], move: Callable[[int], None]
@@ -103,7 +107,7 @@ class NodeLogsDialog(Dialog[None]):
 
     def on_mount(self) -> None:
         key = cast(DialogHost, self.app).shown_key
-        hints = f"← → cursor · ↑ ↓ line · {key('filter')} filter · {key('copy')} copy · esc close"
+        hints = f"{self.MOVE_KEYS} · {key('filter')} filter · {key('copy')} copy · esc close"
         self._pane.border_subtitle = Content(hints)
         self.set_interval(REDRAW_INTERVAL_S, self.follow)
         self.follow()
@@ -116,7 +120,7 @@ class NodeLogsDialog(Dialog[None]):
         relisted = self._listed != (state.node_log.added, self._filter)
         if relisted:
             self._listed = (state.node_log.added, self._filter)
-            pane.lines = state.node_log.lines(_FILTERS[self._filter][1])
+            pane.lines = self._filtered_lines()
             pane.names = state.names
         if moment != self._followed_moment or (moment is not None and self._chosen_line is None):
             self._followed_moment = moment
@@ -130,6 +134,9 @@ class NodeLogsDialog(Dialog[None]):
             return
         self._draw()
 
+    def _filtered_lines(self) -> list[NodeLogLine]:
+        return self._state().node_log.lines(_FILTERS[self._filter][1])
+
     def _index_at(self, moment: float) -> int:
         """Return the index of the last line up to this time, or 0."""
         return max(0, bisect_right(self._pane.lines, moment, key=lambda line: line.at) - 1)
@@ -140,14 +147,16 @@ class NodeLogsDialog(Dialog[None]):
         self._chosen_line = None if self._pane.chosen is None else lines[self._pane.chosen]
 
     def _draw(self) -> None:
+        if (title := self._title()) != self._pane.border_title:
+            self._pane.border_title = title
+        self._pane.redraw()
+
+    def _title(self) -> str:
         moment = self._followed_moment
         dropped = self._state().node_log.dropped
         where = "" if moment is None else f"at {numbers.time_of_day(moment, 2)}"
         lacking = f"{dropped:,} less important lines dropped" if dropped else ""
-        title = " · ".join(filter(None, ("node logs", where, _FILTERS[self._filter][0], lacking)))
-        if title != self._pane.border_title:
-            self._pane.border_title = title
-        self._pane.redraw()
+        return " · ".join(filter(None, ("node logs", where, _FILTERS[self._filter][0], lacking)))
 
     def action_move(self, columns: int) -> None:
         self._move(columns)
@@ -169,3 +178,42 @@ class NodeLogsDialog(Dialog[None]):
         names = self._pane.names
         text = "\n".join(f"{name_of(line.node, names)} {line.text}" for line in lines)
         cast(DialogHost, self.app).copy(text, "1 line" if len(lines) == 1 else f"{len(lines)} lines")
+
+
+class EventLineDialog(NodeLogsDialog):
+    """The logs at the line of an election's event. ``quoted`` has the start of that line, which the event's node or
+    its ``peer`` logged. If the logs lack the line, the quotation takes its place."""
+
+    MOVE_KEYS = "↑ ↓ line"
+
+    def __init__(self, state: Callable[[], UiState], quoted: NodeLogLine, peer: str | None) -> None:
+        super().__init__(state, lambda: quoted.at, lambda columns: None)
+        matches = [
+            line
+            for line in state().node_log.lines()
+            if abs(line.at - quoted.at) <= _SAME_LINE_S
+            and line.node in (quoted.node, peer)
+            and line.text.startswith(quoted.text)
+        ]
+        self._is_quoted = not matches
+        if matches:
+            self.line = min(matches, key=lambda line: (abs(line.at - quoted.at), line.node != quoted.node))
+        else:
+            level = level_of(quoted.text)
+            node = quoted.node if peer is None else ""
+            self.line = replace(quoted, node=node, level=quoted.level if level is None else level)
+        if self.line.level is LogLevel.DEBUG:
+            self._filter = 0
+        self._followed_moment = quoted.at
+        self._chosen_line = self.line
+
+    def _filtered_lines(self) -> list[NodeLogLine]:
+        lines = super()._filtered_lines()
+        if not any(line is self.line for line in lines):
+            insort(lines, self.line, key=lambda line: line.at)
+        return lines
+
+    def _title(self) -> str:
+        if self._is_quoted:
+            return "node logs · this line was kept with its event; others may be missing"
+        return super()._title()

@@ -18,9 +18,9 @@ from confman_tui.presentation.tables.drill_table import recovery_table, rounds_t
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.election_card import bars_on_common_scale
+from confman_tui.tui.election.bars import bars_on_common_scale
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.result_dialog import ResultDialog, closing_blocks, head_block, sections_in
+from confman_tui.tui.screens.result_dialog import ResultWithElections, closing_blocks, head_block, sections_in
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part, fit_line
 from confman_tui.tui.widgets.so_far import drill_progress_parts
@@ -29,7 +29,7 @@ MAX_ROUND_GRAPHS = 10
 """Only the latest rounds get a graph: more would be too small to read."""
 
 
-class RoundsDialog(ResultDialog):
+class RoundsDialog(ResultWithElections):
     BINDINGS: ClassVar[list[BindingType]] = [Binding("v", "dismiss_dialog", "Close", show=False, id="rounds")]
 
     def __init__(self, state: UiState, renderer: ChartRenderer) -> None:
@@ -58,6 +58,7 @@ class RoundsDialog(ResultDialog):
         if any(round_.rolling for round_ in done):
             self.query_one(Box).border_title = "rolling restart"
         conclusive = [(str(round_.number), round_.election) for round_ in done if round_.judged and round_.election]
+        self.offer_elections([round_.election for round_ in done if round_.election])
         bars = partial(bars_on_common_scale, conclusive)
         if state.drill_ended is None:
             self.write("verdict", self._verdict_so_far)

@@ -38,8 +38,8 @@ from confman_tui.session.events import (
     WindowRevised,
 )
 from confman_tui.tui import numbers
-from confman_tui.tui.election_card import election_duration_s, headline_text
-from confman_tui.tui.election_card import election_summary_text as election_text
+from confman_tui.tui.election.summary import election_duration_s, headline_text, why_text
+from confman_tui.tui.election.summary import election_summary_text as election_text
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean
 from confman_tui.wording.finding_text import statements_text
@@ -62,6 +62,8 @@ class LogLine(EventLine):
     """Whether the line only says that a check has passed."""
     fault: Fault | None = None
     """The fault or undo that the line tells of."""
+    explanation: str = ""
+    """That of `election`."""
 
     @property
     def time_centiseconds(self) -> int:
@@ -70,7 +72,8 @@ class LogLine(EventLine):
 
     @property
     def plain_text(self) -> str:
-        return f"{numbers.time_of_day(self.at)} {self.glyph} {self.text}"
+        text = " · ".join(filter(None, (self.text, self.explanation)))
+        return f"{numbers.time_of_day(self.at)} {self.glyph} {text}"
 
 
 class EventLog:
@@ -84,7 +87,7 @@ class EventLog:
     def add(self, line: LogLine) -> None:
         self.revision += 1
         if line.election is not None:
-            self._drop_outdated_election_lines(line.election.origin)
+            self._drop_outdated_election_lines(line.election.origin, is_ongoing=line.ongoing)
         place = len(self.lines)
         while place and self.lines[place - 1].time_centiseconds > line.time_centiseconds:
             place -= 1
@@ -98,10 +101,14 @@ class EventLog:
             place -= 1
         self.lines.insert(place, line)
 
-    def _drop_outdated_election_lines(self, election_start: float) -> None:
+    def _drop_outdated_election_lines(self, origin: float, *, is_ongoing: bool) -> None:
         for place in range(len(self.lines) - 1, -1, -1):
-            election = self.lines[place].election
-            if election is not None and (election.origin == election_start or self.lines[place].ongoing):
+            line = self.lines[place]
+            if line.election is None:
+                continue
+            # More can become known of an election while the next one is in progress.
+            is_superseded = line.ongoing and (is_ongoing or line.election.origin < origin)
+            if line.election.origin == origin or is_superseded:
                 del self.lines[place]
 
     def rename_nodes(self, names: Mapping[str, str]) -> None:
@@ -126,29 +133,30 @@ class EventLog:
         )
 
     def _without_election_steps(self) -> list[LogLine]:
-        cards = sorted(
-            ((line.election.origin, line) for line in self.lines if line.election is not None), key=lambda card: card[0]
+        entries = sorted(
+            ((line.election.origin, line) for line in self.lines if line.election is not None),
+            key=lambda entry: entry[0],
         )
-        origins = [origin for origin, _ in cards]
+        origins = [origin for origin, _ in entries]
 
-        causes = {_cause_on_card(card.election) for _, card in cards if card.election is not None}
+        causes = {_logged_fault(entry.election) for _, entry in entries if entry.election is not None}
 
-        def on_a_card(line: LogLine) -> bool:
+        def is_part_of_an_election(line: LogLine) -> bool:
             if line.fault is not None:
                 return line.fault in causes
             place = bisect_right(origins, line.at + _BEFORE_ELECTION_S) - 1
             if line.election_step_node is None or place < 0:
                 return False
-            card = cards[place][1]
-            election = card.election
+            entry = entries[place][1]
+            election = entry.election
             if election is None or not (
-                card.ongoing or line.at <= election.origin + election_duration_s(election) + _AFTER_ELECTION_S
+                entry.ongoing or line.at <= election.origin + election_duration_s(election) + _AFTER_ELECTION_S
             ):
                 return False
             lost = (election.old_leader, election.fault.node if election.fault is not None else None)
             return not line.election_step_node or line.election_step_node in lost
 
-        return [line for line in self.lines if not on_a_card(line)]
+        return [line for line in self.lines if not is_part_of_an_election(line)]
 
 
 _ELECTION_STEP_FACTS = frozenset(
@@ -161,7 +169,7 @@ _BEFORE_ELECTION_S, _AFTER_ELECTION_S = 0.1, 1.0
 """Lines up to this many seconds before an election's start, or after its end, can be its steps."""
 
 
-def _cause_on_card(election: Election) -> Fault | None:
+def _logged_fault(election: Election) -> Fault | None:
     """Return the election's fault as `FaultCaused` has it: that of a command has the time of its effect."""
     fault = election.fault
     if fault is None or fault.command is None:
@@ -191,11 +199,12 @@ def next_topic(topic: Topic | None) -> Topic | None:
 def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> LogLine:
     """Return the election's line, which begins with the cause, such as a kill, and so has that cause's time."""
     text = election_text(election, names, ongoing=ongoing)
-    brief = headline_text(election, names, ongoing=ongoing)
+    brief = "" if election.stalled else headline_text(election, names, ongoing=ongoing)
     level = event_text.election_log_level(election)
     # A fault command's election counts from the leader's last response, which may precede the command.
     at = election.origin if election.fault is None else max(election.origin, election.fault.at)
-    return LogLine(at, "◔", text, Topic.CLUSTER, level, election, ongoing, brief="" if election.stalled else brief)
+    explanation = "" if ongoing else why_text(election, names)
+    return LogLine(at, "◔", text, Topic.CLUSTER, level, election, ongoing, brief=brief, explanation=explanation)
 
 
 def log_line_for(

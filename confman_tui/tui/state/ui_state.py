@@ -124,6 +124,8 @@ class UiState:
     """The latest memory and disk space of each demo or launched node."""
     node_log: BoundedLog = field(default_factory=lambda: BoundedLog(MAX_NODE_LOG_CHARS))
     elections: list[Election] = field(default_factory=list)
+    """The latest ones that have ended, in order."""
+    elections_dropped: int = 0
     ongoing_election: Election | None = None
     drill_rounds: tuple[DrillRound, ...] = ()
     drill_ended: DrillEnded | None = None
@@ -151,6 +153,14 @@ class UiState:
     def is_offline(self) -> bool:
         """Whether there is no cluster to use: it was lost, or has not been found yet."""
         return self.phase is Phase.OFFLINE or (not self.cluster_found and self.phase in (Phase.STARTING, Phase.FINDING))
+
+    @property
+    def all_elections(self) -> list[Election]:
+        """The elections in order, with the one in progress."""
+        ongoing = self.ongoing_election
+        if ongoing is None:
+            return self.elections
+        return [*(election for election in self.elections if election.origin != ongoing.origin), ongoing]
 
     @property
     def pending_scenarios(self) -> tuple[str, ...]:

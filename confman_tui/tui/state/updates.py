@@ -186,7 +186,9 @@ def _record_election(state: UiState, election: Election) -> None:
     if state.ongoing_election is not None and state.ongoing_election.origin <= election.origin:
         state.ongoing_election = None
     others = [known for known in state.elections if known.origin != election.origin]
-    state.elections = [*others, election][-MAX_ELECTIONS:]
+    elections = sorted([*others, election], key=lambda known: known.origin)
+    state.elections = elections[-MAX_ELECTIONS:]
+    state.elections_dropped += len(elections) - len(state.elections)
 
 
 def _apply_result_event(state: UiState, event: Event) -> None:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import ClassVar
 
 from textual.binding import Binding, BindingType
@@ -11,18 +11,25 @@ from textual.content import Content
 from textual.events import Click, MouseScrollDown, MouseScrollUp
 from textual.message import Message
 
+from confman_tui.cluster.elections import Election
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.election_card import brief_card_lines, card_lines
+from confman_tui.tui.election.messages import ElectionChosen
+from confman_tui.tui.election.summary import cost_text, headline_text
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.event_log import LogLine, Topic, next_topic
 from confman_tui.tui.state.frame import Frame
-from confman_tui.tui.text import MAX_CHARACTERS, clean, fit, wrap
+from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.text import fit
 from confman_tui.tui.widgets.lines import Lines
-
-_MAX_ROWS = 3
-"""The maximum rows per entry, except for the entry under the cursor, which is shown in full."""
-_UNLIMITED_ROWS = MAX_CHARACTERS
+from confman_tui.tui.widgets.log_entries import (
+    MAX_ROWS,
+    UNLIMITED_ROWS,
+    election_lines,
+    entry_lines,
+    opening_hint,
+    said_once,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,44 +51,45 @@ class EventLogPane(Lines, can_focus=True):
         Binding("pagedown", "move(10)", "Older lines", show=False),
         Binding("home", "newest", "Newest line", show=False),
         Binding("end", "oldest", "Oldest line", show=False),
+        Binding("enter", "open_election", "Open the election", show=False),
         Binding("escape", "leave", "Follow the newest line", show=False),
     ]
 
-    def __init__(self, *, id: str | None = None) -> None:
+    def __init__(self, *, in_full: bool = False, id: str | None = None) -> None:
+        """``in_full`` shows every entry, and each as a whole."""
         super().__init__(id=id)
+        self._in_full = in_full
+        self.key_hints = ""
+        """Shown in the lower border."""
+        self._state: UiState | None = None
         self.topic: Topic | None = None
         """The only category of events that is shown; None shows all events."""
         self.cursor = 0
         """The selected entry's index, counted from the newest."""
-        self._entries: tuple[LogLine, ...] = ()
+        self.entries: tuple[LogLine, ...] = ()
         self._last_revision_and_topic: tuple[int, Topic | None] = (-1, None)
         self._first_visible = 0
         self._selected_rows_hidden_above = 0
         self._selected_rows_hidden_below = 0
         self._entry_by_row: list[int] = []
         self._titles = ("", "")
-        self._names: dict[str, str] = {}
         self._now = 0.0
         self._filter_key = ""
-        self._verdict_line_since = 0.0
 
     def show(self, frame: Frame) -> None:
         self._filter_key = shown_key("filter", frame.state.keymap)
         log = frame.state.log
         stamp = (log.revision, self.topic)
-        self._names = frame.state.names
+        self._state = frame.state
         self._now = frame.now
-        self._verdict_line_since = frame.state.verdict_line_since
-        if stamp == self._last_revision_and_topic and frame.state.ongoing_election is not None:
-            self.redraw()  # its card keeps growing
         if stamp == self._last_revision_and_topic:
             return
         same_topic = stamp[1] is self._last_revision_and_topic[1]
-        before = self._entries
+        before = self.entries
         self._last_revision_and_topic = stamp
-        self._entries = log.newest_first(self.topic)
-        if self.topic is None and not frame.state.verbose:
-            self._entries = tuple(entry for entry in self._entries if not entry.is_routine)
+        self.entries = log.newest_first(self.topic)
+        if self.topic is None and not (frame.state.verbose or self._in_full):
+            self.entries = tuple(entry for entry in self.entries if not entry.is_routine)
         if not same_topic:
             self.cursor = self._first_visible = self._selected_rows_hidden_above = 0
         elif before and (self.cursor > 0 or self._first_visible > 0 or self._selected_rows_hidden_above > 0):
@@ -96,14 +104,30 @@ class EventLogPane(Lines, can_focus=True):
         self._update_border_titles()
 
     def _index_of(self, line: LogLine, default: int) -> int:
-        return next((at for at, entry in enumerate(self._entries) if entry is line), default)
+        for at, entry in enumerate(self.entries):
+            # an election gets a new line whenever more is known of it
+            if entry is line or (entry.election and line.election and entry.election.origin == line.election.origin):
+                return at
+        return default
 
     def next_topic(self) -> None:
         self.topic = next_topic(self.topic)
 
     @property
     def selected_line(self) -> LogLine | None:
-        return self._entries[self.cursor] if self.cursor < len(self._entries) else None
+        return self.entries[self.cursor] if self.cursor < len(self.entries) else None
+
+    @property
+    def selected_election(self) -> Election | None:
+        line = self.selected_line
+        return line.election if line is not None and self.has_focus else None
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        return action != "open_election" or self.selected_election is not None
+
+    def action_open_election(self) -> None:
+        if (election := self.selected_election) is not None:
+            self.post_message(ElectionChosen(election.origin))
 
     def action_move(self, rows: int) -> None:
         if rows > 0 and self._selected_rows_hidden_below:
@@ -125,7 +149,7 @@ class EventLogPane(Lines, can_focus=True):
         self._select_entry(0)
 
     def action_oldest(self) -> None:
-        self._select_entry(len(self._entries) - 1)
+        self._select_entry(len(self.entries) - 1)
 
     def action_leave(self) -> None:
         """Give up the focus, so that the pane follows the newest line again."""
@@ -147,28 +171,29 @@ class EventLogPane(Lines, can_focus=True):
     def watch_has_focus(self, focused: bool) -> None:
         """Show or hide the cursor. (A handler of the focus event would run before ``has_focus`` is set.)"""
         super().watch_has_focus(focused)
-        if not focused:
+        if not focused and self.screen.is_active:
             # without the focus, the pane shows the newest lines again
             self.cursor = self._first_visible = self._selected_rows_hidden_above = 0
         self.redraw()
 
     def _clamp_cursor(self) -> None:
-        self.cursor = max(0, min(len(self._entries) - 1, self.cursor))
+        self.cursor = max(0, min(len(self.entries) - 1, self.cursor))
         self._first_visible = max(0, min(self._first_visible, self.cursor))
 
     def _update_border_titles(self) -> None:
         title = "events" if self.topic is None else f"events · {self.topic.value} only"
         # The chosen line stays in place while new ones come. The title says so, or the log would seem to have stopped.
-        place = f"{self.cursor + 1} of {len(self._entries)} · home newest" if self.cursor else ""
+        place = f"{self.cursor + 1} of {len(self.entries)} · home newest" if self.cursor else ""
         if self._selected_rows_hidden_below:
             place = f"↓ {numbers.counted(self._selected_rows_hidden_below, 'more row')}"
+        place = " · ".join(filter(None, (place, self.key_hints)))
         if (title, place) != self._titles:
             self._titles = (title, place)
             self.border_title = title
             self.border_subtitle = place
 
     def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
-        if not self._entries:
+        if not self.entries:
             self._entry_by_row = []
             hint = f"{self._filter_key} shows other lines"
             text = "nothing yet" if self.topic is None else f"nothing about {self.topic.value}; {hint}"
@@ -183,15 +208,15 @@ class EventLogPane(Lines, can_focus=True):
     def _visible_rows(self, first_entry: int, width: int, height: int, look: ThemeStyles) -> list[_PaneRow]:
         rows: list[_PaneRow] = []
         self._selected_rows_hidden_below = 0
-        for index in range(first_entry, len(self._entries)):
+        for index in range(first_entry, len(self.entries)):
             chosen = self.has_focus and index == self.cursor
-            lines = self._entry_rows(self._entries[index], width, height if chosen else 0, look)
+            lines = self._entry_rows(self.entries[index], width, height if chosen or self._in_full else 0, look)
             left = height - len(rows)
             if rows and len(lines) > left:
                 if chosen or not left:
                     break
                 # older entries are cut off at the pane's edge, so that no row stays empty
-                lines = self._entry_rows(self._entries[index], width, 0, look, min(left, _MAX_ROWS))[:left]
+                lines = self._entry_rows(self.entries[index], width, 0, look, min(left, MAX_ROWS))[:left]
             if chosen:
                 self._selected_rows_hidden_above = min(self._selected_rows_hidden_above, max(0, len(lines) - height))
                 lines = lines[self._selected_rows_hidden_above :]
@@ -201,65 +226,21 @@ class EventLogPane(Lines, can_focus=True):
         return rows[:height]
 
     def _entry_rows(
-        self, entry: LogLine, width: int, pane_height: int, look: ThemeStyles, max_rows: int = _MAX_ROWS
+        self, entry: LogLine, width: int, pane_height: int, look: ThemeStyles, max_rows: int = MAX_ROWS
     ) -> list[Content]:
+        state = self._state
+        assert state is not None
         if not pane_height:
-            entry = _said_once(entry, self._verdict_line_since)
-        return entry_or_card_lines(
-            entry, width, look, self._names, pane_height=pane_height, now=self._now, max_rows=max_rows
-        )
-
-
-def _said_once(entry: LogLine, verdict_line_since: float) -> LogLine:
-    """Return the entry without its numbers while the verdict line has them."""
-    if entry.brief and entry.at >= verdict_line_since:
+            entry = said_once(entry, state.verdict_line_since)
         election = entry.election
-        evidence = election.evidence if election is not None and election.fault is None else ""
-        return replace(entry, text="; ".join(filter(None, (entry.brief, clean(evidence)))), election=None)
-    return entry
-
-
-def entry_or_card_lines(
-    entry: LogLine,
-    width: int,
-    look: ThemeStyles,
-    names: Mapping[str, str],
-    *,
-    pane_height: int,
-    now: float,
-    max_rows: int = _MAX_ROWS,
-) -> list[Content]:
-    """Render a log entry. An election is shown as a card, which has all steps if the entry is shown in full (with a
-    ``pane_height``); anything else as text."""
-    if entry.election is None:
-        return entry_lines(entry, width, look, pane_height, max_rows, now)
-    clock = numbers.log_time(entry.at, now, 0)
-    head = Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {look.level(entry.level)}"))
-    if not pane_height:
-        return brief_card_lines(entry.election, names, width, look, head, now if entry.ongoing else None)
-    return card_lines(entry.election, names, width, look, prefix=head, now=now if entry.ongoing else None)
-
-
-def entry_lines(
-    entry: LogLine,
-    width: int,
-    look: ThemeStyles,
-    pane_height: int = 0,
-    max_rows: int = _MAX_ROWS,
-    now: float | None = None,
-) -> list[Content]:
-    """Wrap an entry to at most ``max_rows`` rows. If ``pane_height`` is given, wrap the whole text instead, and indent
-    it less if it would be taller than the pane."""
-    clock = numbers.log_time(entry.at, entry.at if now is None else now, 2 if width >= 34 else 0)
-    indent = len(clock) + 3
-    texts = wrap(entry.text, width - indent, _UNLIMITED_ROWS if pane_height else max_rows) or [""]
-    if pane_height and len(texts) > pane_height:
-        indent = 2
-        texts = [texts[0], *wrap(entry.text[len(texts[0]) :].strip(), width - 2, _UNLIMITED_ROWS)]
-    color = look.level(entry.level)
-    rows = [Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {color}"), (texts[0], color))]
-    rows.extend(Content.assemble(" " * indent, (text, color)) for text in texts[1:])
-    return rows
+        if election is None:
+            return entry_lines(entry, width, look, pane_height, max_rows, self._now)
+        parts = [(headline_text(election, state.names, ongoing=entry.ongoing), look.strong)]
+        if entry.text != entry.brief:
+            parts.append((cost_text(election), look.text))
+        hint = "enter opens it" if election is self.selected_election else opening_hint(election, state)
+        parts.append((hint, look.accent))
+        return election_lines(entry, parts, width, look, UNLIMITED_ROWS if pane_height else max_rows, self._now)
 
 
 class LastEvent(Lines):
@@ -272,6 +253,7 @@ class LastEvent(Lines):
         super().__init__(id=id)
         self._line: LogLine | None = None
         self._log_revision = -1
+        self._hint = ""
         self._verdict_line_since = 0.0
 
     def show(self, frame: Frame) -> None:
@@ -281,6 +263,7 @@ class LastEvent(Lines):
             self._log_revision = state.log.revision
             newest = next((line for line in state.log.newest_first(None) if state.verbose or not line.is_routine), None)
         self._verdict_line_since = state.verdict_line_since
+        self._hint = "" if newest is None else opening_hint(newest.election, state)
         if newest is not self._line:
             self._line = newest
             # the tooltip has the full text if it does not fit
@@ -296,5 +279,7 @@ class LastEvent(Lines):
             return (Content.assemble(("no event yet", look.dim)),)
         clock = numbers.time_of_day(entry.at, 0)
         color = look.level(entry.level)
-        text = fit(_said_once(entry, self._verdict_line_since).text, width - len(clock) - 3)
-        return (Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {color}"), (text, color)),)
+        hint = f"  {self._hint}".rstrip()
+        text = fit(said_once(entry, self._verdict_line_since).text, width - len(clock) - 3 - len(hint))
+        glyph = (f" {entry.glyph} ", f"bold {color}")
+        return (Content.assemble((clock, look.dim), glyph, (text, color), (hint, look.accent)),)

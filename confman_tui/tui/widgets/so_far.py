@@ -10,7 +10,7 @@ from confman_tui.results.disruptions import Outage
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics, measured_downtimes
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.election_card import headline_text
+from confman_tui.tui.election.summary import headline_text
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part
@@ -76,8 +76,8 @@ def _election_parts(frame: Frame, election: Election, look: ThemeStyles) -> list
         when = f"{election.origin - row.started_at:.1f} s"  # as on the time axis
     head = headline_text(election, state.names, ongoing=is_ongoing)
     parts = [Part(f"at {when}", look.dim, 8), Part(head, look.strong, 6, head.rpartition(", ")[0], 7)]
-    if election.serving_s is not None:
-        parts.append(Part(f"elected {numbers.short_seconds(election.serving_s)}", f"bold {look.good}", 3))
+    if election.elected_s is not None:
+        parts.append(Part(f"elected {numbers.short_seconds(election.elected_s)}", f"bold {look.good}", 3))
     elif is_ongoing and state.open_downtime is None and state.watch_summary is None:  # which count the time themselves
         parts.append(Part(f"for {numbers.short_seconds(frame.now - election.origin)}", f"bold {look.alarm}", 3))
     return parts

@@ -15,7 +15,7 @@ from confman_tui.results.timeline.run_timeline import outage_cause
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, format_clock
 from confman_tui.tui.charts.columns import Grid
-from confman_tui.tui.charts.gaps import GAP_CELLS, has_room_for_seconds
+from confman_tui.tui.charts.gaps import GAP_CELLS, downtimes, has_room_for_seconds
 from confman_tui.tui.charts.graphs import TimePlot
 from confman_tui.tui.charts.inside_nodes import mark_look
 from confman_tui.tui.charts.lanes import PROBE_GLYPH, PROBE_TEXT, STALE_GLYPH, Lanes, label_width
@@ -23,6 +23,7 @@ from confman_tui.tui.charts.marks import DOWNTIME_GLYPH, LEADER_LINE, STALL_GLYP
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.charts.stack import TimeStack
+from confman_tui.tui.election.messages import BandClicked
 from confman_tui.tui.node_names import display_names, name_of
 from confman_tui.tui.numbers import short_seconds
 from confman_tui.tui.text import clean
@@ -112,6 +113,18 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         if column != self._hovered_column:
             self._hovered_column = column
             self._draw()
+
+    def on_click(self, event: events.Click) -> None:
+        offset = event.get_content_offset(self)
+        grid = self._time_column_grid()
+        if offset is None or offset.x < self._label_width() or grid is None or self._axis_and_history is None:
+            return
+        axis, history = self._axis_and_history
+        column = offset.x - self._label_width()
+        at = grid.cell_midpoint_time(column)
+        bands = (band for band in downtimes(grid, history, axis.now) if column in grid.cells_of(*band))
+        start, end = next(bands, (at, at))
+        self.post_message(BandClicked(at, start - grid.cell_s, end + grid.cell_s))
 
     def on_leave(self) -> None:
         if self._hovered_column is not None:

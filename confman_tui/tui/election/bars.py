@@ -1,0 +1,46 @@
+"""Draws the phases of several elections as bars on one time scale."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from rich.cells import cell_len
+from textual.content import Content
+
+from confman_tui.cluster.elections import Election
+from confman_tui.results.elections.phases import ElectionPhaseKind, phases_of
+from confman_tui.tui import numbers
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.text import clean, pad, wrap_pieces
+
+PHASE_GLYPHS = {
+    ElectionPhaseKind.DETECTION: "░",
+    ElectionPhaseKind.ELECTION: "▒",
+    ElectionPhaseKind.VOTING: "▓",
+    ElectionPhaseKind.FIRST_WRITE: "█",
+}
+
+
+def bars_on_common_scale(
+    labelled_elections: Sequence[tuple[str, Election]], width: int, look: ThemeStyles
+) -> list[Content]:
+    rows = [
+        (clean(label), phases)
+        for label, election in labelled_elections
+        if election.new_leader is not None and (phases := phases_of(election))
+    ]
+    longest_s = max((phases[-1].end_s for _, phases in rows), default=0.0)
+    if longest_s <= 0:
+        return []
+    label_width = max(cell_len(label) for label, _ in rows) + 2
+    bar_width = max(width - label_width - 10, 10)
+    lines = [Content.assemble(("Elections, on one time scale", f"bold {look.accent}"))]
+    for label, phases in rows:
+        bar = ""
+        for phase in phases:
+            bar = bar.ljust(round(phase.end_s / longest_s * bar_width), PHASE_GLYPHS[phase.kind])
+        seconds = f" {numbers.short_seconds(phases[-1].end_s)}"
+        lines.append(Content.assemble((pad(label, label_width), look.text), (bar, look.downtime_color), seconds))
+    kinds = {phase.kind for _, phases in rows for phase in phases}
+    legend = (Content.assemble((f"{glyph} {kind}", look.dim)) for kind, glyph in PHASE_GLYPHS.items() if kind in kinds)
+    return [*lines, *wrap_pieces(legend, width)]

@@ -1,0 +1,196 @@
+"""Draws an election's picture as lines of text: the lanes, the phases below them, and the legend."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from itertools import groupby
+
+from rich.cells import cell_len
+from textual.content import Content
+
+from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind
+from confman_tui.cluster.states import NodeState
+from confman_tui.presentation.graphs.election_lanes import ElectionLane, LaneMark, LaneState
+from confman_tui.presentation.graphs.of_election import ElectionPicture, phase_text
+from confman_tui.tui.charts.marks import DOWNTIME_GLYPH
+from confman_tui.tui.charts.palette import LANE_GLYPHS
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.text import GAP, clean, keep_end, pad, wrap, wrap_pieces
+
+SPAN_GLYPHS = {
+    LaneState.LEADER: LANE_GLYPHS[NodeState.LEADER],
+    LaneState.FOLLOWER: LANE_GLYPHS[NodeState.FOLLOWER],
+    LaneState.FOLLOWS_OLD_LEADER: LANE_GLYPHS[NodeState.FOLLOWER_OF_DEAD],
+    LaneState.NO_LEADER: LANE_GLYPHS[NodeState.NOT_READY],
+    LaneState.CANDIDATE: "┅",
+    LaneState.DOWN: LANE_GLYPHS[NodeState.REFUSED],
+    LaneState.UNRESPONSIVE: LANE_GLYPHS[NodeState.SILENT],
+    LaneState.CUT_OFF: "≠",
+    LaneState.WRITES: "▇",
+    LaneState.NO_WRITES: DOWNTIME_GLYPH,
+    LaneState.UNKNOWN: " ",
+}
+MAX_NAME_WIDTH = 16
+_MOVABLE_MARKS = (ElectionEventKind.CAMPAIGN, ElectionEventKind.VOTE, ElectionEventKind.STEP_DOWN)
+
+_Cell = tuple[str, str]
+"""A glyph and its style."""
+
+
+def _span_style(state: LaneState, look: ThemeStyles) -> str:
+    styles = {
+        LaneState.LEADER: look.good,
+        LaneState.FOLLOWER: look.state(NodeState.FOLLOWER),
+        LaneState.NO_LEADER: look.warn,
+        LaneState.CANDIDATE: look.accent,
+        LaneState.DOWN: look.downtime_color,
+        LaneState.UNRESPONSIVE: look.state(NodeState.SILENT),
+        LaneState.CUT_OFF: look.state(NodeState.SILENT),
+        LaneState.WRITES: look.good,
+        LaneState.NO_WRITES: look.downtime_color,
+    }
+    return styles.get(state, look.dim)
+
+
+def mark_style(kind: ElectionEventKind, look: ThemeStyles) -> str:
+    colors = {
+        ElectionEventKind.FAULT: look.warn,
+        ElectionEventKind.STEP_DOWN: look.warn,
+        ElectionEventKind.PRE_VOTE: look.accent,
+        ElectionEventKind.CAMPAIGN: look.accent,
+        ElectionEventKind.VOTE: look.good,
+        ElectionEventKind.WIN: look.good,
+        ElectionEventKind.REJECTION: look.alarm,
+    }
+    return f"bold {colors.get(kind, look.text)}"
+
+
+def short_name(name: str) -> str:
+    return keep_end(clean(name), MAX_NAME_WIDTH)
+
+
+def _joined(cells: Sequence[_Cell]) -> Content:
+    runs = groupby(cells, key=lambda cell: cell[1])
+    return Content.assemble(*(("".join(glyph for glyph, _ in run), style) for style, run in runs))
+
+
+class LaneDrawing:
+    """The picture at one width."""
+
+    def __init__(self, picture: ElectionPicture, width: int, look: ThemeStyles) -> None:
+        self._picture = picture
+        self._width = width
+        self._look = look
+        self._indent = max(cell_len(short_name(lane.label)) for lane in picture.lanes) + len(GAP)
+        self._columns = max(1, width - self._indent)
+        self._states = [self._states_by_column(lane) for lane in picture.lanes]
+        self._marks = [self._marks_by_column(lane) for lane in picture.lanes]
+
+    def _column(self, at_s: float) -> int:
+        return max(0, min(self._columns - 1, int(self._picture.share(at_s) * self._columns)))
+
+    def _states_by_column(self, lane: ElectionLane) -> list[LaneState]:
+        states = [LaneState.UNKNOWN] * self._columns
+        for span in lane.spans:
+            first = self._column(span.start_s)
+            states[first:] = [span.state] * (self._columns - first)
+        return states
+
+    def _marks_by_column(self, lane: ElectionLane) -> dict[int, tuple[str, LaneMark]]:
+        """Return the character of each column that a mark or its term takes.
+
+        Marks are placed by priority. A whole vote often takes less than a column, so a campaign or a vote moves right
+        beside a mark of another kind that is in its way: a campaign for term 4 and its win give ``◆4★``. Any other
+        mark without room loses its term, and is then left out.
+        """
+        taken: dict[int, tuple[str, LaneMark]] = {}
+        campaign_terms = {mark.term for mark in lane.marks if mark.kind is ElectionEventKind.CAMPAIGN}
+        for mark in sorted(lane.marks, key=lambda mark: (-mark.symbol.priority, -mark.row)):
+            column = self._column(mark.at_s)
+            label = mark.symbol.glyph
+            if mark.term is not None and (mark.kind is ElectionEventKind.CAMPAIGN or mark.term not in campaign_terms):
+                label += str(mark.term)
+            places = [(column, label), (column, mark.symbol.glyph)]
+            blocked = next((at for at in range(column, column + len(label)) if at in taken), None)
+            if blocked is not None and mark.kind in _MOVABLE_MARKS and taken[blocked][1].kind is not mark.kind:
+                is_earlier = mark.row < taken[blocked][1].row
+                places.insert(1, (blocked - len(label) if is_earlier else blocked + 1, label))
+            for first, text in places:
+                if all(0 <= at < self._columns and at not in taken for at in range(first, first + len(text))):
+                    taken.update((at, (character, mark)) for at, character in enumerate(text, first))
+                    break
+        return taken
+
+    def lanes(self, selected_row: int | None = None) -> list[Content]:
+        """Return a line for each lane, in which the place of the selected event is highlighted."""
+        look = self._look
+        span_cells = {state: (glyph, _span_style(state, look)) for state, glyph in SPAN_GLYPHS.items()}
+        selected: ElectionEvent | None = None if selected_row is None else self._picture.rows[selected_row].event
+        lines = []
+        for lane, states, marks in zip(self._picture.lanes, self._states, self._marks, strict=True):
+            cells = [span_cells[state] for state in states]
+            if set(states) == {LaneState.UNKNOWN} and not marks:
+                cells = [(character, look.dim) for character in pad(LaneState.UNKNOWN, self._columns)]
+            for column, (character, mark) in marks.items():
+                cells[column] = (character, mark_style(mark.kind, look))
+            if selected is not None and selected.node == lane.node:
+                own_columns = [column for column, (_, mark) in marks.items() if mark.row == selected_row]
+                for column in own_columns or [self._column(selected.at_s)]:
+                    cells[column] = (cells[column][0], f"{cells[column][1]} reverse")
+            lines.append(Content.assemble((pad(short_name(lane.label), self._indent), look.text), _joined(cells)))
+        return lines
+
+    def phase_list(self) -> list[Content]:
+        """Return the phases' names and lengths, not to scale."""
+        text = " │ ".join(map(phase_text, self._picture.phases))
+        indent = " " * max(0, min(self._indent, self._width - len(text)))
+        return [Content.assemble(indent, (line, self._look.text)) for line in wrap(text, self._width, 2)]
+
+    def phase_ruler(self) -> list[Content]:
+        """Return the phases to scale. Those that are too short for their label are named in a second line."""
+        phases = self._picture.phases
+        if not phases:
+            return []
+        look = self._look
+        cells = [(" ", "")] * self._columns
+        unlabelled = []
+        for phase in phases:
+            first = self._column(phase.start_s)
+            last = self._column(phase.end_s)
+            cells[first : last + 1] = [("─", look.disabled)] * (last + 1 - first)
+            cells[first] = ("┴", look.disabled)
+            label = f" {phase_text(phase)} "
+            if len(label) < last - first:
+                start = (first + last + 1 - len(label)) // 2
+                cells[start : start + len(label)] = [(character, look.text) for character in label]
+            else:
+                unlabelled.append(phase)
+        cells[self._column(phases[0].start_s)] = ("└", look.disabled)
+        cells[self._column(phases[-1].end_s)] = ("┘", look.disabled)
+        lines = [Content.assemble(" " * self._indent, _joined(cells))]
+        if unlabelled:
+            text = " │ ".join(map(phase_text, unlabelled))
+            indent = min(self._indent + self._column(unlabelled[0].start_s), self._width - len(text))
+            lines += [Content.assemble(" " * indent, (line, look.text)) for line in wrap(text, self._width, 2)]
+        return lines
+
+    def legend(self) -> list[Content]:
+        """Name the glyphs that are drawn."""
+        look = self._look
+        kinds = {mark.symbol: mark.kind for marks in self._marks for _, mark in marks.values()}
+        entries = [
+            (symbol.glyph, mark_style(kinds[symbol], look), symbol.label)
+            for symbol in self._picture.legend_symbols
+            if symbol in kinds
+        ]
+        drawn: set[LaneState] = set()
+        for states, marks in zip(self._states, self._marks, strict=True):
+            if marks or set(states) != {LaneState.UNKNOWN}:
+                drawn.update(state for column, state in enumerate(states) if column not in marks)
+        entries += [
+            (SPAN_GLYPHS[state].strip() or "blank:", _span_style(state, look), state.value)
+            for state in self._picture.legend_states
+            if state in drawn and state is not LaneState.WRITES
+        ]
+        pieces = (Content.assemble((glyph, style), (f" {label}", look.dim)) for glyph, style, label in entries)
+        return wrap_pieces(pieces, self._width)

@@ -1,0 +1,132 @@
+"""Arranges an election's picture for a pane of any size.
+
+Title, explanation and lanes stay at the top, the notes at the bottom, and the list of events scrolls between them. What
+would leave the list too few rows moves to the list's end, so that everything can be reached: with nine nodes at 80×24,
+that is the notes and the legend.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from rich.cells import cell_len
+from textual.content import Content
+
+from confman_tui.cluster.election_events import ElectionEventKind
+from confman_tui.core.text.log_lines import message_of
+from confman_tui.presentation.graphs.of_election import ElectionPicture
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.election.lanes import LaneDrawing, mark_style, short_name
+from confman_tui.tui.text import GAP, MAX_CHARACTERS, clean, fit, pad, wrap
+
+_FEWEST_LIST_ROWS = 2
+_FEW_LIST_ROWS = 5
+_ENOUGH_LIST_ROWS = 8
+_MAX_PARAGRAPH_WIDTH = 130
+_MIN_LOG_LINE_WIDTH = 70
+"""The log lines are shown beside their events if this many columns are left."""
+_KEY_EVENTS = (ElectionEventKind.FAULT, ElectionEventKind.CAMPAIGN, ElectionEventKind.WIN, ElectionEventKind.STEP_DOWN)
+
+
+@dataclass(frozen=True, slots=True)
+class ListLine:
+    content: Content
+    entry: int
+    """What the cursor selects: the index of an event or, beyond the events, one number for each further line."""
+
+
+@dataclass(frozen=True, slots=True)
+class ElectionPage:
+    above: list[Content]
+    listed: list[ListLine]
+    list_rows: int
+    """The height of the list, without its heading."""
+    below: list[Content]
+
+
+class _RowBudget:
+    """Hands out the rows that don't scroll, and collects the lines that get none."""
+
+    def __init__(self, rows: int, event_rows: int) -> None:
+        self.rows = rows
+        self.overflow: list[Content] = []
+        self._event_rows = event_rows
+
+    def take_if_free(self, lines: list[Content], list_rows: int) -> list[Content]:
+        """Return the lines if they leave the list ``list_rows`` rows, or all that it needs; otherwise nothing."""
+        if self.rows - len(lines) < min(list_rows, self._event_rows + len(self.overflow)):
+            return []
+        self.rows -= len(lines)
+        return lines
+
+    def take_or_list(self, lines: list[Content], list_rows: int) -> list[Content]:
+        taken = self.take_if_free(lines, list_rows)
+        if not taken:
+            self.overflow += lines
+        return taken
+
+
+def election_page(
+    picture: ElectionPicture, events: list[ListLine], cursor: int, width: int, height: int, look: ThemeStyles
+) -> ElectionPage:
+    """Arrange the picture around ``events``, its `event_lines`."""
+    drawing = LaneDrawing(picture, width, look)
+    title = _paragraph([" · ".join(picture.title_parts)], width, f"bold {look.accent}")
+    budget = _RowBudget(height - len(title) - 1, len(events))
+    lanes = budget.take_or_list(drawing.lanes(cursor if cursor < len(picture.rows) else None), _FEWEST_LIST_ROWS)
+    explanation = budget.take_or_list(_paragraph([picture.explanation], width, look.strong), _FEWEST_LIST_ROWS)
+    phases = budget.take_if_free(drawing.phase_ruler(), _ENOUGH_LIST_ROWS + 2) if lanes else []
+    phases = phases or budget.take_or_list(drawing.phase_list(), _FEWEST_LIST_ROWS)
+    activity = budget.take_or_list(_paragraph([picture.old_leader_activity], width, look.text), _FEW_LIST_ROWS)
+    legend = budget.take_or_list(drawing.legend(), _FEW_LIST_ROWS - 1)
+    hidden_votes = budget.take_or_list(_paragraph([picture.hidden_votes], width, look.dim), _FEW_LIST_ROWS)
+    gap_above_lanes = budget.take_if_free([Content()], _ENOUGH_LIST_ROWS)
+    notes = budget.take_or_list(_paragraph(picture.notes, width, look.dim), _ENOUGH_LIST_ROWS)
+    gap_above_notes = budget.take_if_free([Content()], 2 * _ENOUGH_LIST_ROWS)
+    gap_above_list = budget.take_if_free([Content()], 2 * _ENOUGH_LIST_ROWS)
+    gap_above_title = budget.take_if_free([Content()], 2 * _ENOUGH_LIST_ROWS)
+    overflow = [ListLine(line, entry) for entry, line in enumerate(budget.overflow, events[-1].entry + 1)]
+    texts = [*gap_above_title, *title, *explanation, *activity]
+    return ElectionPage(
+        above=[*texts, *gap_above_lanes, *lanes, *phases, *legend, *gap_above_list],
+        listed=[*events, *overflow],
+        list_rows=max(1, budget.rows),
+        below=[*gap_above_notes, *hidden_votes, *notes],
+    )
+
+
+def _paragraph(sentences: Iterable[str], width: int, style: str) -> list[Content]:
+    lines = wrap(clean(" ".join(sentences)), min(width, _MAX_PARAGRAPH_WIDTH), MAX_CHARACTERS)
+    return [Content.assemble((line, style)) for line in lines]
+
+
+def event_lines(picture: ElectionPicture, width: int, look: ThemeStyles) -> list[ListLine]:
+    """Return the events in columns: time, node, mark, text and source. There is always at least one line."""
+    rows = picture.rows
+    if not rows:
+        return [ListLine(Content.assemble(("No events were observed.", look.dim)), 0)]
+    time_width = max(len(row.time) for row in rows)
+    name_width = max(cell_len(short_name(row.node)) for row in rows)
+    source_width = max(len(row.source) for row in rows)
+    indent = time_width + name_width + len(GAP) + len(" ◆ ")
+    room = max(10, width - indent - len(GAP) - source_width)
+    text_width = min(room, max(cell_len(clean(row.text)) for row in rows))
+    log_line_width = room - text_width - len(GAP)
+    lines = []
+    for entry, row in enumerate(rows):
+        style = look.strong if row.event.kind in _KEY_EVENTS else look.text
+        first, *others = wrap(clean(row.text), text_width, MAX_CHARACTERS)
+        source = pad(row.source, source_width)
+        if row.line and log_line_width >= _MIN_LOG_LINE_WIDTH:
+            source += GAP + fit(clean(message_of(row.line)), log_line_width)
+        content = Content.assemble(
+            (row.time.rjust(time_width) + GAP, look.dim),
+            (pad(short_name(row.node), name_width), style),
+            (f" {row.glyph or ' '} ", mark_style(row.event.kind, look)),
+            (pad(first, text_width), style),
+            (GAP + source, look.dim),
+        )
+        lines.append(ListLine(content, entry))
+        lines += [ListLine(Content.assemble(" " * indent, (text, style)), entry) for text in others]
+    return lines

@@ -1,0 +1,63 @@
+"""Words an election in a line or two, for the event log, the verdict line and the details of a run."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.presentation.tables import election_text
+from confman_tui.results.elections.explanation_text import explanation_text
+from confman_tui.results.shown_names import NodeNames
+from confman_tui.tui import numbers
+from confman_tui.tui.node_names import name_of
+from confman_tui.tui.text import clean
+
+
+def election_duration_s(election: Election) -> float:
+    """Return the seconds from the election's start to its last known step, or until all nodes agreed on the leader."""
+    steps = (election.lost_s, election.claim_s, election.serving_s, election.agree_s, election.first_write_s)
+    return max(seconds or 0.0 for seconds in steps)
+
+
+def cause_label(election: Election, names: Mapping[str, str]) -> str:
+    return election_text.short_cause(election, lambda node: name_of(node, names))
+
+
+def outcome_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
+    """Return the outcome as text: the new leader and term, no leader yet, or that the old leader stayed."""
+    if election.new_leader is None:
+        return "→ electing" if ongoing else "→ no winner"
+    term = "" if election.term_after is None else f", term {election.term_after}"
+    return f"→ {'still leader' if election.stalled else name_of(election.new_leader, names)}{term}"
+
+
+def headline_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
+    """Return the cause and the outcome, such as ``kill :6100 → :6200, term 7``."""
+    return clean(f"{cause_label(election, names)} {outcome_text(election, names, ongoing=ongoing)}")
+
+
+def cost_text(election: Election) -> str:
+    """Return the write downtime or, where nothing writes, the time until the new leader; empty if neither is known."""
+    if election.without_writes_s is not None:
+        return f"{numbers.short_seconds(election.without_writes_s)} write downtime"
+    if election.first_write_s is not None:
+        return "no write downtime"
+    if election.elected_s is None:
+        return ""
+    return f"{'back' if election.stalled else 'elected'} after {numbers.short_seconds(election.elected_s)}"
+
+
+def why_text(election: Election, names: Mapping[str, str]) -> str:
+    """Return the election's explanation or, if it has none, the evidence for a cause that is not our fault."""
+    shown = NodeNames(names)
+    evidence = shown.resolve(election.evidence) if election.fault is None else ""
+    return clean(explanation_text(election, shown) or evidence)
+
+
+def election_summary_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
+    """Return the cause, the outcome and the cost."""
+    head = ("" if election.stalled else "election after ") + cause_label(election, names)
+    if election.cause is ElectionCause.SPURIOUS:
+        head = f"spurious election, {name_of(election.old_leader, names)}"
+    head += f" {outcome_text(election, names, ongoing=ongoing)}"
+    return clean(": ".join(filter(None, (head, cost_text(election)))))
