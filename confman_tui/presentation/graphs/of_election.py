@@ -17,6 +17,7 @@ from confman_tui.presentation.graphs.election_lanes import (
     writes_lane,
 )
 from confman_tui.results.elections.event_text import election_event_text, hidden_votes_text
+from confman_tui.results.elections.explanation_text import explanation_text, old_leader_activity_text
 from confman_tui.results.elections.phases import ElectionPhase, phases_of
 from confman_tui.results.formatting import NodeNamer, counted, seconds
 from confman_tui.results.number import duration, format_number
@@ -50,6 +51,8 @@ class ElectionPicture:
     title_parts: tuple[str, ...]
     """Such as ``Election 1 of 2``, ``node-1 → node-2``, ``term 2 → 4`` and ``write downtime 2.95 s``."""
     explanation: str
+    old_leader_activity: str
+    """Shown right after the explanation."""
     notes: tuple[str, ...]
     """Sentences, the most important first."""
     hidden_votes: str
@@ -91,7 +94,8 @@ def election_picture(
     )
     return ElectionPicture(
         title_parts=tuple(filter(None, title_parts)),
-        explanation=election_cause_text(election, name_of),
+        explanation=explanation_text(election, name_of) or election_cause_text(election, name_of),
+        old_leader_activity=old_leader_activity_text(election, name_of),
         notes=tuple(filter(None, _notes(election, name_of))),
         hidden_votes=hidden_votes_text(election) if now is None else "",
         start_s=start_s,
