@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 import httpx
 
-from confman_tui.clients.poll_kind import PollKind
+from confman_tui.clients.poll_kind import TIMED_OUT, PollKind
 from confman_tui.clients.tls import describe_tls_failure, requires_client_certificate
 from confman_tui.core.machine.local_limits import error_chain, local_limit_of
 from confman_tui.core.secret import hide
@@ -32,7 +32,7 @@ def printable_line(text: str, limit: int = _MAX_LINE_CHARS, hide_known: Callable
 def classify(error: BaseException) -> tuple[PollKind, str]:
     """Return the kind of a request's failure, and a description without any URL or API key."""
     if isinstance(error, httpx.TimeoutException | TimeoutError):
-        return PollKind.TIMEOUT, "timed out"
+        return PollKind.TIMEOUT, TIMED_OUT
     lack = local_limit_of(error)
     if lack is not None:
         return PollKind.NOT_SENT, f"this machine: {lack}"

@@ -3,6 +3,9 @@
 from dataclasses import dataclass
 from enum import StrEnum
 
+TIMED_OUT = "timed out"
+"""The error of a poll that timed out. Saved health has no other sign of that."""
+
 
 class PollKind(StrEnum):
     ANSWER = "answer"

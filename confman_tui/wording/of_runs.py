@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 from confman_tui.core.errors import Reason
+from confman_tui.load.metrics.full_machine import MORE_CPU_FOR_NODES
+from confman_tui.load.run_model import LOCAL_CAUSES
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.reasons.statements import (
     GeneratorWasLimit,
@@ -50,11 +52,16 @@ class ThresholdNotMetWording(Wording[ThresholdNotMet]):
 class GeneratorWasLimitWording(Wording[GeneratorWasLimit]):
     advice = Advice(Reason.GENERATOR_BOUND, "add --workers, or use an idle machine")
     with_workers = advice.unless("with --workers", "use more workers, or an idle machine")
+    full_machine = advice.unless("the nodes filled the machine", f"try {MORE_CPU_FOR_NODES}, or less load")
 
     def sentence(self, found: GeneratorWasLimit, names: NodeNames) -> str:
         return f"the generator was the limit: {found.why}"
 
     def advice_on(self, found: GeneratorWasLimit, context: AdviceContext) -> Advice:
+        is_full = any(run.generator is not None and run.generator.full_machine for run in context.runs)
+        lacks_resource = any(cause in LOCAL_CAUSES for run in context.runs for cause in run.outcome.failures_by_cause)
+        if is_full and not lacks_resource:
+            return self.full_machine
         if found.advice:
             return replace(self.advice, text=f"try {found.advice}")
         has_workers = any(run.generator is not None and run.generator.worker_cpu for run in context.runs)

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
+from confman_tui.load.metrics.full_machine import FullMachine, filled_by_nodes
 from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.load.run_model import SecondSample
 
@@ -27,6 +28,27 @@ class GeneratorUse:
     gauges: Mapping[str, MeanAndMax]
     worker_cpu: Mapping[str, MeanAndMax] = field(default_factory=dict)
     node_cpu: Mapping[str, MeanAndMax] = field(default_factory=dict)
+    others_cpu: float | None = None
+    """The mean CPU use of all other programs on this machine; None if it is not known."""
+
+    @property
+    def full_machine(self) -> FullMachine | None:
+        return filled_by_nodes(self._mean("machine_cpu"), self._nodes_cpu, self._mean("program_cpu"), self.others_cpu)
+
+    def on_machine_with(self, cores: int | None) -> GeneratorUse:
+        """Fill in ``others_cpu``, which early versions did not save, from the machine's number of cores."""
+        busy = self._mean("machine_cpu")
+        program = self._mean("program_cpu")
+        if self.others_cpu is not None or not cores or busy is None or program is None:
+            return self
+        return replace(self, others_cpu=max(0.0, busy * cores - program - self._nodes_cpu))
+
+    @property
+    def _nodes_cpu(self) -> float:
+        return sum(cpu.mean for cpu in self.node_cpu.values())
+
+    def _mean(self, gauge: str) -> float | None:
+        return self.gauges[gauge].mean if gauge in self.gauges else None
 
 
 GAUGES = (
@@ -93,9 +115,14 @@ class GeneratorUseTotals:
         self._workers.add(sample.worker_cpu, seconds)
         if generator is not None:
             self._nodes.add(generator.node_cpu, seconds)
+            self._gauges.add({"others_cpu": generator.others_cpu}, seconds)
 
     def summary(self) -> GeneratorUse | None:
         """Return the generator's resource use so far, or None before the first sample."""
         if self._empty:
             return None
-        return GeneratorUse(self._gauges.summaries(), self._workers.summaries(), self._nodes.summaries())
+        gauges = self._gauges.summaries()
+        others = gauges.pop("others_cpu", None)
+        return GeneratorUse(
+            gauges, self._workers.summaries(), self._nodes.summaries(), None if others is None else others.mean
+        )

@@ -9,7 +9,7 @@ is reported as such all the same.
 One second is enough if a request could not be sent because this machine ran out of file descriptors, ports or the like:
 that request says nothing about the cluster.
 
-If the generator waited for a core, `GeneratorBound.reason` says whether other programs or a CPU quota caused that.
+If the generator waited for a core, `GeneratorBound.reason` says whether nodes, other programs or a quota caused that.
 """
 
 from __future__ import annotations
@@ -21,6 +21,7 @@ from enum import StrEnum
 from functools import partial
 
 from confman_tui.core.machine.local_limits import LocalLimit
+from confman_tui.load.metrics.full_machine import MORE_CPU_FOR_NODES, FullMachine, filled_by_nodes
 from confman_tui.load.run_model import LOCAL_CAUSES, RunPlan, SecondSample
 
 CPU_LIMIT = 0.90
@@ -60,6 +61,10 @@ class GeneratorSample:
     """CPU of each node's process (by base URL), in cores, where it runs on this machine and is known."""
     others_cpu: float | None = None
     """CPU of all other programs on this machine, in cores; None where it is not known."""
+
+    @property
+    def full_machine(self) -> FullMachine | None:
+        return filled_by_nodes(self.machine_cpu, sum(self.node_cpu.values()), self.program_cpu, self.others_cpu)
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,8 +107,8 @@ class _SaturatedPeriod:
     sums: defaultdict[str, float] = field(default_factory=partial(defaultdict, float))
     """Running sums by name. Each `GeneratorLimit` maps to the seconds spent over it, and ``known`` to the seconds in
     which the machine's CPU use was known. The others are weighted by time: ``cpu`` is the load thread's CPU use,
-    ``wait`` the wait for a core, and ``machine``, ``others`` and ``nodes`` are the CPU use of the machine, other
-    programs and local nodes."""
+    ``wait`` the wait for a core, and ``machine``, ``program``, ``others`` and ``nodes`` are the CPU use of the machine,
+    this program, other programs and local nodes."""
     worst_worker: tuple[float, float] = (0.0, 0.0)
     """The busiest worker's CPU use in cores, and the share of time that it waited for a core."""
     busy_workers: set[str] = field(default_factory=set)
@@ -127,6 +132,7 @@ class _SaturatedPeriod:
         if generator is not None and generator.machine_cpu is not None:
             used |= {"known": 1.0, "machine": generator.machine_cpu, "others": generator.others_cpu or 0.0}
             used["nodes"] = sum(generator.node_cpu.values())
+            used["program"] = generator.program_cpu or 0.0
         self._add_weighted(used, sample.end - sample.start)
         self.unsent_requests.update(sample.unsent)
         self.worst_lag_s = max(self.worst_lag_s, sample.hub_lag_s)
@@ -194,6 +200,8 @@ class _SaturatedPeriod:
         ):
             return "", ""
         machine, others = self._mean_cpu_use_of("machine"), self._mean_cpu_use_of("others")
+        if full := filled_by_nodes(machine, self._mean_cpu_use_of("nodes"), self._mean_cpu_use_of("program"), others):
+            return f"the nodes filled the machine with {full.nodes:.1f} cores", MORE_CPU_FOR_NODES
         if others > max(self._mean_cpu_use_of("nodes"), HIGH_CPU_WAIT) and machine > HALF_IDLE_MACHINE_CPU:
             return f"other programs used {others:.1f} cores", "an idle machine"
         if self._often_waited_for_core and machine <= HALF_IDLE_MACHINE_CPU:

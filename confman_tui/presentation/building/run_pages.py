@@ -10,6 +10,7 @@ from typing import Any
 from confman_tui.core.errors import EXIT_INTERRUPTED, Reason
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.history.finding import FindingStatus
+from confman_tui.load.metrics.full_machine import MORE_CPU_FOR_NODES
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline, series_headline
 from confman_tui.presentation.building.remarks import RemarkContext, of_run, remark_fields, remarks_of, run_notes
 from confman_tui.presentation.building.tiles import split_acknowledged
@@ -203,11 +204,17 @@ def _incidents_with_violations(result: ScenarioResult, names: NodeNames) -> list
 def _scenario_remarks(result: ScenarioResult, names: NodeNames, *, several: bool) -> list[Remark]:
     context = RemarkContext(names, runs_in(result), [result])
     remarks = [*remarks_of(verdict_of(result).reasons, findings_of(result), context), *run_notes(result, names)]
-    if (bound := result.generator_bound) is None:
-        return remarks
-    # several runs share one warning, and have their own percentages among the caveats
-    how = ", not the cluster's limit" if several else f" for {bound.seconds} s, not the cluster's limit: {bound.reason}"
-    cause = Reason.GENERATOR_BOUND + how
+    bound = result.generator_bound
+    full = result_notes.full_machine_note(result)
+    # several runs share one remark, and have their own numbers among the caveats
+    if full and several:
+        full = "the machine was full, mostly with the nodes' work"
+    if bound is None:
+        return [*remarks, Remark("machine full", "note", f"{full}; try {MORE_CPU_FOR_NODES}")] if full else remarks
+    how_long = Reason.GENERATOR_BOUND if several else f"{Reason.GENERATOR_BOUND} for {bound.seconds} s"
+    cause = f"{full}; {how_long}" if full else f"{how_long}, not the cluster's limit"
+    if not several:
+        cause += f": {bound.reason}"
     return [replace(remark, cause=cause) if remark.kind == Reason.GENERATOR_BOUND else remark for remark in remarks]
 
 

@@ -157,6 +157,12 @@ def redirect_notes(result: ScenarioResult) -> list[str]:
     return [f"served after a redirect: {some}; redirects added {cost}"]
 
 
+def full_machine_note(result: ScenarioResult) -> str:
+    """Say who used the CPU if the nodes filled this machine."""
+    full = None if result.generator is None else result.generator.full_machine
+    return "" if full is None else f"the machine was full ({100 * full.busy:.0f} % busy): {full.users_text}"
+
+
 def generator_limit_note(result: ScenarioResult) -> str:
     """Say what limited the load generator, for a view whose warning is only that it was the limit."""
     bound = result.generator_bound

@@ -289,6 +289,10 @@ def generator_status(frame: Frame, look: ThemeStyles) -> list[Part]:
     """Return the load generator's status if it is busy (overloaded in the last second) or the run's bottleneck."""
     sample: SecondSample | None = frame.state.sample
     limit = frame.state.generator_bound
+    used = frame.state.generator_sample
+    if sample is not None and not sample.unsent and used is not None and (full := used.full_machine):
+        style = look.warn if limit is None else look.badge(look.warn)
+        return [Part(" machine ▲ full ", style, 4 if limit is None else 2), Part(full.users_text, look.warn, 7)]
     if limit is not None:
         parts = [Part(f" generator ▲ limit for {limit.seconds} s ", look.badge(look.warn), 2, " generator ▲ limit ", 4)]
         parts.append(Part(clean(limit.reason, 120), look.warn, 7, _generator_overload_reason(frame)))
