@@ -24,6 +24,7 @@ _ALSO_CAUSED_BY_FAULTS = (Problem.VOTERS_MISSING, Problem.UNREACHABLE)
 
 class NodeDown(Statement, frozen=True):
     kind = "node_down"
+    timed_out: bool = False
 
 
 class NodeNotServing(Statement, frozen=True):
@@ -38,6 +39,8 @@ class NodeOutOfService(Statement, frozen=True):
     behind_s: float
     times: int
     is_lasting: bool
+    timed_out: bool = False
+    """Whether its polls only timed out during ``down_s``."""
 
 
 def _is_known_to_fail(member: MemberHealth) -> bool:
@@ -51,7 +54,7 @@ def _is_down(member: MemberHealth) -> bool:
 def _problem_of(member: MemberHealth, name: str) -> Statement:
     nodes = (member.endpoint,) if member.endpoint else ()
     if _is_down(member):
-        return NodeDown(nodes=nodes, subject=name)
+        return NodeDown(nodes=nodes, subject=name, timed_out=member.timed_out)
     return NodeNotServing(nodes=nodes, subject=name, why=member.error or member.problem_text)
 
 
@@ -119,6 +122,7 @@ def end_state_finding(
     reason: DowntimeReason | None = None,
     parts: Sequence[DowntimePart] = (),
     is_ours: bool = False,
+    unresponsive: Sequence[str] = (),
 ) -> Finding | None:
     """Return None if the run ended well. ``down`` has the member name, or "", of each node that is down and that the
     fault check does not report. ``open_outage_s`` is the write downtime still lasting at the load's end, for this
@@ -134,7 +138,7 @@ def end_state_finding(
             status = FindingStatus.FAILED
             code = EXIT_UNAVAILABLE
     for node, name in down.items():
-        problems.append(NodeDown(nodes=(node,), subject=name))
+        problems.append(NodeDown(nodes=(node,), subject=name, timed_out=node in unresponsive))
     problems += problems_of_members
     if not problems:
         return None

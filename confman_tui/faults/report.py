@@ -46,7 +46,11 @@ RecoveryAdvice = Callable[[FaultCycle], str]
 
 
 def _failures(
-    cycles: Sequence[FaultCycle], left: Iterable[FaultCycle], down_nodes: Sequence[str], advice_for: RecoveryAdvice
+    cycles: Sequence[FaultCycle],
+    left: Iterable[FaultCycle],
+    down_nodes: Sequence[str],
+    unresponsive: Sequence[str],
+    advice_for: RecoveryAdvice,
 ) -> Iterator[Statement]:
     """Yield a statement for each fault that was cut short, and each node that did not recover."""
     for cycle in cycles:
@@ -60,7 +64,7 @@ def _failures(
     came_back = {cycle.node: cycle for cycle in cycles if cycle.recovered_at is not None}
     for cycle in (came_back[node] for node in down_nodes if node in came_back):
         advice = advice_for(cycle) if cycle.fault.kind.ends_process else ""
-        yield DownAgain(nodes=(cycle.node,), advice=advice)
+        yield DownAgain(nodes=(cycle.node,), advice=advice, timed_out=cycle.node in unresponsive)
 
 
 def _missed_faults(cycles: Sequence[FaultCycle], skipped: Sequence[str], load_ended_at: float) -> Iterator[Statement]:
@@ -96,6 +100,7 @@ def faults_finding(
     *,
     missed_events: Sequence[str] = (),
     without_writes_s: float | None = None,
+    unresponsive: Sequence[str] = (),
 ) -> Finding | None:
     """Check that every fault took effect and every node recovered; None without faults. ``skipped`` describes faults
     that were due but never requested, ``load_ended_at`` is the load's end time, and ``down_nodes`` lists the nodes that
@@ -106,7 +111,9 @@ def faults_finding(
         return None
     left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.effect_pending}.values()
     # Failures come first: they are usually why later faults were skipped.
-    problems = [(FindingStatus.FAILED, failure) for failure in _failures(cycles, left, down_nodes, advice_for)]
+    problems = [
+        (FindingStatus.FAILED, failure) for failure in _failures(cycles, left, down_nodes, unresponsive, advice_for)
+    ]
     if without_writes_s is not None:
         problems.append((FindingStatus.FAILED, WritesDidNotResume(seconds=without_writes_s, why=None)))
     missed = _missed_faults(cycles, [*missed_events, *skipped], load_ended_at)

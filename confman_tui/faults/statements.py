@@ -143,6 +143,7 @@ class DownAgain(Statement, frozen=True):
     kind = "down_again"
     word = Reason.NOT_RECOVERED
     advice: str
+    timed_out: bool = False
 
 
 class WritesDidNotResume(Statement, frozen=True):

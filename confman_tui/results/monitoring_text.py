@@ -32,8 +32,11 @@ def monitoring_headline_text(summary: WatchSummary, now: float) -> str:
     when = since_text(summary.started_at, now) if summary.started_at is not None else "so far"
     if changes := len(summary.member_changes):
         leaderless += f", {changes} membership change{plural_s(changes)}"
-    down = [seen.finding.subject for seen in summary.health.seen if seen.finding.kind is Problem.MEMBER_DOWN]
-    were_down = f", {' and '.join(down)} {'was' if len(down) == 1 else 'were'} down" if down else ""
+    missing = [seen.finding for seen in summary.health.seen if seen.finding.kind is Problem.MEMBER_DOWN]
+    were_down = ""
+    for state, timed_out in (("down", False), ("unresponsive", True)):
+        if names := [finding.subject for finding in missing if finding.timed_out is timed_out]:
+            were_down += f", {' and '.join(names)} {'was' if len(names) == 1 else 'were'} {state}"
     return f"{many or 'no'} election{plural_s(many)} {when}{causes}, {leaderless}{were_down}"
 
 

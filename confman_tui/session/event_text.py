@@ -410,11 +410,11 @@ def _health_line(event: HealthChanged) -> EventLine | None:
     raised = [
         one for one in event.raised if logged(one) and not (one.severity is Severity.WARNING and one in event.recurring)
     ]
-    texts = [f"{'; '.join(finding.text for finding in raised)}. {raised[0].advice}"] if raised else []
+    texts = [f"{'; '.join(finding.shown_text for finding in raised)}. {raised[0].advice}"] if raised else []
     # What a member reported ends when it goes down, but is not thereby fixed.
     down = {member.name for member in event.health.members if member.role is Role.DOWN}
     texts += [
-        f"Cleared: {one.text}."
+        f"Cleared: {one.shown_text}."
         for one in event.cleared
         if logged(one) and one.subject not in down and one.severity is not Severity.WARNING
     ]

@@ -32,7 +32,7 @@ class NodeDownWording(Wording[NodeDown]):
     advice = Advice.to_look_at_nodes(Reason.NODE_DOWN)
 
     def sentence(self, found: NodeDown, names: NodeNames) -> str:
-        return f"{nodes_text(found, names)} is down"
+        return f"{nodes_text(found, names)} is {'unresponsive' if found.timed_out else 'down'}"
 
 
 class NodeNotServingWording(Wording[NodeNotServing]):
@@ -46,7 +46,8 @@ class NodeOutOfServiceWording(Wording[NodeOutOfService]):
     advice = Advice(Reason.NODE_OUT_OF_SERVICE, "read that node's log for those seconds")
 
     def sentence(self, found: NodeOutOfService, names: NodeNames) -> str:
-        seconds = {"down": found.down_s, "not ready": found.not_ready_s, "behind": found.behind_s}
+        absent = "unresponsive" if found.timed_out else "down"
+        seconds = {absent: found.down_s, "not ready": found.not_ready_s, "behind": found.behind_s}
         spells = name_list(f"{what} for {time_s:.1f} s" for what, time_s in seconds.items() if round(time_s, 1))
         details = [f"{found.times:,} times" if found.times > 1 else "", "and still is" if found.is_lasting else ""]
         how_often = in_brackets(", ".join(filter(None, details)))

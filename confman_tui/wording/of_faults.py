@@ -192,7 +192,8 @@ class DownAgainWording(Wording[DownAgain]):
     advice = _NOT_RECOVERED.unless("it went down by itself", "read the node's log for why it went down")
 
     def sentence(self, found: DownAgain, names: NodeNames) -> str:
-        return f"{nodes_text(found, names)} came back, but is down again{in_brackets(found.advice)}"
+        state = "unresponsive now" if found.timed_out else "down again"
+        return f"{nodes_text(found, names)} came back, but is {state}{in_brackets(found.advice)}"
 
 
 class NodeLostWording(Wording[NodeLost]):

@@ -153,7 +153,8 @@ def _no_quorum_finding(health: ClusterHealth, voters: Sequence[MemberHealth], qu
     who = "members" if health.unidentified_non_voters else "voters"
     text = f"no quorum ({down} of {len(voters)} {who} down, {quorum} needed)"
     advice = "Bring the members back. If they are lost for good, restore the cluster from a snapshot."
-    return HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice)
+    timed_out = any(voter.timed_out for voter in voters)
+    return HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice, timed_out=timed_out)
 
 
 def _no_leader_finding(members: Sequence[MemberHealth], has_leader: bool) -> HealthFinding:
@@ -211,7 +212,8 @@ def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthF
     elif member.role is Role.DOWN or evidence.responds is False:
         advice = "Check its process, its log and the network. Restart or replace it before any maintenance."
         state = "still leads, but we can't reach it" if member.role is Role.LEADER else "is down"
-        yield HealthFinding(Problem.MEMBER_DOWN, Severity.DEGRADED, f"{name} {state} ({member.error})", advice, name)
+        text = f"{name} {state} ({member.error})"
+        yield HealthFinding(Problem.MEMBER_DOWN, Severity.DEGRADED, text, advice, name, timed_out=member.timed_out)
     elif evidence.conflict or not (has_leader or member.role is Role.UNKNOWN or evidence.not_ready_advice):
         return
     elif evidence.connect_error or evidence.leader_contact_error:

@@ -15,7 +15,7 @@ def findings_by_cause(findings: Iterable[HealthFinding]) -> list[HealthFinding]:
     """Return one finding for each advice, with the worst severity and all members that need that advice."""
     by_advice: dict[str, list[HealthFinding]] = {}
     for finding in sorted(findings, key=lambda finding: list(Severity).index(finding.severity)):
-        by_advice.setdefault(finding.advice, []).append(finding)
+        by_advice.setdefault(finding.advice, []).append(replace(finding, text=finding.shown_text, timed_out=False))
     return [group[0] if len(group) == 1 else _merged(group) for group in by_advice.values()]
 
 

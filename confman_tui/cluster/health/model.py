@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Final
 
+from confman_tui.clients.poll_kind import TIMED_OUT
+
 HEALTH_SIGNALS: Final = ("responds", "serves", "progresses", "connected", "agrees")
 """The fields of `MemberEvidence` that are true, false or unknown."""
 
@@ -97,6 +99,15 @@ class HealthFinding:
     """The name of the member, alarm or check; empty if it is about the whole cluster."""
     own_subject: str = ""
     """``subject`` by `MemberHealth.own_name`, if it is a member that has one."""
+    timed_out: bool = False
+    """Whether a member that ``text`` calls down only timed out."""
+
+    @property
+    def shown_text(self) -> str:
+        """The text for people. JSON has ``text``, in which every member that does not respond is down."""
+        if not self.timed_out:
+            return self.text
+        return self.text.replace(" down", " unresponsive" if self.subject else " not responding")
 
     @property
     def key(self) -> tuple[Problem, Severity, str]:
@@ -208,12 +219,20 @@ class MemberHealth:
         return True if observed and self.role is not Role.UNKNOWN else None
 
     @property
+    def timed_out(self) -> bool:
+        return self.error == TIMED_OUT
+
+    @property
+    def role_text(self) -> str:
+        return "unresponsive" if self.role is Role.DOWN and self.timed_out else self.role.replace("_", " ")
+
+    @property
     def problem_text(self) -> str:
         """The member's problem as text, such as "down" or "not serving"; empty if `works` is true."""
         evidence = self.evidence
         labels = {"serves": "serving", "progresses": "applying the log", "agrees": "in agreement with the others"}
         if self.role in (Role.DOWN, Role.NOT_READY, Role.REMOVED) and not evidence.conflict:
-            return self.role.replace("_", " ")
+            return self.role_text
         if evidence.connect_error:
             return f"not accepting new connections ({evidence.connect_error})"
         if evidence.leader_contact_error:

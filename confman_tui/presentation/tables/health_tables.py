@@ -46,7 +46,7 @@ _UNKNOWN_SIGNALS = {
 def health_headline(health: ClusterHealth, *, with_cause: bool = False) -> str:
     """Return the state and the voters that are up; ``with_cause``, also what makes the cluster degraded."""
     if health.state is Health.UNAVAILABLE:
-        return f"{health.state}: {health.findings[0].text}"
+        return f"{health.state}: {health.findings[0].shown_text}"
     works = [member.works for member in health.members if member.voter]
     voters = f"{works.count(True)} of {len(works)} voters up"
     if health.unidentified_non_voters:
@@ -108,7 +108,7 @@ def _milliseconds_text(value: float | None) -> str:
 _NON_NUMERIC_COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
     "member": lambda member: member.name,
     "endpoint": lambda member: node_display_name(member.endpoint),
-    "role": lambda member: member.role.replace("_", " "),
+    "role": lambda member: member.role_text,
     "checks": _failed_checks_or_ok_text,
     "version": lambda member: member.version,
 }
@@ -159,7 +159,7 @@ def findings_history_table(record: HealthRecord) -> Table:
         (
             clock_time(sighting.first_at, "%Y-%m-%d %H:%M:%S"),
             sighting.finding.severity,
-            sighting.finding.text,
+            sighting.finding.shown_text,
             "active" if sighting.active else "cleared" if sighting.cleared else "not seen to clear",
             str(sighting.times),
             short_seconds(sighting.seconds),

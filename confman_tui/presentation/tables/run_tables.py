@@ -164,7 +164,7 @@ def node_times_table(result: ScenarioResult, name_of: NodeNamer) -> Table:
         (name_of(time.node), *(f"{time_s:.1f}" for time_s in (time.down_s, time.not_ready_s, time.behind_s)))
         for time in result.node_times
     ]
-    return Table("Seconds out of service", ("node", "down", "not ready", "behind") if rows else (), rows)
+    return Table("Seconds out of service", ("node", "no response", "not ready", "behind") if rows else (), rows)
 
 
 def failures_table(

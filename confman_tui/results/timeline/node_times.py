@@ -65,8 +65,10 @@ def unexplained_absences(
         times = 1 + sum(later.start > earlier.end for earlier, later in pairwise(spells))
         time = NodeTime(node, **_seconds_by_condition(spells))
         is_lasting = spells[-1].end >= end
+        states = {state for spell in spells for _, _, (state, _) in timeline.roles.states(node, spell.start, spell.end)}
+        timed_out = states & FAILED_STATES == {NodeState.SILENT}
         statements.append(
-            NodeOutOfService(time.down_s, time.not_ready_s, time.behind_s, times, is_lasting, nodes=(node,))
+            NodeOutOfService(time.down_s, time.not_ready_s, time.behind_s, times, is_lasting, timed_out, nodes=(node,))
         )
     return statements
 

@@ -205,7 +205,7 @@ def _end_state_finding(run: ScenarioRun, ended: float, members: list[Statement])
     down = run.faults.unexplained_down_nodes()
     last = next((outage for outage in run.outages if outage.lasting or outage.latest_end > ended + _LATE_ACK_S), None)
     if last is None:
-        return end_state_finding(down, 0.0, members)
+        return end_state_finding(down, 0.0, members, unresponsive=run.faults.unresponsive_nodes)
     unpolled = [one for one in run.timeline.unobserved(last.start, ended) if one.cause is Blindness.NOT_POLLED]
     seconds = ended - last.start - sum(one.seconds - one.asleep_s for one in unpolled)
     # A capacity search overloads the cluster on purpose.
@@ -221,4 +221,5 @@ def _end_state_finding(run: ScenarioRun, ended: float, members: list[Statement])
         reason=last.reason,
         parts=fitted(last.parts, ended - last.start),
         is_ours=faulted or overloaded,
+        unresponsive=run.faults.unresponsive_nodes,
     )

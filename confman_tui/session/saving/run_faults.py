@@ -8,6 +8,7 @@ from math import inf
 
 from confman_tui.checks.end_state import NodeOutOfService
 from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.states import NodeState
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.report import failed_to_recover, faults_finding, left_down
@@ -115,6 +116,7 @@ class RunFaults:
             relapses,
             missed_events=self._missed_events,
             without_writes_s=self._without_writes_s,
+            unresponsive=self.unresponsive_nodes,
         )
 
     def unexplained_down_nodes(self) -> dict[str, str]:
@@ -125,6 +127,10 @@ class RunFaults:
             return {}  # no member can be blamed
         hit = {cycle.node for cycle in self.cycles if cycle.recovered_at is not None}
         return {node: log.member_name(node) for node in log.unexpectedly_down() if node not in hit}
+
+    @property
+    def unresponsive_nodes(self) -> list[str]:
+        return [node.node for node in self._injector.log.view.nodes if node.state is NodeState.SILENT]
 
     def as_results(self, began: float) -> tuple[RunFault, ...]:
         """Return the requested and missed faults in time order. ``began`` is the run's start if no user started."""

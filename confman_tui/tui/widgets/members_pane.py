@@ -33,7 +33,7 @@ class MembersPane(FrameLines):
                 f" (+{len(others)} more)" if others else ""
             ) + f" · {shown_key('members', frame.state.keymap)} for advice"
             style = look.tone(SEVERITY_TONES[worst.severity])
-            finding = Content.assemble((fit(worst.text, width - len(more) - 4), style), (more, look.dim))
+            finding = Content.assemble((fit(worst.shown_text, width - len(more) - 4), style), (more, look.dim))
         if not finding.is_same(self._finding):
             self._finding = self.border_subtitle = finding
         table = members_table(health)
