@@ -745,9 +745,9 @@ tui.charts.ticks: linear_top>linear_top_and_step
 tui.charts.vitals > tui.charts.health: Vital>HealthMetric VITALS>HEALTH_METRICS VitalPlot>HealthMetricPlot
 tui.colours: Look>ThemeStyles
 tui.command_palette > tui.actions.dialogs: ActionProvider>CommandPaletteProvider
-tui.election_card > tui.election.summary: seconds_of>election_duration_s text>election_summary_text cause>cause_label
-  outcome>outcome_text bars>tui.election.bars.bars_on_common_scale
-  bars_on_common_scale>tui.election.bars.bars_on_common_scale
+tui.election_card > tui.election_summary: seconds_of>election_duration_s text>election_summary_text cause>cause_label
+  outcome>outcome_text bars>tui.election_bars.bars_on_common_scale
+  bars_on_common_scale>tui.election_bars.bars_on_common_scale
 tui.escape_codes > tui.terminal.escape_codes
 tui.frame > tui.state.frame: ReplayMark>ReplayPosition
 tui.history > tui.time_series

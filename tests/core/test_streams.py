@@ -16,7 +16,7 @@ from confman_tui.core.text import glyphs as signs
 from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS
 from confman_tui.tui.charts.lanes import FRESH_GLYPH, REFUSED_GLYPH, STALE_GLYPH
 from confman_tui.tui.charts.palette import CAUSE_GLYPHS, FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS
-from confman_tui.tui.election.bars import PHASE_GLYPHS
+from confman_tui.tui.election_bars import PHASE_GLYPHS
 from confman_tui.tui.saved_runs.listing import RunMarker
 from tests.support.program import environment
 

@@ -6,7 +6,7 @@ import pytest
 
 from confman_tui.cluster.states import NodeState
 from confman_tui.session.events import ClusterChanged, Event, Phase, PhaseChanged, SeriesEnded
-from tests.support import result_samples, screen_story
+from tests.support import election_stories, result_samples, screen_story
 from tests.support.fake_session import FakeSession
 from tests.support.screen import ScreenUnderTest, TestClock, make_app
 
@@ -108,4 +108,11 @@ def test_a_series_of_users(tmp_path, snap_compare, size):
 def test_a_sweep(tmp_path, snap_compare, size):
     events = [(screen_story.START, event) for event in [*screen_story.found(), SeriesEnded(result_samples.sweep())]]
     app, before = staged(tmp_path, events=events)
+    assert snap_compare(app, terminal_size=size, run_before=before)
+
+
+@pytest.mark.parametrize("size", [(80, 24), (120, 40)], ids=lambda size: f"{size[0]}x{size[1]}")
+@pytest.mark.parametrize("election", [election_stories.plain_election, election_stories.split_vote])
+def test_the_election_view(tmp_path, snap_compare, election, size):
+    app, before = staged(tmp_path, "W", events=election_stories.run_with(election()))
     assert snap_compare(app, terminal_size=size, run_before=before)

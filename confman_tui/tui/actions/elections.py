@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from confman_tui.tui.base_app import BaseApp
-from confman_tui.tui.election.messages import BandClicked, ElectionChosen
 from confman_tui.tui.election.screen import ElectionScreen
+from confman_tui.tui.election_messages import BandClicked, ElectionChosen
 
 
 class ElectionActions(BaseApp):

@@ -1,1 +1,1 @@
-"""Elections in the TUI: the view of one election, its short texts, and the bars that compare several."""
+"""The election view: one election on the whole screen."""

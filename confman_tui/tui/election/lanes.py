@@ -8,7 +8,7 @@ from itertools import groupby
 from rich.cells import cell_len
 from textual.content import Content
 
-from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind
+from confman_tui.cluster.election_events import ElectionEventKind
 from confman_tui.cluster.states import NodeState
 from confman_tui.presentation.graphs.election_lanes import ElectionLane, LaneMark, LaneState
 from confman_tui.presentation.graphs.of_election import ElectionPicture, phase_text
@@ -31,7 +31,12 @@ SPAN_GLYPHS = {
     LaneState.UNKNOWN: " ",
 }
 MAX_NAME_WIDTH = 16
-_MOVABLE_MARKS = (ElectionEventKind.CAMPAIGN, ElectionEventKind.VOTE, ElectionEventKind.STEP_DOWN)
+_MOVABLE_MARKS = (
+    ElectionEventKind.CAMPAIGN,
+    ElectionEventKind.VOTE,
+    ElectionEventKind.REJECTION,
+    ElectionEventKind.STEP_DOWN,
+)
 
 _Cell = tuple[str, str]
 """A glyph and its style."""
@@ -113,8 +118,9 @@ class LaneDrawing:
             places = [(column, label), (column, mark.symbol.glyph)]
             blocked = next((at for at in range(column, column + len(label)) if at in taken), None)
             if blocked is not None and mark.kind in _MOVABLE_MARKS and taken[blocked][1].kind is not mark.kind:
-                is_earlier = mark.row < taken[blocked][1].row
-                places.insert(1, (blocked - len(label) if is_earlier else blocked + 1, label))
+                other = taken[blocked][1]
+                occupied = [at for at, (_, owner) in taken.items() if owner is other]
+                places.insert(1, (occupied[0] - len(label) if mark.row < other.row else occupied[-1] + 1, label))
             for first, text in places:
                 if all(0 <= at < self._columns and at not in taken for at in range(first, first + len(text))):
                     taken.update((at, (character, mark)) for at, character in enumerate(text, first))
@@ -125,7 +131,7 @@ class LaneDrawing:
         """Return a line for each lane, in which the place of the selected event is highlighted."""
         look = self._look
         span_cells = {state: (glyph, _span_style(state, look)) for state, glyph in SPAN_GLYPHS.items()}
-        selected: ElectionEvent | None = None if selected_row is None else self._picture.rows[selected_row].event
+        selected = None if selected_row is None else self._picture.rows[selected_row].event
         lines = []
         for lane, states, marks in zip(self._picture.lanes, self._states, self._marks, strict=True):
             cells = [span_cells[state] for state in states]

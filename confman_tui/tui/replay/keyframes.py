@@ -10,7 +10,7 @@ from confman_tui.cluster.elections import Election
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, Event, FaultCaused
 from confman_tui.tui.charts.axis import TimeWindow
-from confman_tui.tui.election.summary import election_summary_text as election_text
+from confman_tui.tui.election_summary import election_summary_text as election_text
 from confman_tui.tui.state import updates
 from confman_tui.tui.state.event_log import fault_text
 from confman_tui.tui.state.ui_state import UiState

@@ -19,8 +19,8 @@ from confman_tui.presentation.tables.table import Table
 from confman_tui.storage.runs.loader import OpenedRun
 from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
-from confman_tui.tui.election.bars import bars_on_common_scale
-from confman_tui.tui.election.summary import cause_label
+from confman_tui.tui.election_bars import bars_on_common_scale
+from confman_tui.tui.election_summary import cause_label
 from confman_tui.tui.node_names import address_names
 from confman_tui.tui.saved_runs.reading import ComparedRuns
 from confman_tui.tui.screens.dialog import Box

@@ -31,7 +31,7 @@ from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, stream_plots
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
-from confman_tui.tui.election.messages import BandClicked, ElectionChosen
+from confman_tui.tui.election_messages import BandClicked, ElectionChosen
 from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
 from confman_tui.tui.hunt.dialog import HuntDialog
 from confman_tui.tui.node_names import address_names, display_names

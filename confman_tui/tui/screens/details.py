@@ -24,12 +24,12 @@ from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box, DialogHost
 from confman_tui.tui.screens.result_dialog import (
     Block,
-    ResultWithElections,
     closing_blocks,
     head_block,
     sections_in,
     text_block,
 )
+from confman_tui.tui.screens.result_with_elections import ResultWithElections
 from confman_tui.tui.state.rows import Row
 
 

@@ -12,16 +12,13 @@ from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
 
-from confman_tui.cluster.elections import Election
 from confman_tui.presentation.graphs.graph import Graph
 from confman_tui.presentation.page import Remark, ResultPage, Section, Table, Tone
 from confman_tui.presentation.renderers import plain_text as text
 from confman_tui.presentation.tables.terminal import StyledLine
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.election.messages import ElectionChosen
 from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
-from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.widgets.graphs.graph import ResultGraph
 
 SIDE_BY_SIDE_WIDTH, LOW_HEIGHT = 104, 32
@@ -91,27 +88,6 @@ class ResultDialog(Dialog[None]):
         place.mount(*more)
         for widget, graph in zip([*widgets, *more], chain(shown, repeat(None)), strict=False):
             widget.show_graph(graph)
-
-
-class ResultWithElections(ResultDialog):
-    """A result whose elections the election view's key opens."""
-
-    BINDINGS: ClassVar[list[BindingType]] = [Binding("W", "election", "Last election", show=False, id="election")]
-    elections: Sequence[Election] = ()
-
-    def saved_elections(self) -> UiState | None:
-        """Return a state with the elections of a saved run; None if they are this session's."""
-        return None
-
-    def offer_elections(self, elections: Sequence[Election]) -> None:
-        self.elections = elections
-        if elections:
-            key = cast(DialogHost, self.app).shown_key("election")
-            self.query_one(Box).border_subtitle = Content(f"{key} elections · {self.border_keys}")
-
-    def action_election(self) -> None:
-        if self.elections:
-            self.post_message(ElectionChosen(self.elections[-1].origin, self.saved_elections()))
 
 
 def text_block(*sentences: tuple[str, Tone], title: str = "") -> Table:

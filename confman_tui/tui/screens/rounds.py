@@ -18,9 +18,10 @@ from confman_tui.presentation.tables.drill_table import recovery_table, rounds_t
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.election.bars import bars_on_common_scale
+from confman_tui.tui.election_bars import bars_on_common_scale
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.result_dialog import ResultWithElections, closing_blocks, head_block, sections_in
+from confman_tui.tui.screens.result_dialog import closing_blocks, head_block, sections_in
+from confman_tui.tui.screens.result_with_elections import ResultWithElections
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part, fit_line
 from confman_tui.tui.widgets.so_far import drill_progress_parts

@@ -38,8 +38,8 @@ from confman_tui.session.events import (
     WindowRevised,
 )
 from confman_tui.tui import numbers
-from confman_tui.tui.election.summary import election_duration_s, headline_text, why_text
-from confman_tui.tui.election.summary import election_summary_text as election_text
+from confman_tui.tui.election_summary import election_duration_s, headline_text, why_text
+from confman_tui.tui.election_summary import election_summary_text as election_text
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean
 from confman_tui.wording.finding_text import statements_text

@@ -18,6 +18,8 @@ from confman_tui.tui.text import MAX_CHARACTERS, wrap, wrap_pieces
 MAX_ROWS = 3
 """The maximum rows per entry, except for the entry under the cursor, which is shown in full."""
 UNLIMITED_ROWS = MAX_CHARACTERS
+_WIDE_PANE = 70
+"""In fewer columns than these, an election has a shorter time and little indent."""
 
 
 def said_once(entry: LogLine, verdict_line_since: float) -> LogLine:
@@ -35,21 +37,18 @@ def opening_hint(election: Election | None, state: UiState) -> str:
 
 
 def election_lines(
-    entry: LogLine, parts: Sequence[tuple[str, str]], width: int, look: ThemeStyles, explanation_rows: int, now: float
+    entry: LogLine, parts: Sequence[tuple[str, str]], width: int, look: ThemeStyles, max_rows: int, now: float
 ) -> list[Content]:
-    """Return an election's ``parts``, as (text, style), and its explanation below them."""
-    clock = _clock_text(entry, width, now)
-    indent = len(clock) + 3
-    room = width - indent
+    """Return an election's ``parts``, as (text, style), and then its explanation in at most ``max_rows`` rows."""
+    clock = numbers.log_time(entry.at, now, 2 if width >= _WIDE_PANE else 0)
+    head = Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {look.level(entry.level)}"))
+    indent = head.cell_length if width >= _WIDE_PANE else 2
+    room = width - head.cell_length
     pieces = [Content.assemble((line, style)) for text, style in parts for line in wrap(text, room, MAX_ROWS)]
     first, *others = wrap_pieces(pieces, room) or [Content()]
-    others += [Content.assemble((line, look.text)) for line in wrap(entry.explanation, room, explanation_rows)]
-    head = Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {look.level(entry.level)}"), first)
-    return [head, *(Content.assemble(" " * indent, line) for line in others)]
-
-
-def _clock_text(entry: LogLine, width: int, now: float) -> str:
-    return numbers.log_time(entry.at, now, 2 if width >= 34 else 0)
+    others = wrap_pieces(others, width - indent)
+    others += [Content.assemble((line, look.text)) for line in wrap(entry.explanation, width - indent, max_rows)]
+    return [head + first, *(Content.assemble(" " * indent, line) for line in others)]
 
 
 def entry_lines(
@@ -62,7 +61,7 @@ def entry_lines(
 ) -> list[Content]:
     """Wrap an entry to at most ``max_rows`` rows. If ``pane_height`` is given, wrap the whole text instead, and indent
     it less if it would be taller than the pane."""
-    clock = _clock_text(entry, width, entry.at if now is None else now)
+    clock = numbers.log_time(entry.at, entry.at if now is None else now, 2 if width >= 34 else 0)
     indent = len(clock) + 3
     texts = wrap(entry.text, width - indent, UNLIMITED_ROWS if pane_height else max_rows) or [""]
     if pane_height and len(texts) > pane_height:

@@ -14,8 +14,8 @@ from textual.message import Message
 from confman_tui.cluster.elections import Election
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.election.messages import ElectionChosen
-from confman_tui.tui.election.summary import cost_text, headline_text
+from confman_tui.tui.election_messages import ElectionChosen
+from confman_tui.tui.election_summary import cost_text, headline_text
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.event_log import LogLine, Topic, next_topic
 from confman_tui.tui.state.frame import Frame
@@ -240,7 +240,8 @@ class EventLogPane(Lines, can_focus=True):
             parts.append((cost_text(election), look.text))
         hint = "enter opens it" if election is self.selected_election else opening_hint(election, state)
         parts.append((hint, look.accent))
-        return election_lines(entry, parts, width, look, UNLIMITED_ROWS if pane_height else max_rows, self._now)
+        explanation_rows = UNLIMITED_ROWS if pane_height else max_rows - 1
+        return election_lines(entry, parts, width, look, explanation_rows, self._now)
 
 
 class LastEvent(Lines):

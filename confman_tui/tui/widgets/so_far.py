@@ -10,7 +10,7 @@ from confman_tui.results.disruptions import Outage
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics, measured_downtimes
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.election.summary import headline_text
+from confman_tui.tui.election_summary import headline_text
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part

@@ -23,7 +23,7 @@ from confman_tui.tui.charts.marks import DOWNTIME_GLYPH, LEADER_LINE, STALL_GLYP
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.charts.stack import TimeStack
-from confman_tui.tui.election.messages import BandClicked
+from confman_tui.tui.election_messages import BandClicked
 from confman_tui.tui.node_names import display_names, name_of
 from confman_tui.tui.numbers import short_seconds
 from confman_tui.tui.text import clean

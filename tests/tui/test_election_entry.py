@@ -1,20 +1,19 @@
-"""An election's card: one bar to scale, each step's seconds, and no line of the log that repeats them."""
+"""An election on the dashboard: one entry in the log, and no line that repeats it."""
 
 from dataclasses import replace
 
 import pytest
-from textual.content import Content
 
 from confman_tui.cluster.elections import ElectionCause, Fault, FaultKind
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, FactObserved
-from confman_tui.tui import election_card
-from confman_tui.tui.charts.palette import role_colors
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.state.event_log import Topic
+from confman_tui.tui.election_bars import bars_on_common_scale
+from confman_tui.tui.state.event_log import Topic, election_line
 from confman_tui.tui.state.ui_state import initial_state
 from confman_tui.tui.state.updates import apply
 from tests.support import screen_story
+from tests.support.election_stories import split_vote
 from tests.support.screen import open_screen
 
 T = screen_story.START
@@ -36,76 +35,40 @@ def played(until=1e12):
     return state
 
 
-def test_the_bar_is_to_scale_and_each_step_has_its_seconds():
-    election = measured()
-    bar = election_card.steps_bar(election, 48, LOOK)
-    runs = {glyph: bar.plain.count(glyph) for glyph in "░▒▓█▃"}
-    assert bar.plain == "░" * 2 + "▒" * 24 + "▓" * 4 + "█" * 2 + "▃" * 16
-    assert sum(runs.values()) == 48
-    words = "  ".join(line.plain for line in election_card.step_lines(election, 200, LOOK))
-    assert (
-        words == "░ leader lost 0.10 s  ▒ leader named 1.30 s  ▓ elected 1.50 s  █ write ok 1.62 s  ▃ 90 % rate 2.40 s"
-    )
-    assert election_card.steps_bar(election, 48, LOOK, full_bar_s=4.8).cell_length == 24, "to the scale of others"
+def test_the_bars_have_the_phases_on_one_scale_and_end_at_the_first_write():
+    late_poll = replace(measured(), serving_s=2.0, first_write_s=1.6)
+    lines = bars_on_common_scale([("1", split_vote()), ("2", late_poll)], 72, LOOK)
+    assert lines[1].plain == f"1  {'░' * 23}{'▓' * 35}█ 2.96 s"
+    assert lines[2].plain == f"2  {'▒' * 32} 1.60 s"
 
 
-def test_a_step_that_polls_showed_after_the_first_write_does_not_lengthen_the_outage():
-    late = replace(measured(), serving_s=2.0, recover90_s=None, first_write_s=1.6)
-    bar = election_card.steps_bar(late, 32, LOOK)
-    assert "█" not in bar.plain
-    assert bar.plain == "░" * 2 + "▒" * 24 + "▓" * 6
-    assert "elected 2.00 s" in election_card.step_lines(late, 200, LOOK)[0].plain
-
-
-def test_an_election_in_progress_grows_and_names_its_next_step():
-    so_far = replace(
-        measured(), new_leader=None, claim_s=None, serving_s=None, agree_s=None, first_write_s=None, recover90_s=None,
-        without_writes_s=None,
-    )  # fmt: skip
-    lines = election_card.card_lines(so_far, NAMES, 60, LOOK, now=so_far.origin + 1.0)
-    assert lines[0].plain == "kill :6100 → electing · for 1.00 s"
-    assert lines[1].plain.strip() == "░" * 6 + "▒" * 52
-    assert lines[2].plain.strip() == "░ leader lost 0.10 s  ▒ leader named …"
-
-
-def test_an_election_without_an_injected_fault_shows_its_cause():
+def test_an_election_without_an_explanation_shows_the_evidence_for_its_cause():
     why = "the old leader answered all 12 polls of the 3 s before, the slowest after 2 ms"
-    spurious = replace(measured(), fault=None, cause=ElectionCause.SPURIOUS, evidence=why)
-    lines = [line.plain.strip() for line in election_card.card_lines(spurious, NAMES, 60, LOOK)]
-    assert lines[0] == "spurious, :6100 → :6200, term 7 · 1.62 s write downtime"
-    assert " ".join(lines[-2:]) == why
-    words = election_card.election_summary_text(spurious, NAMES)
-    assert words.startswith("spurious election, :6100 → :6200, term 7: 1.62 s write downtime,")
-    assert words.endswith(f"; {why}")
-    gone = replace(spurious, cause=ElectionCause.NODE_GONE)
-    assert election_card.card_lines(gone, NAMES, 60, LOOK)[0].plain.startswith(":6100 gone → :6200, term 7")
+    line = election_line(replace(measured(), fault=None, cause=ElectionCause.SPURIOUS, evidence=why), NAMES)
+    assert line.text == "spurious election, :6100 → :6200, term 7: 1.62 s write downtime"
+    assert line.explanation == why
+
+
+def test_a_copied_entry_has_the_explanation():
+    assert ":6100 was killed." in election_line(split_vote(), NAMES).plain_text
 
 
 def test_a_leader_that_was_lost_for_a_while_and_leads_on_is_no_election():
     stall = replace(measured(), fault=None, new_leader=NODES[0], term_after=6)
-    assert election_card.card_lines(stall, NAMES, 60, LOOK)[0].plain.startswith(
-        ":6100 lost → still leader, term 6 · 1.62 s"
-    )
-    assert election_card.election_summary_text(stall, NAMES).startswith(
-        ":6100 lost → still leader, term 6: 1.62 s write downtime"
-    )
+    assert election_line(stall, NAMES).text == ":6100 lost → still leader, term 6: 1.62 s write downtime"
 
 
-def test_no_line_of_a_card_is_wider_than_its_place():
-    for width in range(24, 130):
-        for line in election_card.card_lines(measured(), NAMES, width, LOOK):
-            assert line.cell_length <= width
-        for line in election_card.brief_card_lines(measured(), NAMES, width, LOOK, Content("12:00 "), None):
-            assert line.cell_length <= width
+def test_news_of_an_earlier_election_keeps_the_order_and_the_election_in_progress():
+    state = played()
+    second = replace(measured(), origin=T + 60)
+    third = replace(measured(), origin=T + 70, new_leader=None)
+    for event in (ElectionMeasured(second), ElectionAdvanced(third), ElectionMeasured(measured())):
+        apply(state, event, T + 71)
+    assert state.all_elections == [measured(), second, third]
+    assert [line.election for line in state.log.lines if line.election] == state.all_elections
 
 
-def test_the_steps_are_distinct_without_colour():
-    assert len({glyph for _, glyph, _ in election_card.STEPS}) == len(election_card.STEPS)
-    spans = {str(style) for _, _, style in election_card.steps_bar(measured(), 48, LOOK).spans}
-    assert spans == {role_colors(True)["band"], role_colors(True)["good"]}
-
-
-def test_the_log_has_one_card_in_place_of_the_lines_that_repeat_it():
+def test_the_log_has_one_entry_in_place_of_the_lines_that_repeat_it():
     state = played()
     every = state.log.newest_first(None)
     texts = [line.text for line in every]
@@ -127,14 +90,14 @@ def test_the_log_has_one_card_in_place_of_the_lines_that_repeat_it():
     assert "kill :6100 (you)" in [line.text for line in state.log.newest_first(Topic.FAULTS)]
 
 
-def test_events_of_other_nodes_are_not_folded_into_the_card():
+def test_events_of_other_nodes_are_not_folded_into_the_entry():
     state = played()
     other = Fact(FactKind.NODE_DOWN, T + 51.0, NODES[2], detail="connection refused")
     apply(state, FactObserved(other), T + 53)
     assert ":6300 down (connection refused)" in [line.text for line in state.log.newest_first(None)]
 
 
-def test_an_election_has_one_card_from_its_first_step_to_its_recovery():
+def test_an_election_has_one_entry_from_its_first_step_to_its_recovery():
     state = played(until=T + 50)
     done = measured()
     lost = replace(done, new_leader=None, claim_s=None, serving_s=None, agree_s=None, first_write_s=None,
@@ -146,13 +109,12 @@ def test_an_election_has_one_card_from_its_first_step_to_its_recovery():
     apply(state, ElectionMeasured(replace(done, recover90_s=None)), T + 52)
     assert state.ongoing_election is None
     apply(state, ElectionMeasured(done), T + 53)
-    cards = [line for line in state.log.newest_first(None) if line.election]
-    assert [card.election for card in cards] == state.elections == [done]
-    assert "90 % rate 2.40 s" in cards[0].text
+    entries = [line for line in state.log.newest_first(None) if line.election]
+    assert [entry.election for entry in entries] == state.elections == [done]
 
 
 @pytest.mark.heavy
-async def test_the_screen_shows_the_card_while_the_election_goes_on_and_afterwards(tmp_path):
+async def test_the_screen_shows_the_entry_while_the_election_goes_on_and_afterwards(tmp_path):
     async with open_screen(tmp_path, (120, 40), found=False) as board:
         lost = replace(measured(), new_leader=None, claim_s=None, serving_s=None, agree_s=None, first_write_s=None,
                        recover90_s=None, without_writes_s=None)  # fmt: skip
@@ -171,7 +133,7 @@ async def test_the_screen_shows_the_card_while_the_election_goes_on_and_afterwar
         assert "all agree" not in text
         board.app.dashboard.log_pane.focus()
         await board.drawn()
-        assert "░ leader lost 0.10 s" in board.text(), "the selected entry has all steps"
+        assert "1.62 s write downtime  enter opens it" in board.text()
 
 
 @pytest.mark.heavy
@@ -181,8 +143,8 @@ async def test_a_drill_has_a_bar_for_each_round_to_one_scale(tmp_path):
         await board.drawn()
         lines = [line for line in board.lines() if "▒▒▒" in line]
         assert len(lines) == 3
-        assert all("2.40 s" in line for line in lines)
-        assert any("░ leader lost" in line and "▃ 90 % rate" in line for line in board.lines())
+        assert all("1.62 s" in line for line in lines)
+        assert any("▒ detection and voting" in line and "█ first write" in line for line in board.lines())
 
 
 @pytest.mark.heavy

@@ -8,7 +8,7 @@ from math import inf
 from textual.message import Message
 
 from confman_tui.cluster.elections import Election
-from confman_tui.tui.election.summary import election_duration_s
+from confman_tui.tui.election_summary import election_duration_s
 from confman_tui.tui.state.ui_state import UiState
 
 

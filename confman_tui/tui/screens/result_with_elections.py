@@ -1,0 +1,34 @@
+"""The base of the result dialogs that lead to the election view."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import ClassVar, cast
+
+from textual.binding import Binding, BindingType
+from textual.content import Content
+
+from confman_tui.cluster.elections import Election
+from confman_tui.tui.election_messages import ElectionChosen
+from confman_tui.tui.screens.dialog import Box, DialogHost
+from confman_tui.tui.screens.result_dialog import ResultDialog
+from confman_tui.tui.state.ui_state import UiState
+
+
+class ResultWithElections(ResultDialog):
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("W", "election", "Last election", show=False, id="election")]
+    elections: Sequence[Election] = ()
+
+    def saved_elections(self) -> UiState | None:
+        """Return a state with the elections of a saved run; None if they are this session's."""
+        return None
+
+    def offer_elections(self, elections: Sequence[Election]) -> None:
+        self.elections = elections
+        if elections:
+            key = cast(DialogHost, self.app).shown_key("election")
+            self.query_one(Box).border_subtitle = Content(f"{key} elections · {self.border_keys}")
+
+    def action_election(self) -> None:
+        if self.elections:
+            self.post_message(ElectionChosen(self.elections[-1].origin, self.saved_elections()))
