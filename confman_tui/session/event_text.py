@@ -23,6 +23,7 @@ from confman_tui.presentation.tables.finding_line import STATUS_GLYPHS as STATUS
 from confman_tui.presentation.tables.finding_line import finding_line
 from confman_tui.presentation.tables.result_notes import comparison_line, read_routing_text, slower_failures_note
 from confman_tui.results import formatting
+from confman_tui.results.elections.explanation_text import explanation_text
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
@@ -47,6 +48,7 @@ from confman_tui.session.events import (
     DrillEnded,
     DrillRound,
     DrillRoundEnded,
+    ElectionEventsAdded,
     ElectionMeasured,
     Event,
     FactObserved,
@@ -108,16 +110,15 @@ def _election_line(
         case ElectionMeasured(election, freed=True):
             return EventLine(now, "…", stalled_writes_text(election, node_name), Topic.CLUSTER, Level.WARNING)
         case ElectionMeasured(election, explained=True):
-            return EventLine(
-                now,
-                "◔",
-                f"election of {node_name(election.new_leader)}: {election_cause_text(election)}",
-                Topic.CLUSTER,
-            )
+            return _later_finding_line(election, election_cause_text(election), node_name, now)
         case ElectionMeasured(election) if election.origin in logged_election_starts:
             return _throughput_recovery_line(election)
     one = event.election
     return EventLine(elected_at(one), "◔", election_text(one, node_name), Topic.CLUSTER, election_log_level(one))
+
+
+def _later_finding_line(election: Election, text: str, node_name: NodeNamer, now: float) -> EventLine:
+    return EventLine(now, "◔", f"election of {node_name(election.new_leader)}: {text}", Topic.CLUSTER)
 
 
 def log_line_of(
@@ -140,6 +141,8 @@ def log_line_of(
             return EventLine(gap.end or gap.start, "▲", unobserved_text(gap, node_name), Topic.CLUSTER, Level.WARNING)
         case ElectionMeasured():
             return _election_line(event, node_name, logged_election_starts, now)
+        case ElectionEventsAdded(election, changes_explanation=True) if not election.stalled:
+            return _later_finding_line(election, explanation_text(election, node_name), node_name, now)
         case ReturnMeasured(recovery):
             return _node_recovery_line(recovery, node_name)
         case _:

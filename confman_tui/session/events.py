@@ -21,6 +21,7 @@ from confman_tui.results.model import DrillEnded as DrillEnded
 from confman_tui.results.model import DrillRound as DrillRound
 from confman_tui.results.model import RunSeries, ScenarioResult, ThresholdOutcome
 from confman_tui.results.timeline.cluster_events import ClusterChanged as ClusterChanged
+from confman_tui.results.timeline.cluster_events import ElectionEventsAdded as ElectionEventsAdded
 from confman_tui.results.timeline.cluster_events import ElectionMeasured as ElectionMeasured
 from confman_tui.results.timeline.cluster_events import FactObserved as FactObserved
 from confman_tui.results.timeline.cluster_events import FaultCaused as FaultCaused
@@ -376,6 +377,7 @@ Event = (
     | TimeNotObserved
     | ElectionAdvanced
     | ElectionMeasured
+    | ElectionEventsAdded
     | ReturnMeasured
     | VerificationEnded
     | LateWritesFound

@@ -14,6 +14,8 @@ from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.tiles import capacity_tile, drill_tiles, impact_tiles, lost_tile, speed_tiles
 from confman_tui.presentation.page import Badge, Headline, Tile, Tone
 from confman_tui.results.command import CommandResult
+from confman_tui.results.elections.explanation_text import explanation_text
+from confman_tui.results.elections.triggers import TriggerKind, trigger_of
 from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
 from confman_tui.results.formatting import counted, name_list
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
@@ -181,6 +183,9 @@ def _election_cause_text(election: Election) -> str:
     cause = election.cause
     if fault is not None:
         return f"{PAST_TENSE[fault.kind]} {_FAULT_SOURCE_TEXTS.get(fault.by, f'by {fault.by}')}"
+    if cause in (None, ElectionCause.UNKNOWN) and explanation_text(election):
+        has_returned = trigger_of(election).kind is TriggerKind.RETURNING_NODE
+        return "forced by a returning node" if has_returned else "not injected"
     return "cause unknown" if cause is None or cause is ElectionCause.UNKNOWN else cause.text
 
 

@@ -39,9 +39,11 @@ from confman_tui.results.verdict import State, label_of
 from confman_tui.settings import Settings
 from confman_tui.settings.options.demo import timing_text
 from confman_tui.settings.setting import PROGRAM
+from confman_tui.storage.files.drill_files import with_election_records
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.series_files import series_document
+from confman_tui.storage.runs.early_elections import EarlyElections
 from confman_tui.storage.runs.loader import open_run
 from confman_tui.storage.runs.run_data import load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
@@ -173,14 +175,17 @@ def _page_of(run: StoredRun, *, verbose: bool) -> ResultPage:
 
 def run_details_json(run: StoredRun) -> str:
     document: dict[str, Any] = {"run": msgspec.to_builtins(run.manifest), "folder": str(run.folder)}
+    early = EarlyElections(run.folder)
     try:
         result = run.result()
         series = run.series()
-        document["result"] = None if result is None else scenario_document(result)
-        document["series"] = None if series is None else series_document(series)
+        document["result"] = None if result is None else scenario_document(early.in_result(result))
+        document["series"] = None if series is None else series_document(early.in_series(series))
         document["drill"] = run.document("drill.json")
         document["experiment"] = run.document("experiment.json")
         document["hunt"] = run.document("hunt.json")
+        if (drill := run.drill()) is not None:
+            document["drill"] = with_election_records(document["drill"], early.in_drill(drill))
     except ResultsError as error:
         document["problems"] = [str(error)]
     return json.dumps(document, indent=2)

@@ -34,6 +34,8 @@ _MAX_UNCERTAINTY_S = 1.5
 """An event that is dated less exactly, as after this program was suspended, times nothing."""
 _SPLIT_WITHIN_S = 0.5
 """A later second candidate has had time to get the first one's request, so their requests did not cross."""
+_RACE_WITHIN_S = 0.15
+"""A pre-vote this shortly before another node's campaign may have been overtaken, and not rejected."""
 _RELEASED_WITHIN_S = 0.4
 """A step that follows this soon after a request's timeout has waited for that request."""
 _SILENCING_FAULTS = frozenset({FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE, FaultKind.MUTE})
@@ -144,8 +146,8 @@ class _DelayFinder:
                 yield ElectionDelay(DelayKind.OLDER_LOG, timed_out_s - event.at_s, event.peer)
                 return
         candidates = {event.node for event in self._campaigns if event.term == campaign.term}
-        pre_voters = (event.node for event in earlier if event.kind is ElectionEventKind.PRE_VOTE)
-        first = next(pre_voters, None)
+        pre_votes = self._of_kind(ElectionEventKind.PRE_VOTE)
+        first = next((event.node for event in pre_votes if event.at_s < campaign.at_s - _RACE_WITHIN_S), None)
         yield ElectionDelay(DelayKind.TIMEOUT, timed_out_s, None if first in candidates else first)
 
     def _was_leader_silent(self) -> bool:
@@ -192,11 +194,8 @@ class _DelayFinder:
         campaigns = [event for event in self._campaigns if event.term == term]
         if not campaigns:
             return DelayKind.NO_WINNER_SEEN, None
-        rejections = [
-            event
-            for event in self._of_kind(ElectionEventKind.REJECTION)
-            if event.term == term and not event.in_pre_vote
-        ]
+        of_term = (event for event in self._of_kind(ElectionEventKind.REJECTION) if event.term == term)
+        rejections = [event for event in of_term if not event.in_pre_vote]
         if campaigns[0].at_s >= self._since_s or self._without_quorum is None:
             if _is_split_vote(campaigns, rejections):
                 return DelayKind.SPLIT_VOTE, None
@@ -248,10 +247,8 @@ class _DelayFinder:
         """Return until when the winner is known not to have served. A late write alone may only have been sent late."""
         election = self._election
         servings = (event for event in election.events if event.kind is ElectionEventKind.SERVING)
-        own = [
-            event for event in servings if event.node == self._win.node and event.uncertainty_s <= _MAX_UNCERTAINTY_S
-        ]
-        served_s = max((event.at_s for event in own), default=self._win.at_s)
+        dated = (event for event in servings if event.uncertainty_s <= _MAX_UNCERTAINTY_S)
+        served_s = max((event.at_s for event in dated if event.node == self._win.node), default=self._win.at_s)
         if election.first_write_s is None:
             return served_s
         is_proven = (

@@ -79,7 +79,7 @@ def _fault_text(election: Election, fault: Fault, name_of: NodeNamer) -> str:
 
 
 def _main_delays(delays: Sequence[ElectionDelay]) -> list[ElectionDelay]:
-    """Choose the longest delay and the longest unusual one or, if none is unusual, the two longest. Keep their order."""
+    """Choose the longest delay and the longest unusual one or, if none is unusual, the two longest, in order."""
     by_length = sorted(delays, key=lambda delay: delay.seconds, reverse=True)
     unusual = [delay for delay in by_length if delay.kind not in _ROUTINE_DELAYS]
     chosen = list(dict.fromkeys([*by_length[:1], *(unusual or by_length)]))[:_MAX_DELAYS]
@@ -144,7 +144,7 @@ def old_leader_activity_text(election: Election, name_of: NodeNamer = node_displ
         parts.append("a snapshot")
     if not any(parts):
         return ""
-    return f"This coincided on {name_of(election.old_leader)} with: {', '.join(filter(None, parts))}."
+    return f"What coincided on {name_of(election.old_leader)}: {', '.join(filter(None, parts))}."
 
 
 def _against_usual_text(label: str, measured: AgainstUsual | None, form: str, scale: float = 1.0) -> str:

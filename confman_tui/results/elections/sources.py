@@ -80,7 +80,7 @@ class ElectionSources:
             replace(
                 self._members[-1],
                 nodes=tuple(node.node for node in voters),
-                voters=len(labels),
+                voters=view.membership.voter_count,
                 absent=tuple(node.node for node in voters if node.state in UNREACHABLE_STATES),
             ),
         )

@@ -105,6 +105,15 @@ class ElectionMeasured:
 
 
 @dataclass(frozen=True, slots=True)
+class ElectionEventsAdded:
+    """Logs or metrics have added to a measured election's events. Whoever does not know the election ignores this: it
+    may belong to the run before."""
+
+    election: Election
+    changes_explanation: bool = False
+
+
+@dataclass(frozen=True, slots=True)
 class ReturnMeasured:
     """A node's recovery was measured, or the wait for it ended. Emitted again once its effect on writes is known."""
 
@@ -128,6 +137,7 @@ ClusterEvent = (
     | TimeNotObserved
     | FaultCaused
     | ElectionMeasured
+    | ElectionEventsAdded
     | ReturnMeasured
     | StreamsSampled
 )

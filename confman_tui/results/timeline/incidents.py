@@ -18,6 +18,7 @@ from confman_tui.results.timeline.run_timeline import (
     NodeNamer,
     elected_at,
     election_cause_text,
+    election_outcome_text,
     election_text,
     fault_text,
     generator_bound_text,
@@ -164,8 +165,10 @@ def _election_incidents(election: Election, name_of: NodeNamer) -> Iterator[Inci
     if election.lost_s is not None:
         text = f"{name_of(election.old_leader)} lost as leader"
         yield Incident(election.origin + election.lost_s, IncidentKind.LEADER_LOST, text)
-    without_fault = election if election.fault is None else replace(election, fault=None, cause=None)
-    yield Incident(elected_at(election), IncidentKind.ELECTION, election_text(without_fault, name_of))
+    text = election_text(election, name_of)
+    if election.fault is not None and not election.events:
+        text = election_outcome_text(election, name_of)  # the fault has a line of its own
+    yield Incident(elected_at(election), IncidentKind.ELECTION, text)
     if election.stuck_writes:
         resumed_at = election.origin + (election.first_write_s or 0.0)
         yield Incident(resumed_at, IncidentKind.OTHER, stalled_writes_text(election, name_of))

@@ -21,6 +21,8 @@ from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.disruptions import Outage
+from confman_tui.results.elections.explanation_text import explanation_text
+from confman_tui.results.elections.triggers import TriggerKind, trigger_of
 from confman_tui.results.formatting import NodeNamer as NodeNamer
 from confman_tui.results.formatting import name_list, node_display_name
 from confman_tui.results.number import duration, format_number
@@ -28,6 +30,7 @@ from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.timeline.cluster_events import (
     ClusterChanged,
+    ElectionEventsAdded,
     ElectionMeasured,
     FactObserved,
     FaultCaused,
@@ -90,6 +93,8 @@ class RunTimeline:
                 self.faults.append(fault)
             case ElectionMeasured(election):
                 self._add_election(election)
+            case ElectionEventsAdded(election):
+                self.elections = [election if known.origin == election.origin else known for known in self.elections]
             case ReturnMeasured(recovery):
                 self._add_recovery(recovery)
             case WindowClosed(window):
@@ -327,14 +332,32 @@ def election_cause_text(election: Election, name_of: NodeNamer = node_display_na
 
 
 def election_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
+    """Return the outcome with the explanation or, without one, with the cause."""
+    outcome = election_outcome_text(election, name_of)
+    explanation = explanation_text(election, name_of)
+    if not explanation:
+        return "; ".join(filter(None, (outcome, election_cause_text(election, name_of))))
+    return f"{'; '.join(filter(None, (outcome, _cause_beside_explanation(election))))}. {explanation}"
+
+
+def _cause_beside_explanation(election: Election) -> str:
+    """Return what the cause adds to the explanation: the polls' evidence, where the events don't show the trigger."""
+    trigger = trigger_of(election).kind
+    if trigger is TriggerKind.NOT_OBSERVED:
+        return election.evidence
+    if trigger in (TriggerKind.LEADER_RESPONDED, TriggerKind.LEADER_CUT_OFF):
+        return election_cause_text(election)
+    return ElectionCause.SPURIOUS.text if election.cause is ElectionCause.SPURIOUS else ""
+
+
+def election_outcome_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
     how = "leads again, still" if election.stalled else "took over" if election.transfer else "elected"
     text = f"{name_of(election.new_leader)} {how} in term {election.term_after}"
     if election.term_after is None:
         text = f"{name_of(election.new_leader)} {'leads again' if election.stalled else 'elected'}"
     if election.new_leader is None:
         text = "election without a winner"
-    text += "" if election.serving_s is None else f" after {election.serving_s:.2f} s"
-    return "; ".join(filter(None, (text, election_cause_text(election, name_of))))
+    return text if election.elected_s is None else f"{text} after {election.elected_s:.2f} s"
 
 
 def stalled_writes_text(election: Election, name_of: NodeNamer = node_display_name) -> str:

@@ -82,12 +82,13 @@ class ClusterConnection(MonitoredCluster):
         """The endpoint that gets the first user: ``--host`` if it is a node, else the first node."""
         if self._written_keys is not None:
             self._remember_written_keys(self._written_keys)
-        self.generator_monitor = GeneratorMonitor(
-            self.make_cpu_meter(), self.monitor.pop_max_loop_lag_s, emit, clock=clock
-        )
         self.incidents = IncidentTracker(self.monitor, self._fault_injector(), emit, clock)
+        report = self.incidents.record_and_emit
+        self.generator_monitor = GeneratorMonitor(
+            self.make_cpu_meter(), self.monitor.pop_max_loop_lag_s, report, clock=clock
+        )
         on_crash = self.incidents.fault_tracker.on_crash
-        self.node_monitor = None if demo is None else NodeMonitor(demo, on_crash, emit, clock, self.start_child)
+        self.node_monitor = None if demo is None else NodeMonitor(demo, on_crash, report, clock, self.start_child)
         """None unless this program runs the nodes."""
         self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
         self.dataset = (ExistingData if settings.read_only else Dataset)(

@@ -6,16 +6,28 @@ from __future__ import annotations
 from array import array
 from bisect import bisect_right
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.clock import Clock, now
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
+from confman_tui.results.model import DrillEnded
 from confman_tui.session.event_log.event_codec import EventLineError
 from confman_tui.session.event_log.event_reader import EventsReader, RawEventLine
-from confman_tui.session.events import Event, Level, NoticeGiven, Sink
+from confman_tui.session.events import (
+    DrillRoundEnded,
+    ElectionAdvanced,
+    ElectionMeasured,
+    Event,
+    Level,
+    NoticeGiven,
+    ScenarioEnded,
+    Sink,
+)
 from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.runs.early_elections import EarlyElections
 
 SPEEDS = (0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0)
 """Playback speeds, as multiples of real time."""
@@ -30,6 +42,7 @@ class RecordedEvents:
     def __init__(self, path: Path) -> None:
         """Read the file. Raises ResultsError if it is unreadable or has no events."""
         self._reader = EventsReader(path)
+        self._early_elections = EarlyElections(path.parent)
         self._lines: list[RawEventLine] = []
         self._times = array("d")
         for line in self._reader.lines():
@@ -72,9 +85,24 @@ class RecordedEvents:
                 continue
             line = self._lines[number]
             try:
-                yield number, line.at, self._reader.codec.decode(line.name, line.fields)
+                yield number, line.at, self._decode(line)
             except EventLineError as error:
                 self.skip_invalid_event(number, error)
+
+    def _decode(self, line: RawEventLine) -> Event:
+        event: Event = self._reader.codec.decode(line.name, line.fields)
+        match event:
+            case ElectionAdvanced(election):
+                return replace(event, election=self._early_elections.with_events(election, line.at))
+            case ElectionMeasured(election):
+                return replace(event, election=self._early_elections.with_events(election))
+            case ScenarioEnded(result):
+                return replace(event, result=self._early_elections.in_result(result))
+            case DrillRoundEnded(round_):
+                return replace(event, round=self._early_elections.in_round(round_))
+            case DrillEnded():
+                return self._early_elections.in_drill(event)
+        return event
 
     def skip_invalid_event(self, index: int, error: ValueError) -> None:
         if index not in self._skipped_indexes:

@@ -67,6 +67,9 @@ class ChangeListener:
     def on_unobserved(self, interval: Unobserved) -> None:
         pass
 
+    def on_scrape(self, scrape: NodeScrape) -> None:
+        pass
+
     def on_poll(self, poll: Poll) -> None:
         """Handle a poll, after all its changes were reported."""
 
@@ -178,6 +181,7 @@ class Monitor:
     def _on_scrape(self, scrape: NodeScrape) -> None:
         self.metrics.add(scrape)
         self.health.tracker.record_scrape(scrape)
+        self.listener.on_scrape(scrape)
         self._emit(MetricsScraped(scrape))
 
     def monitoring_overhead(self) -> MonitoringLoad:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from confman_tui.checks.reads.availability import ReadAvailability
 from confman_tui.checks.stalled_writes import StalledWriteCounter
+from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.downtime.gaps import WriteActivity
 from confman_tui.cluster.election_analysis.claims import LeaderClaims
 from confman_tui.cluster.election_analysis.meter import ElectionMeter
@@ -21,9 +22,24 @@ from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.faults.report import graceful_kill
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.run_model import SecondSample
+from confman_tui.results.elections.limits import with_event_limit
+from confman_tui.results.timeline.roles import MAX_RECORDS
 from confman_tui.results.timeline.run_timeline import elected_at
-from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, Level, NoticeGiven, ReturnMeasured, Sink
+from confman_tui.session.events import (
+    ElectionAdvanced,
+    ElectionEventsAdded,
+    ElectionMeasured,
+    Event,
+    FaultCaused,
+    GeneratorWatched,
+    Level,
+    NoticeGiven,
+    RaftEventsLogged,
+    ReturnMeasured,
+    Sink,
+)
 from confman_tui.session.monitors.cluster_monitor import ChangeListener, Monitor
+from confman_tui.session.monitors.election_records import ElectionRecords
 from confman_tui.session.monitors.election_strain import ElectionOverloadExplainer
 from confman_tui.session.monitors.fault_tracker import FaultTracker
 from confman_tui.session.monitors.stall_log import StallLog
@@ -49,6 +65,7 @@ class IncidentTracker(ChangeListener):
             transfers=facts.transfers_leadership,
             resigns=facts.is_plugin,
         )
+        self._records = ElectionRecords()
         self._overload_explainer = ElectionOverloadExplainer(monitor.metrics)
         self._stalled_write_counter = StalledWriteCounter(monitor.recorder.slow_writes)
         self.stalls = StallLog()
@@ -60,7 +77,7 @@ class IncidentTracker(ChangeListener):
         self._recovery_timer = RecoveryTimer(monitor.recorder.stream)
         monitor.listener = self
         monitor.register_listeners.append(self._on_register_operation)
-        self.fault_tracker = FaultTracker(monitor, injector, self._recovery_timer, emit)
+        self.fault_tracker = FaultTracker(monitor, injector, self._recovery_timer, self.record_and_emit)
         monitor.health.faults_in_effect = self.fault_tracker.log.faults_in_effect
         self.recoveries: list[NodeRecovery] = []
 
@@ -70,6 +87,21 @@ class IncidentTracker(ChangeListener):
         return self.fault_tracker.log.observed_faults()
 
     # -- observations
+
+    def record_and_emit(self, event: Event) -> None:
+        """Pass on an event of another monitor, and keep what it may show of an election."""
+        match event:
+            case RaftEventsLogged(events):
+                self._records.sources.add_logged(events)
+                return  # the front ends get them as part of an election
+            case FaultCaused(fault):
+                self._records.sources.add_fault(fault)
+            case GeneratorWatched(sample):
+                self._records.sources.add_cpu(sample)
+        self._emit(event)
+
+    def on_scrape(self, scrape: NodeScrape) -> None:
+        self._records.sources.add_scrape(scrape)
 
     def on_poll(self, poll: Poll) -> None:
         self.fault_tracker.log.record_poll(poll)
@@ -86,6 +118,7 @@ class IncidentTracker(ChangeListener):
             self.availability.record_read(operation)
 
     def on_view(self, view: ClusterView) -> None:
+        self._records.sources.add_view(view)
         self.fault_tracker.on_view(view)
         self._election_meter.on_agreement(
             self._monitor.view_machine.agreed_leader, self._monitor.view_machine.agreed_since
@@ -101,7 +134,7 @@ class IncidentTracker(ChangeListener):
         self._report_elections(self._election_meter.on_fact(fact))
         if (election := self._election_meter.unfinished_election()) is not None:
             self._recovery_timer.on_election(election, finished=False)
-            self._emit(ElectionAdvanced(election))
+            self._emit(ElectionAdvanced(self._records.of_unfinished(election, self._clock())))
 
     def on_writes(self, drained: WriteActivity) -> None:
         """Advance the election and recovery measurements to the time of ``drained``, the latest batch of writes."""
@@ -113,17 +146,29 @@ class IncidentTracker(ChangeListener):
         self._report_elections(self._stalled_write_counter.updated_elections(drained.at), stalled_writes_added=True)
         for recovery in self._recovery_timer.tick(drained.at):
             self._report_recovery(recovery)
+        if self._records.is_update_due(drained.at):
+            self.update_election_events()
+
+    def update_election_events(self) -> None:
+        """Report the recent elections to which polls, logs or metrics have added something."""
+        for update in self._records.updates(self.elections, self.current_election(), self._clock()):
+            if isinstance(update, ElectionEventsAdded):
+                self._replace_election(update.election)
+            self._emit(update)
+
+    def _replace_election(self, election: Election) -> None:
+        self.elections = [election if known.origin == election.origin else known for known in self.elections]
+        if election.origin in self._elections_awaiting_stall:
+            self._elections_awaiting_stall[election.origin] = election
 
     def _revise_elections(self, windows: Sequence[WriteWindow]) -> None:
         """Report the elections again whose write downtime has changed with one of these periods."""
-        for position, known in enumerate(self.elections if windows else ()):
+        for known in self.elections if windows else ():
             if not any(known.origin < (window.end or 0.0) and window.start <= elected_at(known) for window in windows):
                 continue
             election = with_current_downtime(known, self._monitor.recorder.stream)
             if election.without_writes_s != known.without_writes_s:
-                self.elections[position] = election
-                if known.origin in self._elections_awaiting_stall:
-                    self._elections_awaiting_stall[known.origin] = election
+                self._replace_election(election)
                 self._emit(ElectionMeasured(election, downtime_revised=True))
 
     def on_sample(self, sample: SecondSample) -> None:
@@ -151,7 +196,9 @@ class IncidentTracker(ChangeListener):
         self._recovery_timer.load_changed(at)
 
     def current_election(self) -> Election | None:
-        return self._election_meter.unfinished_election()
+        """Return the election in progress, with the events that were last reported for it."""
+        election = self._election_meter.unfinished_election()
+        return None if election is None else self._records.with_reported_events(election)
 
     def _report_elections(
         self, elections: Sequence[Election], *, overload_added: bool = False, stalled_writes_added: bool = False
@@ -163,6 +210,7 @@ class IncidentTracker(ChangeListener):
             else:
                 measured = self._overload_explainer.with_overload_evidence(measured)
             election = self._stalled_write_counter.with_stalled_writes(measured)
+            election = self._records.of_finished(election, self.elections)
             if (warning := graceful_kill(election)) and all(
                 known.origin != election.origin for known in self.elections
             ):
@@ -176,6 +224,8 @@ class IncidentTracker(ChangeListener):
                 self._elections_awaiting_stall[election.origin] = election
             self.elections = [other for other in self.elections if other.origin != election.origin]
             self.elections.append(election)
+            if len(self.elections) > MAX_RECORDS:  # older ones are only counted
+                self.elections[-MAX_RECORDS - 1] = with_event_limit(self.elections[-MAX_RECORDS - 1], 0)
             self._recovery_timer.on_election(election, finished=True)
             self._emit(ElectionMeasured(election, overload_added, stalled_writes_added))
 

@@ -96,6 +96,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
         findings.append(finding)
     findings += await _save_history(session, run, history)
     findings += await _conclude_local_nodes(session, run, started)
+    cluster.incidents.update_election_events()
     if await check_claim(session, run, started, findings):
         findings = without_accusations(findings, expired=have_keys_expired(run.findings))
         reads = None

@@ -34,6 +34,7 @@ from confman_tui.faults.report import (
     without_effect,
 )
 from confman_tui.history.statement import Statement
+from confman_tui.results.elections.limits import MAX_EVENTS_PER_RUN, with_event_limit
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.reasons.statements import NodeLost
 from confman_tui.session.events import DrillEnded, DrillRound
@@ -332,6 +333,8 @@ class _RoundRunner:
         election = self._host.election_of(cycle.fault) or self._host.current_election()
         if election is not None and election.fault != cycle.fault:
             election = None
+        if election is not None:
+            election = with_event_limit(election, MAX_EVENTS_PER_RUN // self._plan.rounds)
         reason = self._why_inconclusive(cycle, election, writes_resumed)
         graph = self._writes_around(fault, election)
         result = DrillRound(number, self._plan.rounds, fault, not reason, reason, election, graph, back=recovery)

@@ -24,6 +24,7 @@ from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
 from confman_tui.results.disruptions import Outage
+from confman_tui.results.elections.limits import with_run_limit
 from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult, Trend
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.results.shown_names import NodeNames, display_names
@@ -322,7 +323,7 @@ class ScenarioRun:
             payload_bytes=self.plan.value_bytes,
             entries_before=self.entries_before,
             outcome=outcome,
-            elections=tuple(self.timeline.elections),
+            elections=with_run_limit(self.timeline.elections),
             membership_changes=self.timeline.watched.member_changes,
             returns=self._recoveries(),
             outages=self.outages,

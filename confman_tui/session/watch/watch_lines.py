@@ -11,6 +11,7 @@ from typing import Any
 from confman_tui.cluster.health.model import Problem
 from confman_tui.results.formatting import iso, rounded
 from confman_tui.session.events import (
+    ElectionEventsAdded,
     ElectionMeasured,
     Event,
     FactObserved,
@@ -35,7 +36,7 @@ def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
         case FactObserved(fact):
             change = {"node": fact.node, "term": fact.term, "detail": fact.detail}
             yield _json_line(fact.at, str(fact.kind), **change, uncertainty_s=rounded(fact.uncertainty_s, 3))
-        case ElectionMeasured(election):
+        case ElectionMeasured(election) | ElectionEventsAdded(election, changes_explanation=True):
             yield _json_line(now, "election", **election_document(election))
         case TimeNotObserved(gap):
             yield _json_line(gap.end or gap.start, "not_observed", interval=unobserved_document(gap))

@@ -10,6 +10,7 @@ from typing import Any
 from confman_tui import __version__
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.model import DrillEnded, DrillRound, ScenarioResult
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.drill_rounds import (
     RECOVERY_STEPS,
     distributions,
@@ -21,6 +22,7 @@ from confman_tui.settings.faults.kinds import POWER_CUT, FaultKind
 from confman_tui.storage.files.election_files import (
     election_document,
     election_fields,
+    election_record,
     reads_document,
     recovery_document,
     recovery_fields,
@@ -114,13 +116,26 @@ def save_drill(
     cells = [{name: row[name] for name in _COLUMNS} for row in document["rounds"]]
     table = write_rows(directory / f"{tier}-drill_rounds.csv", _COLUMNS, cells)
     rounds = [
-        {**row, **_round_fields_only_in_json(round_)}
+        {**row, **_round_fields_only_in_json(round_, _node_names_of(drill))}
         for row, round_ in zip(document["rounds"], drill.rounds, strict=True)
     ]
     return table, write_json(directory / f"{tier}-drill.json", {**document, "rounds": rounds})
 
 
-def _round_fields_only_in_json(round_: DrillRound) -> dict[str, Any]:
+def with_election_records(saved: Mapping[str, Any], drill: DrillEnded) -> dict[str, Any]:
+    """Return a drill's saved JSON with the events and explanations that its elections have in ``drill``."""
+    rows = [dict(row) for row in saved["rounds"]]
+    for row, round_ in zip(rows, drill.rounds, strict=True):
+        if round_.election is not None:
+            row["election"] = {**row["election"], **election_record(round_.election, _node_names_of(drill))}
+    return {**saved, "rounds": rows}
+
+
+def _node_names_of(drill: DrillEnded) -> NodeNames:
+    return NO_NAMES if drill.load is None else NodeNames(drill.load.node_names)
+
+
+def _round_fields_only_in_json(round_: DrillRound, names: NodeNames) -> dict[str, Any]:
     fault = round_.fault
     election = round_.election
     return {
@@ -129,7 +144,7 @@ def _round_fields_only_in_json(round_: DrillRound) -> dict[str, Any]:
         "ended": None if round_.ended is None else iso(round_.ended, "microseconds"),
         "fault_at": iso(fault.at, "microseconds") if fault is not None else None,
         "fault_by": fault.by if fault is not None else None,
-        "election": election_document(election) if election is not None else None,
+        "election": election_document(election, names=names) if election is not None else None,
         "ok_per_tenth": to_json(round_.ok_per_tenth, 3),
     }
 

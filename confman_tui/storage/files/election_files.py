@@ -4,7 +4,7 @@ and read checks."""
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import fields
+from dataclasses import fields, replace
 from itertools import chain
 from pathlib import Path
 from typing import Any
@@ -13,7 +13,9 @@ from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.cluster.elections import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Breach, Verification
+from confman_tui.results.elections.explanation_text import explanation_text
 from confman_tui.results.formatting import from_iso, iso, rounded
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.repeats import VERIFICATION_COUNT_FIELDS
 from confman_tui.storage.files.formats import to_json, write_rows
 from confman_tui.storage.files.json_fields import copied_fields
@@ -34,9 +36,24 @@ _STALE_READ_COLUMNS = (
 )
 
 
-def election_document(election: Election, utc_offset_at: float | None = None) -> dict[str, Any]:
+def election_document(
+    election: Election, utc_offset_at: float | None = None, names: NodeNames = NO_NAMES
+) -> dict[str, Any]:
     """Serialize an election. Phases are seconds from its start; the start uses the UTC offset at ``utc_offset_at``."""
-    document = to_json(election)
+    return {**_election_row(election, utc_offset_at), **election_record(election, names)}
+
+
+def election_record(election: Election, names: NodeNames) -> dict[str, Any]:
+    """Serialize what the nodes did in an election, which is only in JSON."""
+    return {
+        "explanation": explanation_text(election, names),
+        "events": to_json(election.events),
+        "context": to_json(election.context),
+    }
+
+
+def _election_row(election: Election, utc_offset_at: float | None) -> dict[str, Any]:
+    document = to_json(replace(election, events=()))
     fault = document["fault"] or {"kind": None, "node": None, "by": None}
     document["origin"] = iso(election.origin, "microseconds", utc_offset_at)
     document.update(stalled=election.stalled, fault=fault["kind"], fault_node=fault["node"], fault_by=fault["by"])
@@ -75,7 +92,7 @@ def verification_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 def write_elections(directory: Path, tier: str, scenario: str, elections: Sequence[Election]) -> Path:
     """Write ``_elections.csv``, even without elections, to replace an earlier run's file. Raises ResultsError."""
     path = path_of(directory, tier, scenario, "elections.csv")
-    return write_rows(path, _COLUMNS, [election_document(election, elections[0].origin) for election in elections])
+    return write_rows(path, _COLUMNS, [_election_row(election, elections[0].origin) for election in elections])
 
 
 _VERIFICATION_COLUMNS = (

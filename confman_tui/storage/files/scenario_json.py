@@ -22,6 +22,7 @@ from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import DrillEnded, NodeMetrics, RunSeries, ScenarioResult
 from confman_tui.results.reasons.own_findings import troubles_of
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import spread_by_metric
 from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.timeline.run_timeline import outages_from_elections
@@ -102,7 +103,7 @@ def _disruptions_document(result: ScenarioResult) -> dict[str, Any]:
         "client_stall_s": result.stall and result.stall.seconds,
         "stalled_users": result.stall.users if result.stall else 0,
         "faults": to_json(result.faults, 3),
-        "elections": [election_document(election) for election in result.elections],
+        "elections": [election_document(election, names=NodeNames(result.node_names)) for election in result.elections],
         "election_causes": to_json(cause_counts(result.elections)),
         "returns": [recovery_document(returned) for returned in result.returns],
         "membership_changes": [

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TypeVar, get_args
 
 from confman_tui.results.comparison.experiment_model import Experiment
@@ -15,6 +15,7 @@ from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.storage.files.event_lines import EventLines, LineDecoder
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.timeline_rows import Timeline, read_timeline
+from confman_tui.storage.runs.early_elections import EarlyElections
 from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 from confman_tui.storage.runs.run_store import StoredRun
 
@@ -41,6 +42,10 @@ class OpenedRun:
     problems: tuple[str, ...] = ()
     experiment: Experiment | None = None
     hunt: Hunt | None = None
+    early_elections: EarlyElections = field(init=False, compare=False, repr=False)
+
+    def __post_init__(self) -> None:
+        self.early_elections = EarlyElections(self.stored.folder)
 
     def read_or_default(self, reader: Callable[[], _T], default: _T) -> _T:
         """Call ``reader``; on a ResultsError, add its message to `problems` and return ``default``."""
@@ -79,6 +84,7 @@ class OpenedRun:
             events.waits.add(event.sample)
             if len(events.sliced_seconds) < _MAX_SLICED_SECONDS:
                 events.sliced_seconds.append(event.sample)
+        events.elections = [self.early_elections.with_events(election) for election in events.elections]
         if self.stored.manifest.complete and (lines.truncated or lines.damaged or lines.over_read_limit):
             self.problems += (f"{lines.path.name} is truncated or damaged: faults and elections may be missing.",)
         return events
@@ -86,8 +92,12 @@ class OpenedRun:
 
 def open_run(stored: StoredRun) -> OpenedRun:
     run = OpenedRun(stored)
-    run.result, run.drill = run.read_or_default(stored.result, None), run.read_or_default(stored.drill, None)
-    run.series = run.read_or_default(stored.series, None)
+    if (result := run.read_or_default(stored.result, None)) is not None:
+        run.result = run.early_elections.in_result(result)
+    if (drill := run.read_or_default(stored.drill, None)) is not None:
+        run.drill = run.early_elections.in_drill(drill)
+    if (series := run.read_or_default(stored.series, None)) is not None:
+        run.series = run.early_elections.in_series(series)
     run.experiment = run.read_or_default(stored.experiment, None)
     run.hunt = run.read_or_default(stored.hunt, None)
     return run

@@ -16,6 +16,7 @@ from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.verdict import ABORTED, Verdict, label_of, verdict_from_reasons, verdict_of
 from confman_tui.storage.files.series_files import SERIES_SUFFIXES
 from confman_tui.storage.files.timeline_rows import Timeline
+from confman_tui.storage.runs.early_elections import EarlyElections
 from confman_tui.storage.runs.loader import OpenedRun, open_run
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
 
@@ -77,7 +78,11 @@ def load_run_data(run: StoredRun, earlier: Sequence[StoredRun] = ()) -> RunData:
         result = replace(result, outages=events.outages(began, result.outcome.ended))
     if result is not None and not result.node_names:
         result = replace(result, node_names=events.node_names.by_url)
-    repeats = [repeat for other in earlier if (repeat := opened.read_or_default(other.result, None)) is not None]
+    repeats = [
+        EarlyElections(other.folder).in_result(repeat)
+        for other in earlier
+        if (repeat := opened.read_or_default(other.result, None)) is not None
+    ]
     environment = opened.read_or_default(lambda: _read_run_environment(run), _environment_from_manifest(manifest))
     if manifest.kind == "watch" and manifest.ended:
         events.extend_to(manifest.ended)

@@ -16,6 +16,7 @@ from confman_tui.session.events import (
     DrillEnded,
     DrillRoundEnded,
     ElectionAdvanced,
+    ElectionEventsAdded,
     ElectionMeasured,
     Event,
     FaultCaused,
@@ -95,6 +96,8 @@ def apply(state: UiState, event: Event, now: float) -> bool:
             state.log.rename_nodes(state.names)
     if _apply_reading(state, event):
         return False
+    if isinstance(event, ElectionEventsAdded):
+        return _add_election_events(state, event.election)
     if isinstance(event, ElectionAdvanced):
         state.ongoing_election = event.election
         state.log.add(election_line(event.election, state.names, ongoing=True))
@@ -107,6 +110,14 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         state.verdict_at = max(now, event.result.outcome.ended)
     _apply_event(state, event)
     return not isinstance(event, SampleRecorded)
+
+
+def _add_election_events(state: UiState, election: Election) -> bool:
+    if all(known.origin != election.origin for known in state.elections):
+        return False
+    state.log.add(election_line(election, state.names))
+    _record_election(state, election)
+    return True
 
 
 def _apply_view(state: UiState, event: ClusterChanged) -> None:
