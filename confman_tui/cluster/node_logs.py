@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
+from enum import IntEnum
 from heapq import merge
 
 from confman_tui.core.text.log_lines import LogLevel
@@ -13,6 +14,25 @@ LOG_POLL_INTERVAL_S = 0.1
 _LINE_OVERHEAD_CHARS = 32
 """What a line takes besides its text, so that empty lines count too."""
 _MARKED_RANK, _ERROR_RANK = 3, 4
+
+
+class ElectionRelevance(IntEnum):
+    """Whether an election event was taken from a line."""
+
+    NONE = 0
+    ROUTINE = 1
+    """An event that can go on for as long as a node is cut off, such as a pre-vote."""
+    DECISIVE = 2
+
+
+class _Retention(IntEnum):
+    """The order in which lines are dropped."""
+
+    REPEAT = 0
+    BELOW_WARNING = 1
+    REPEATED_ROUTINE_EVENT = 2
+    FROM_WARNING = 3
+    EVENT = 4
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,43 +46,125 @@ class NodeLogLine:
     """Printable, and without our secrets."""
     marked: bool = False
     """Whether the line matches one of the launch's ``marks``."""
-    uncertainty_s: float = 0.0
+    uncertainty_s: float = field(default=0.0, compare=False)
     """How much earlier the line may have been logged, if ``at`` is not its own time."""
+    relevance: ElectionRelevance = ElectionRelevance.NONE
+    message_id: int = 0
+    """The same for all lines of a node's messages that differ only in times and numbers; 0 if it is unknown."""
+    continues: bool = False
+    """Whether the line is not the first of its message, like a stack frame."""
+    dropped_repeats: int = field(default=0, compare=False)
+    """How many later messages like this one were left out."""
+
+    @property
+    def text_with_repeats(self) -> str:
+        if not self.dropped_repeats:
+            return self.text
+        return f"{self.text} [repeats left out: {self.dropped_repeats:,}]"
+
+    @property
+    def size_chars(self) -> int:
+        return len(self.text) + _LINE_OVERHEAD_CHARS
 
     @property
     def rank(self) -> int:
-        """Lines of a lower rank are dropped first: debug, info, warnings, marked lines, errors."""
+        """How important the line is, from low to high: debug, info, warnings, marked lines, errors."""
         if self.level >= LogLevel.ERROR:
             return _ERROR_RANK
         return _MARKED_RANK if self.marked else int(self.level)
 
 
 class BoundedLog:
-    """Holds lines of up to ``max_chars`` characters in all, and drops the oldest of the lowest rank to stay within."""
+    """Holds lines of up to ``max_chars`` characters in all.
+
+    To stay within, it drops lines in the order of `_Retention`, then of their rank, then of their age. A message is a
+    repeat if an earlier one with its ``message_id`` is held. That one gets the count of the repeats that are dropped.
+
+    Example: a node logs "became leader", and then 1,000 times one error with a stack trace. With room for ten errors,
+    the log has "became leader", the first error with ``dropped_repeats=990``, and the last nine.
+    """
 
     def __init__(self, max_chars: int) -> None:
         self.dropped = 0
         self.added = 0
         self._free_chars = max_chars
-        self._by_rank: list[deque[tuple[int, NodeLogLine]]] = [deque() for _ in range(_ERROR_RANK + 1)]
+        self._queues: defaultdict[tuple[_Retention, int], deque[tuple[int, NodeLogLine]]] = defaultdict(deque)
+        """The lines with their serial numbers, by retention and rank."""
+        self._first_serials: dict[int, int] = {}
+        """The serial number of each message's first occurrence, by message ID."""
+        self._dropped_repeats: dict[int, int] = {}
+        """By the serial number of the first occurrence."""
+        self._repeat_ranks: dict[str, int | None] = {}
+        """By node, the rank of its latest message if that is a repeat."""
 
     def extend(self, lines: Iterable[NodeLogLine]) -> None:
         for line in lines:
-            self._by_rank[line.rank].append((self.added, line))
+            if not line.continues:
+                self._begin_message(line)
+            self._queues[self._queue_key(line)].append((self.added, line))
             self.added += 1
-            self._free_chars -= len(line.text) + _LINE_OVERHEAD_CHARS
-        for held in self._by_rank:
-            while self._free_chars < 0 and held:
-                self._free_chars += len(held.popleft()[1].text) + _LINE_OVERHEAD_CHARS
-                self.dropped += 1
+            self._free_chars -= line.size_chars
+        for (retention, _), queue in sorted(self._queues.items()):
+            if self._free_chars >= 0:
+                break
+            while queue and self._free_chars < 0:
+                self._drop(*queue.popleft())
+            while queue and retention is _Retention.REPEAT and queue[0][1].continues:
+                self._drop(*queue.popleft())
+
+    def _begin_message(self, line: NodeLogLine) -> None:
+        if line.message_id in self._first_serials:
+            self._repeat_ranks[line.node] = line.rank
+            return
+        self._repeat_ranks[line.node] = None
+        if line.message_id:
+            self._first_serials[line.message_id] = self.added
+
+    def _queue_key(self, line: NodeLogLine) -> tuple[_Retention, int]:
+        repeat_rank = self._repeat_ranks.get(line.node)
+        if line.relevance:
+            if repeat_rank is not None and line.relevance is ElectionRelevance.ROUTINE:
+                return _Retention.REPEATED_ROUTINE_EVENT, _ERROR_RANK
+            return _Retention.EVENT, _ERROR_RANK  # one queue, so that the oldest election goes first, and as a whole
+        if repeat_rank is not None:
+            return _Retention.REPEAT, max(repeat_rank, line.rank)
+        rank = line.rank
+        if rank < LogLevel.WARNING:
+            return _Retention.BELOW_WARNING, rank
+        return _Retention.FROM_WARNING, rank
+
+    def _drop(self, serial: int, line: NodeLogLine) -> None:
+        self._free_chars += line.size_chars
+        self.dropped += 1
+        if line.continues:
+            return
+        first = self._first_serials.get(line.message_id)
+        if first == serial:
+            del self._first_serials[line.message_id]
+            self._dropped_repeats.pop(serial, None)
+        elif first is not None:
+            self._dropped_repeats[first] = self._dropped_repeats.get(first, 0) + 1 + line.dropped_repeats
 
     def lines(self, min_rank: int = 0) -> list[NodeLogLine]:
         """Return the lines in order of time; those of the same time in the order in which they were added."""
-        return sorted((line for _, line in merge(*self._by_rank[min_rank:])), key=lambda line: line.at)
+        lines = []
+        for serial, line in merge(*(queue for (_, rank), queue in self._queues.items() if rank >= min_rank)):
+            if min_rank and line.rank < min_rank:
+                continue
+            if repeats := self._dropped_repeats.get(serial):
+                lines.append(replace(line, dropped_repeats=line.dropped_repeats + repeats))
+            else:
+                lines.append(line)
+        return sorted(lines, key=lambda line: line.at)
 
     def copy(self) -> BoundedLog:
         other = BoundedLog(self._free_chars)
-        other.dropped, other.added, other._by_rank = self.dropped, self.added, [held.copy() for held in self._by_rank]
+        other.dropped = self.dropped
+        other.added = self.added
+        other._queues.update((key, queue.copy()) for key, queue in self._queues.items())
+        other._first_serials = self._first_serials.copy()
+        other._dropped_repeats = self._dropped_repeats.copy()
+        other._repeat_ranks = self._repeat_ranks.copy()
         return other
 
 

@@ -14,19 +14,16 @@ import msgspec
 import psutil
 
 from confman_tui.cluster.election_events import LoggedEvent
-from confman_tui.cluster.node_logs import BoundedLog, NodeLogLine
+from confman_tui.cluster.node_logs import LOG_POLL_INTERVAL_S, NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
-from confman_tui.cluster.raft_logs.event_limit import EventLimit
-from confman_tui.cluster.raft_logs.reader import RaftLogReader
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import receive, send
 from confman_tui.core.secret import Secret, remember
 from confman_tui.core.text.log_lines import LOG_FILE
-from confman_tui.observer.log_tail import LogTail
+from confman_tui.observer.cluster_logs import ClusterLogs
 
 PERIOD_S = 1.0
 MAX_LOG_CHARS_PER_READING = 256 * 1024
-_LOG_POLL_INTERVAL_S = 0.1
 _CHILD_SEARCH_INTERVAL_S = 3.0
 _MAX_WALK_CPU_SHARE = 0.02
 """A folder with very many files is measured less often, so that it takes at most this share of a core."""
@@ -115,27 +112,28 @@ def _read_until_input_ends(options: ReaderOptions, sink: int) -> None:
     remember(options.secrets)
     folders = {node: Path(os.fsdecode(folder)) for node, folder in options.folders.items()}
     meters = {node: _NodeMeter(node, folder) for node, folder in folders.items()}
-    tails = [LogTail(node, folder / LOG_FILE, options.marks) for node, folder in folders.items()]
-    log, pids, due_at, reported_skips = BoundedLog(MAX_LOG_CHARS_PER_READING), dict[str, int](), float("inf"), 0
-    reader = RaftLogReader(list(folders))
-    limit = EventLimit()
+
+    def clock() -> float:
+        return time.monotonic() + options.clock_offset_s
+
+    paths = {node: folder / LOG_FILE for node, folder in folders.items()}
+    logs = ClusterLogs(paths, options.marks, MAX_LOG_CHARS_PER_READING, clock)
+    pids: dict[str, int] = {}
+    due_at = float("inf")
     while True:
         request = 0
-        if select.select([STDIN], [], [], max(0.0, min(_LOG_POLL_INTERVAL_S, due_at - time.monotonic())))[0]:
+        if select.select([STDIN], [], [], max(0.0, min(LOG_POLL_INTERVAL_S, due_at - clock())))[0]:
             command = receive(STDIN, ReaderCommand)
-            pids, request = command.pids, command.request
-        now = time.monotonic() + options.clock_offset_s
-        lead_s = time.time() - now
-        lines = [line for tail in tails for line in tail.read(now, lead_s)]
-        log.extend(lines)
-        if events := tuple(event for event in reader.read(lines) if limit.admits(event, now)):
+            pids = command.pids
+            request = command.request
+        if events := logs.poll():
             send(sink, EventsRead(events))
-        if request or time.monotonic() >= due_at:
-            at, due_at = time.monotonic() + options.clock_offset_s, time.monotonic() + PERIOD_S
+        if request or clock() >= due_at:
+            at = clock()
+            due_at = at + PERIOD_S
             usage = tuple(meter.read(pids.get(node), exactly=bool(request)) for node, meter in meters.items())
-            skips = sum(tail.skipped for tail in tails)
-            send(sink, NodeReading(at, usage, tuple(log.lines()), log.dropped + skips - reported_skips, request))
-            log, reported_skips = BoundedLog(MAX_LOG_CHARS_PER_READING), skips
+            lines, left_out = logs.take_lines()
+            send(sink, NodeReading(at, usage, lines, left_out, request))
 
 
 def main() -> None:

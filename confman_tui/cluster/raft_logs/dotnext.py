@@ -24,7 +24,18 @@ _MAX_TRANSITION_S = 5.0
 
 class DotNextParser(LogParser):
     library = RaftLibrary.DOTNEXT
-    keywords = ("Transition to ", "Voting is ", "Vote is ", "Leader changed", "No leader in", "reating snapshot")
+    keywords = (
+        "Transition to ",
+        "Voting is ",
+        "Vote is ",
+        "Leader changed",
+        "No leader in",
+        "Creating snapshot",
+        "Snapshot created",
+        "member started",
+        "CanceledException",
+        "TimeoutException",
+    )
 
     def __init__(self) -> None:
         super().__init__()

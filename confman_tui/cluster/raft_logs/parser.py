@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import ClassVar
 
@@ -41,7 +41,20 @@ class LogParser(ABC):
     def __init__(self) -> None:
         self.own_names: set[str] = set()
         """What other nodes' logs call this node, besides its base URL."""
+        self.has_several_groups = False
+        """Whether the log shows more than one Raft group. Then it is unknown which lines are about the polled one."""
+
+    @classmethod
+    def for_cluster(cls, node_count: int) -> Sequence[LogParser]:
+        return [cls() for _ in range(node_count)]
+
+    def has_keyword(self, line: NodeLogLine) -> bool:
+        return any(map(line.text.__contains__, self.keywords))
 
     @abstractmethod
     def parse(self, line: NodeLogLine) -> Iterator[ParsedEvent]:
         """Yield the events of the node's next line."""
+
+    def end_batch(self) -> Iterator[ParsedEvent]:
+        """Yield the events that only waited for a next line, each with its ``line``."""
+        return iter(())

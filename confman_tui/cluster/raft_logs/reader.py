@@ -6,11 +6,15 @@ from collections.abc import Iterable, Sequence
 
 from confman_tui.cluster.election_events import ElectionEventKind, LoggedEvent, RaftLibrary
 from confman_tui.cluster.node_logs import LOG_POLL_INTERVAL_S, NodeLogLine
+from confman_tui.cluster.raft_logs.demo import DemoParser
 from confman_tui.cluster.raft_logs.dotnext import DotNextParser
+from confman_tui.cluster.raft_logs.etcd import EtcdParser
+from confman_tui.cluster.raft_logs.hashicorp import HashiCorpParser
 from confman_tui.cluster.raft_logs.parser import LogParser, ParsedEvent
 from confman_tui.core.text.log_lines import time_of
 
-PARSERS: tuple[type[LogParser], ...] = (DotNextParser,)
+PARSERS: tuple[type[LogParser], ...] = (EtcdParser, HashiCorpParser, DotNextParser, DemoParser)
+KEYWORDS = tuple(keyword for parser in PARSERS for keyword in parser.keywords)
 MAX_EVENT_LINE_CHARS = 300
 _NEED_ANOTHER_NODE = (ElectionEventKind.VOTE, ElectionEventKind.REJECTION, ElectionEventKind.FOLLOW)
 
@@ -19,11 +23,12 @@ class RaftLogReader:
     """Reads the logs of the nodes with these base URLs, batch after batch."""
 
     def __init__(self, nodes: Sequence[str]) -> None:
-        self._parsers = {node: [parser() for parser in PARSERS] for node in nodes}
+        by_library = [parser.for_cluster(len(nodes)) for parser in PARSERS]
+        self._parsers = {node: [parsers[index] for parsers in by_library] for index, node in enumerate(nodes)}
 
     def read(self, lines: Iterable[NodeLogLine]) -> list[LoggedEvent]:
-        """Return the events in the order of the lines, of which each node's must be in the order of its log. A vote
-        or a rejection comes twice if both nodes log it."""
+        """Return the events of the lines, of which each node's must be in the order of its log. An event may be that
+        of an earlier batch's line, whose meaning has only now become clear."""
         return [event for _, event in self.read_with_lines(lines)]
 
     def read_with_lines(self, lines: Iterable[NodeLogLine]) -> list[tuple[NodeLogLine, LoggedEvent]]:
@@ -34,7 +39,15 @@ class RaftLogReader:
             for parser in self._parsers.get(line.node, ())
             for parsed in parser.parse(line)
         ]
-        return [(line, event) for line, library, parsed in found if (event := self._resolve(line, library, parsed))]
+        parsers = [parser for of_node in self._parsers.values() for parser in of_node]
+        for parser in parsers:
+            found.extend((parsed.line, parser.library, parsed) for parsed in parser.end_batch() if parsed.line)
+        ambiguous = {parser.library for parser in parsers if parser.has_several_groups}
+        return [
+            (line, event)
+            for line, library, parsed in found
+            if library not in ambiguous and (event := self._resolve(line, library, parsed))
+        ]
 
     def _resolve(self, line: NodeLogLine, library: RaftLibrary, parsed: ParsedEvent) -> LoggedEvent | None:
         node = line.node
@@ -43,6 +56,8 @@ class RaftLogReader:
             if parsed.kind in _NEED_ANOTHER_NODE:
                 return None
             peer = None
+        if peer is None and parsed.kind is ElectionEventKind.FOLLOW:
+            return None  # the name may be the node's own
         if parsed.by_peer:
             if peer is None:
                 return None

@@ -94,6 +94,13 @@ def is_stack_frame(line: str) -> bool:
     return _STACK_FRAME.match(line) is not None
 
 
+def continues_message(line: str) -> bool:
+    """Return whether a line belongs to the message before it, as an exception and its stack trace do."""
+    if is_stack_frame(line) or is_exception(line):
+        return True
+    return line.startswith((" ", "--- ", "Caused by: ")) and level_of(line) is None
+
+
 def message_of(line: str) -> str:
     """Return a line without its time, level and logger; of a JSON line, the message and the error."""
     if line.startswith("{"):

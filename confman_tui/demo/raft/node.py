@@ -21,6 +21,7 @@ from pysyncobj.node import Node
 
 from confman_tui.demo.node_contract import EXIT_DISK, Impair, NodeOptions
 from confman_tui.demo.raft import log_matching, pysyncobj_hacks
+from confman_tui.demo.raft.election_log import ElectionLog
 from confman_tui.demo.raft.heap_trimmer import HeapTrimmer
 from confman_tui.demo.raft.heartbeats import ROUND_FIELD, HeartbeatRounds
 from confman_tui.demo.raft.links import Links
@@ -77,7 +78,6 @@ class RaftNode:
         self._reads = ReadBarrier(settings.name, self, self._links)
         self._timer: asyncio.TimerHandle | None = None
         self._tick_scheduled = False
-        self._logged_leader: str | None = None
         self._last_tick = clock()
         self._next_ping = 0.0
         self._may_start_first_election = settings.first_election
@@ -104,7 +104,7 @@ class RaftNode:
                 logCompactionMinTime=3600,
                 journalFile=JOURNAL_FILE,
                 fullDumpFile=SNAPSHOT_FILE,
-                onStateChanged=lambda _old, new: metrics.record_transition(pysyncobj_hacks.TRANSITIONS[new]),
+                onStateChanged=self._on_state_change,
             ),
             consumers=[store],
             transport=self._links,
@@ -114,6 +114,9 @@ class RaftNode:
         self._replicator = Replicator(self._core, self._internals, self._links)
         self._pre_vote = PreVote(self._internals, self._links, settings.election_timeout_s, settings.rtt_ms / 1000)
         self._pre_vote.on_response_time = partial(metrics.record_response_time, names.PRE_VOTE)
+        self._election_log = ElectionLog(settings.name, self._internals)
+        self._pre_vote.on_timeout = self._election_log.on_timeout
+        self._pre_vote.on_rejected = self._election_log.on_pre_vote_rejected
 
     async def open(self) -> None:
         """Start listening to the other nodes, and start ticking. Raises OSError."""
@@ -226,6 +229,7 @@ class RaftNode:
         self.schedule_tick()
 
     def _dispatch_message(self, node: Node, message: Message) -> None:
+        self._election_log.before_receiving(node.id, message)
         current = message["type"] == "append_entries" and message["term"] >= self._core.raftCurrentTerm
         if current:
             self._pre_vote.on_leader_message(clock())
@@ -269,6 +273,7 @@ class RaftNode:
             self._links.send(node, {"type": "snapshot_refused"})
 
     def _prepare_outgoing(self, node: Node, message: Message) -> Message:
+        self._election_log.before_sending(node.id, message)
         if message["type"] == "append_entries" and "prevLogIdx" in message:
             return self._heartbeat_rounds.stamp_outgoing(node, message)
         if message["type"] == "next_node_idx":
@@ -343,14 +348,13 @@ class RaftNode:
         else:
             self._writes.abandon_all()
         self._reads.after_tick()
-        self._log_leader_change()
+        self._election_log.note_leader(self.leader)
         if self._journal.needs_fsync:
             self.schedule_tick()
 
-    def _log_leader_change(self) -> None:
-        if (leader := self.leader) != self._logged_leader:
-            self._logged_leader = leader
-            log.info("term %s: %s", self.status.term, f"{leader} is the leader" if leader else "no leader is known")
+    def _on_state_change(self, old_state: int, new_state: int) -> None:
+        self._metrics.record_transition(pysyncobj_hacks.TRANSITIONS[new_state])
+        self._election_log.on_state_change(old_state, new_state)
 
     def _entries_before_compaction(self) -> int:
         """Return the log length that triggers compaction. It grows with the store, like a snapshot's cost, so that the

@@ -11,6 +11,7 @@ from collections.abc import Callable
 
 from pysyncobj.node import Node
 
+from confman_tui.cluster.election_events import RejectionReason
 from confman_tui.demo.raft.links import Links
 from confman_tui.demo.raft.log_matching import Message
 from confman_tui.demo.raft.pysyncobj_hacks import SyncObjInternals, clock
@@ -40,6 +41,12 @@ class PreVote:
         """Peers that have not granted the current round's request."""
         self.on_response_time: Callable[[str, float], None] = lambda _node, _seconds: None
         """Called with a peer's name and the seconds until it granted the pre-vote, or until the round ended."""
+        self.on_timeout: Callable[[], None] = lambda: None
+        self.on_rejected: Callable[[str, RejectionReason], None] = lambda _node, _reason: None
+        """Called when this node rejects a peer's pre-vote, but not again for its retries."""
+        self._timed_out_at = 0.0
+        self._rejections: dict[str, tuple[float | None, RejectionReason]] = {}
+        """By peer: after which of its timeouts this node last rejected it, and why."""
 
     @property
     def in_progress(self) -> bool:
@@ -56,6 +63,8 @@ class PreVote:
             self._postponed_deadline = None
             if self._internals.election_deadline > now:
                 return
+            self._timed_out_at = now
+            self.on_timeout()
             self._next_round_at = now
             self._pending.clear()
             # Peers that granted an earlier round may have a leader by now.
@@ -82,8 +91,9 @@ class PreVote:
         self._pending.clear()
         self._round_started_at = now
         _, index, term = self._internals.log[-1]
+        request = {"type": "pre_vote", "round": self._round, "index": index, "term": term, "since": self._timed_out_at}
         for node in self._links.peers.values():
-            if self._links.send(node, {"type": "pre_vote", "round": self._round, "index": index, "term": term}):
+            if self._links.send(node, request):
                 self._pending.add(node.id)
 
     def on_request(self, node: Node, message: Message, now: float, *, leads: bool) -> None:
@@ -92,6 +102,12 @@ class PreVote:
         silent = not leads and now - self._last_leader_message_at >= self._min_election_timeout_s
         if silent and (message["term"], message["index"]) >= (term, index):
             self._links.send(node, {"type": "pre_vote_granted", "round": message["round"]})
+            return
+        reason = RejectionReason.OLDER_LOG if silent else RejectionReason.HAS_LEADER
+        rejection = (message.get("since"), reason)
+        if self._rejections.get(node.id) != rejection:
+            self._rejections[node.id] = rejection
+            self.on_rejected(node.id, reason)
 
     def on_granted(self, node: Node, message: Message) -> None:
         if message["round"] == self._round and node.id in self._pending:

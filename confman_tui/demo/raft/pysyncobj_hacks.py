@@ -30,6 +30,7 @@ CHECKED_VERSION = "0.3.17"
 
 TRANSITIONS: Final = {0: names.TO_FOLLOWER, 1: names.TO_CANDIDATE, 2: names.TO_LEADER}
 """Maps each of PySyncObj's Raft state numbers to the name of the metric that counts changes to that state."""
+LEADER_STATE: Final = 2
 
 clock = monotonic
 """The clock of PySyncObj's deadlines, in seconds."""
@@ -61,6 +62,8 @@ class SyncObjInternals:
         "raftNextIndex",
         "raftMatchIndex",
         "lastResponseTime",
+        "votedForNodeId",
+        "votesCount",
         "noopIDx",
         "newAppendEntriesTime",
         "sendAppendEntries",
@@ -72,6 +75,22 @@ class SyncObjInternals:
             if not hasattr(core, name):
                 raise RuntimeError(_missing_name_message(name.removeprefix("_SyncObj__")))
         self._core: Any = core
+
+    @property
+    def term(self) -> int:
+        term: int = self._core.raftCurrentTerm
+        return term
+
+    @property
+    def has_voted(self) -> bool:
+        """Whether the node has voted in its current term, for itself or another node."""
+        return self._core._SyncObj__votedForNodeId is not None
+
+    @property
+    def vote_count(self) -> int:
+        """On a candidate, the votes so far, with its own."""
+        votes: int = self._core._SyncObj__votesCount
+        return votes
 
     @property
     def is_leader(self) -> bool:

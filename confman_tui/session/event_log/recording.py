@@ -29,6 +29,8 @@ RECORD_AFTER_END_S = 5.0
 
 MAX_RECORDED_LOG_CHARS = 4096
 """How much of the nodes' logs a replay has for each second; ``nodes.log`` has more."""
+MAX_RECORDED_ELECTION_CHARS = 16 * 1024
+"""How much it has in addition, for the lines of election events."""
 UNCHANGED_READING_SAVE_INTERVAL_S = 30.0
 
 
@@ -70,7 +72,7 @@ class WatchEventFilter:
                 return self._save_interval_elapsed("health", at)
             case MetricsScraped(scrape) if not self._fast_polling:
                 return self._save_interval_elapsed(scrape.node, at)
-            case NodesSampled(lines=lines) if not any(line.marked for line in lines):
+            case NodesSampled(lines=lines) if not any(line.marked or line.relevance for line in lines):
                 return self._save_interval_elapsed("nodes", at)
             case _:
                 return True
@@ -111,7 +113,9 @@ class Recording:
         if isinstance(event, RaftEventsLogged):
             return
         if isinstance(event, NodesSampled) and event.lines:
-            kept = most_important(event.lines, MAX_RECORDED_LOG_CHARS)
+            election_chars = sum(line.size_chars for line in event.lines if line.relevance)
+            max_chars = MAX_RECORDED_LOG_CHARS + min(election_chars, MAX_RECORDED_ELECTION_CHARS)
+            kept = most_important(event.lines, max_chars)
             event = replace(event, lines=kept, skipped_lines=event.skipped_lines + len(event.lines) - len(kept))
         if self._writer is not None and (self._event_filter is None or self._event_filter.should_save(at, event)):
             self._writer.write(at, event)

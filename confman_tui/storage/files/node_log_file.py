@@ -17,6 +17,7 @@ NODE_LOG_NAME = "nodes.log"
 MAX_NODE_LOG_CHARS = 4 * 1024 * 1024
 _MAX_READ_CHARS = 4 * MAX_NODE_LOG_CHARS
 _HEADER = re.compile(r"# seconds since ([^\s,]+),")
+_REPEATS = re.compile(r" \[repeats left out: [0-9,]+\]$")
 _LINE = re.compile(r" *(-?[0-9]{1,9}\.[0-9]{3}) (.{1,80}?) ([* ]) (.+)")
 
 
@@ -29,7 +30,8 @@ def save_node_log(
         if left_out:
             file.write(f"# lines left out, the least important first: {left_out:,}\n")
         for line in lines:
-            file.write(f"{line.at - origin:9.3f} {names(line.node)} {'*' if line.marked else ' '} {line.text}\n")
+            mark = "*" if line.marked else " "
+            file.write(f"{line.at - origin:9.3f} {names(line.node)} {mark} {line.text_with_repeats}\n")
 
 
 def read_node_log(path: Path, node_by_name: Mapping[str, str]) -> list[NodeLogLine]:
@@ -51,7 +53,7 @@ def read_node_log(path: Path, node_by_name: Mapping[str, str]) -> list[NodeLogLi
         found = _LINE.match(row)
         if found is None or found[2] not in nodes:
             continue
-        text = printable(found[4])
+        text = printable(_REPEATS.sub("", found[4]))
         level = level_of(text)
         if level is None:
             level = LogLevel.INFO

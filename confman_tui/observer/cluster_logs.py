@@ -1,0 +1,90 @@
+"""Follows the logs of all local nodes. It finds election events and repeated messages here, in the reader's process, so
+that the load's interpreter never has to look at a line's text."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from confman_tui.cluster.election_events import LoggedEvent
+from confman_tui.cluster.node_logs import BoundedLog, ElectionRelevance, NodeLogLine
+from confman_tui.cluster.raft_logs.event_limit import EventLimit, is_routine
+from confman_tui.cluster.raft_logs.reader import KEYWORDS, RaftLogReader
+from confman_tui.core.clock import Clock
+from confman_tui.core.text.log_lines import continues_message
+from confman_tui.observer.log_tail import LogTail
+
+_NUMBER = re.compile(r"\b[0-9a-f]{4,}\b|[0-9][0-9.]*(?:[nµm]?s\b)?")
+"""Also an ID in hex, and a duration with its unit."""
+_MESSAGE_ID_BYTES = 6
+
+
+class ClusterLogs:
+    def __init__(self, paths: Mapping[str, Path], marks: Sequence[str], max_chars: int, clock: Clock) -> None:
+        """``paths`` is by base URL, and ``max_chars`` limits what `take_lines` returns at once."""
+        self._tails = [LogTail(node, path, marks, KEYWORDS) for node, path in paths.items()]
+        self._reader = RaftLogReader(list(paths))
+        self._limit = EventLimit()
+        self._clock = clock
+        self._max_chars = max_chars
+        self._log = BoundedLog(max_chars)
+        self._reported_skips = 0
+        self._is_first_poll = True
+
+    def poll(self) -> tuple[LoggedEvent, ...]:
+        """Read the new lines, and return their events. The first poll only learns the nodes' names and roles: its
+        lines may be of any age."""
+        for tail in self._tails:
+            tail.mark_end()
+        now = self._clock()
+        wall_clock_lead_s = time.time() - now
+        lines = [line for tail in self._tails for line in tail.read(now, wall_clock_lead_s)]
+        events = []
+        relevance: dict[int, ElectionRelevance] = {}
+        for line, event in self._reader.read_with_lines(lines):
+            if self._is_first_poll or not self._limit.admits(event, now):
+                continue
+            events.append(event)
+            if is_routine(event):
+                relevance.setdefault(id(line), ElectionRelevance.ROUTINE)
+            else:
+                relevance[id(line)] = ElectionRelevance.DECISIVE
+        self._is_first_poll = False
+        self._log.extend(_classified(lines, relevance))
+        return tuple(events)
+
+    def take_lines(self) -> tuple[tuple[NodeLogLine, ...], int]:
+        """Return the lines since the last call in order of time, and how many others were left out."""
+        log = self._log
+        self._log = BoundedLog(self._max_chars)
+        new_skips = sum(tail.skipped for tail in self._tails) - self._reported_skips
+        self._reported_skips += new_skips
+        return tuple(log.lines()), log.dropped + new_skips
+
+
+def _classified(lines: Sequence[NodeLogLine], relevance: Mapping[int, ElectionRelevance]) -> Iterator[NodeLogLine]:
+    """Yield the lines with what a `BoundedLog` decides by. ``relevance`` is by the `id` of a line."""
+    for message in _messages(lines):
+        pattern = message[0].node + _NUMBER.sub("0", "\n".join(line.text for line in message))
+        message_id = int.from_bytes(hashlib.blake2b(pattern.encode(), digest_size=_MESSAGE_ID_BYTES).digest())
+        for line in message:
+            yield replace(
+                line,
+                relevance=relevance.get(id(line), ElectionRelevance.NONE),
+                message_id=message_id,
+                continues=line is not message[0],
+            )
+
+
+def _messages(lines: Sequence[NodeLogLine]) -> list[list[NodeLogLine]]:
+    messages: list[list[NodeLogLine]] = []
+    for line in lines:
+        if messages and messages[-1][0].node == line.node and continues_message(line.text):
+            messages[-1].append(line)
+        else:
+            messages.append([line])
+    return messages
