@@ -62,6 +62,8 @@ class LeaderChange:
     """The measurement error (±) of ``write_downtime_s``."""
     client_stall_s: float | None
     """The longest time that a client was blocked by the election; None if unknown."""
+    explanation: str = ""
+    """What started the election and where the time went, as text for people."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -202,7 +204,7 @@ class Result:
 def run_metrics(scenario: dict[str, Any]) -> RunMetrics:
     latencies_us = (scenario[f"{name}_us"] for name in ("p50", "p90", "p95", "p99", "p999", "max"))
     downtime_fields = ("without_writes_s", "write_uncertainty_s")
-    election_fields = ("old_leader", "new_leader", "cause", *downtime_fields, "client_stall_s")
+    election_fields = ("old_leader", "new_leader", "cause", *downtime_fields, "client_stall_s", "explanation")
     finding_fields = ("check", "status", "summary", "metrics")
     return RunMetrics(
         scenario["name"],

@@ -43,6 +43,8 @@ _SILENCING_FAULTS = frozenset({FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLAT
 
 class DelayKind(Enum):
     NO_QUORUM = auto()
+    AFTER_QUORUM = auto()
+    """From the return of enough voters to the win, which includes their start."""
     TIMEOUT = auto()
     """Waiting for election timeouts. The ``node``, if any, timed out earlier, but its pre-vote led to nothing."""
     DETECTION = auto()
@@ -64,8 +66,8 @@ class ElectionDelay:
     seconds: float
     node: str | None = None
     terms: tuple[int, ...] = ()
-    waits: int = 0
-    """How many requests to a silent node timed out one after the other."""
+    count: int = 0
+    """The number of waits for a silent node, or of the terms that voting took."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +83,9 @@ class _SilentWaits:
 def delays_of(election: Election) -> list[ElectionDelay]:
     """Return the delays in the order in which they occurred; none for a stall, or before anybody has won."""
     win = final_win(election)
-    if win is None or election.stalled or win.uncertainty_s > _MAX_UNCERTAINTY_S:
+    if win is None or election.stalled:
+        return []
+    if election.new_leader is not None and election.serving_s is None:  # its time was not observed
         return []
     return [delay for delay in _DelayFinder(election, win).delays() if delay.seconds >= MIN_DELAY_S]
 
@@ -123,7 +127,7 @@ class _DelayFinder:
         # after a lost term, the winner's pre-vote is part of that term's cost
         waits = list(filter(None, (0.0 if lost_terms else silent.pre_vote_s, silent.vote_s, silent.replication_s)))
         if waits:
-            yield ElectionDelay(DelayKind.SILENT_NODE, sum(waits), silent.peer, waits=len(waits))
+            yield ElectionDelay(DelayKind.SILENT_NODE, sum(waits), silent.peer, count=len(waits))
         elif not lost_terms:
             yield from self._voting()
         if not silent.replication_s:
@@ -163,7 +167,7 @@ class _DelayFinder:
     def _detection(self) -> Iterator[ElectionDelay]:
         election = self._election
         detection = first_detection(election)
-        if detection not in self._events or detection is None or election.transfer:
+        if detection is None or detection not in self._events or election.transfer:
             return
         has_exited = any(event.node == election.old_leader for event in self._of_kind(ElectionEventKind.DOWN))
         if has_exited and self._was_leader_silent():  # no pre-vote waits for a node that refuses connections
@@ -235,13 +239,18 @@ class _DelayFinder:
 
     def _voting(self) -> Iterator[ElectionDelay]:
         """Yield the time of a long vote for which no reason was observed."""
-        began = first_detection(self._election)
+        election = self._election
+        began = first_detection(election)
         if self._campaigns and self._was_leader_silent():
             began = self._campaigns[0]
-        if began is not None and began in self._events:
-            seconds = self._win.at_s - max(began.at_s, self._since_s)
+        if self._without_quorum is not None:
+            yield ElectionDelay(DelayKind.AFTER_QUORUM, self._win.at_s - self._since_s)
+        elif began is not None and began in self._events and self._win in self._events:
+            seconds = self._win.at_s - max(0.0, began.at_s)
             if seconds >= MIN_SLOW_START_S:
-                yield ElectionDelay(DelayKind.VOTING, seconds)
+                # etcd 3.4 reports a term only once it has a leader, so only their number is known
+                is_counted = election.fault is not None and not election.context.cut_off
+                yield ElectionDelay(DelayKind.VOTING, seconds, count=election.rounds if is_counted else 0)
 
     def _served_s(self) -> float:
         """Return until when the winner is known not to have served. A late write alone may only have been sent late."""

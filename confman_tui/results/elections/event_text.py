@@ -36,6 +36,13 @@ _REJECTION_TEXTS: dict[str, str] = {
 
 def election_event_text(event: ElectionEvent, election: Election, name_of: NodeNamer) -> str:
     """Return what the event's node did, without that node's name: ``campaigns for term 3``."""
+    text = _action_text(event, election, name_of)
+    if event.source is EventSource.METRICS:
+        return f"{text} (up to {event.uncertainty_s:.1f} s earlier)"
+    return text
+
+
+def _action_text(event: ElectionEvent, election: Election, name_of: NodeNamer) -> str:
     peer = "another node" if event.peer is None else name_of(event.peer)
     in_term = "" if event.term is None else f" in term {event.term}"
     for_term = "" if event.term is None else f" for term {event.term}"

@@ -22,6 +22,7 @@ _TRIGGER_TEXTS = {
     TriggerKind.LEADER_WITHOUT_QUORUM: "{leader} lost contact with a majority and stepped down",
     TriggerKind.LEADER_CUT_OFF: "{leader} responded, but was cut off from the others",
     TriggerKind.RETURNING_NODE: "{challenger} came back and deposed {leader} with a higher term",
+    TriggerKind.AFTER_RETURN: "{leader} stopped leading just after {challenger} came back",
     TriggerKind.CHALLENGER: "{challenger} deposed {leader} with a higher term",
     TriggerKind.LEADER_RESPONDED: "{leader} lost its leadership although it kept responding",
     TriggerKind.NOT_OBSERVED: "{leader} stopped leading",
@@ -59,7 +60,7 @@ def _start_text(election: Election, name_of: NodeNamer) -> str:
     if election.stalled and trigger.kind is not TriggerKind.LEADER_UNRESPONSIVE:
         text = f"{leader} was not seen to lead for a while"
     coincidences = [_COINCIDENCE_TEXTS[found] for found in coincidences_of(election)]
-    if not coincidences or trigger.kind in (TriggerKind.TRANSFER, TriggerKind.RETURNING_NODE):
+    if not coincidences or trigger.kind in (TriggerKind.TRANSFER, TriggerKind.RETURNING_NODE, TriggerKind.AFTER_RETURN):
         return text
     return f"{text}, which coincided with {_listed(coincidences)}"
 
@@ -93,7 +94,9 @@ def _delay_text(delay: ElectionDelay, name_of: NodeNamer) -> str:
     terms = _terms_text(delay.terms)
     match delay.kind:
         case DelayKind.NO_QUORUM:
-            return f"there was no quorum for {length}"
+            return f"for {length}, too many voters were away for a quorum"
+        case DelayKind.AFTER_QUORUM:
+            return f"it took {length} from the return of a quorum to the win"
         case DelayKind.TIMEOUT if delay.node is not None:
             return f"waiting for election timeouts took {length} ({node} timed out first, but failed its pre-vote)"
         case DelayKind.TIMEOUT:
@@ -111,8 +114,10 @@ def _delay_text(delay: ElectionDelay, name_of: NodeNamer) -> str:
         case DelayKind.WINNER_FELL:
             return f"the winner of {terms}, {node}, lost its leadership again, which cost {length}"
         case DelayKind.SILENT_NODE:
-            waits = ("one wait", "two waits", "three waits")[delay.waits - 1]
+            waits = ("one wait", "two waits", "three waits")[delay.count - 1]
             return f"{waits} for {node}, which was silent, took {length}"
+        case DelayKind.VOTING if delay.count > 1:
+            return f"voting took {length} and {delay.count} terms"
         case DelayKind.VOTING:
             return f"voting took {length}"
         case DelayKind.SLOW_LEADER:

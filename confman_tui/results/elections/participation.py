@@ -31,7 +31,7 @@ class Participation:
             fault = event.reason if event.kind is ElectionEventKind.FAULT else ""
             if fault in _HALTING or event.kind is ElectionEventKind.DOWN:
                 halted |= {event.node}
-            elif fault == FaultKind.RESUME or event.kind in _SIGNS_OF_LIFE:
+            elif fault in (FaultKind.RESUME, FaultKind.RESTART) or event.kind in _SIGNS_OF_LIFE:
                 halted -= {event.node}
             elif fault in _CUTTING_OFF:
                 cut_off |= {event.node}

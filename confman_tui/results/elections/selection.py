@@ -95,7 +95,7 @@ def _may_have_led_to(election: Election, event: ElectionEvent, challengers: set[
     if election.fault is not None:
         return event.kind in _KINDS_OF_ONE_TERM and event.at_s > -LOOK_BACK_S and event.node == election.new_leader
     if is_return(event) or _raises_term(election, event):
-        return event.node in challengers
+        return event.node in challengers or event.at_s > -LOOK_BACK_S
     is_routine = event.kind in (ElectionEventKind.FOLLOW, ElectionEventKind.BACK, ElectionEventKind.FAULT)
     return event.at_s > -LOOK_BACK_S and not is_routine
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from itertools import takewhile
 
+from confman_tui.cluster.election_analysis.cause import LOOK_BACK_S
 from confman_tui.cluster.election_events import (
     AgainstUsual,
     ElectionEvent,
@@ -37,6 +38,8 @@ class TriggerKind(Enum):
     """A node came back, raised the term, and so deposed the leader."""
     CHALLENGER = auto()
     """The same by a node that was not seen to be away."""
+    AFTER_RETURN = auto()
+    """A node had just come back, but was not seen to raise the term."""
     LEADER_RESPONDED = auto()
     """The old leader responded throughout, and nothing shows who began the election."""
     NOT_OBSERVED = auto()
@@ -75,6 +78,10 @@ def trigger_of(election: Election) -> ElectionTrigger:
         return ElectionTrigger(TriggerKind.RETURNING_NODE if has_returned else TriggerKind.CHALLENGER, challenger)
     if election.cause is ElectionCause.PARTITION:
         return ElectionTrigger(TriggerKind.LEADER_CUT_OFF)
+    if step_down is not None and election.cause is not ElectionCause.NODE_GONE:
+        for event in events:
+            if is_return(event) and event.node != step_down.node and 0 <= step_down.at_s - event.at_s <= LOOK_BACK_S:
+                return ElectionTrigger(TriggerKind.AFTER_RETURN, event.node)
     if election.cause is ElectionCause.SPURIOUS:
         return ElectionTrigger(TriggerKind.LEADER_RESPONDED)
     return ElectionTrigger(TriggerKind.NOT_OBSERVED)
