@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from confman_tui.cluster.election_events import NO_CONTEXT, ElectionContext, ElectionEvent
+from confman_tui.cluster.election_events import NO_CONTEXT, ElectionContext, ElectionEvent, ElectionEventKind
 from confman_tui.cluster.fault_command import FaultCommand as FaultCommand
 from confman_tui.cluster.unobserved import Blindness
 from confman_tui.settings.faults.kinds import POWER_CUT
@@ -253,6 +253,23 @@ class Election:
         if self.serving_s is None or self.first_write_s is None:
             return self.serving_s
         return min(self.serving_s, self.first_write_s)
+
+    @property
+    def old_leader_fate(self) -> str:
+        """``gone`` or ``unresponsive`` if the old leader was seen to fail in that way, or else ``lost``."""
+        if self.cause is not ElectionCause.NODE_GONE:
+            return "lost"
+        kinds = {event.kind for event in self.events if event.node == self.old_leader}
+        if ElectionEventKind.DOWN in kinds:
+            return "gone"
+        return "unresponsive" if ElectionEventKind.UNRESPONSIVE in kinds else "lost"
+
+    @property
+    def cause_label(self) -> str:
+        """The cause for people, to whom a node that only times out is not gone."""
+        if self.cause is not ElectionCause.NODE_GONE:
+            return (self.cause or ElectionCause.UNKNOWN).text
+        return "leader lost" if self.old_leader_fate == "lost" else f"node {self.old_leader_fate}"
 
     @property
     def earlier_downtime_s(self) -> float:

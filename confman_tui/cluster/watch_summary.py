@@ -37,10 +37,12 @@ class WatchSummary:
         self._last_leader_and_term: tuple[str, int | None] | None = None
         self.causes: dict[float, ElectionCause] = {}
         """The cause of each election, keyed by its start time, so that an election measured twice counts once."""
+        self._cause_labels: dict[float, str] = {}
 
     def copy(self) -> WatchSummary:
         clone = copy(self)
         clone.causes = dict(self.causes)
+        clone._cause_labels = dict(self._cause_labels)
         clone.health, clone.unobserved = self.health.copy(), self.unobserved.copy()
         return clone
 
@@ -57,9 +59,21 @@ class WatchSummary:
                 self.member_changes = (*self.member_changes, update)[-MAX_MEMBER_CHANGES:]
             case Election() if not update.stalled:
                 self.causes[update.origin] = update.cause or ElectionCause.UNKNOWN
+                self.relabel(update)
                 self.last_spurious_evidence = (
                     update.evidence if update.cause is ElectionCause.SPURIOUS else self.last_spurious_evidence
                 )
+
+    def relabel(self, election: Election) -> None:
+        """Take the label of a known election's cause, which depends on its events."""
+        if election.origin in self.causes:
+            self._cause_labels[election.origin] = election.cause_label
+
+    @property
+    def counts_by_cause_label(self) -> Mapping[str, int]:
+        order = list(ElectionCause)
+        origins = sorted(self.causes, key=lambda origin: order.index(self.causes[origin]))
+        return Counter(self._cause_labels[origin] for origin in origins)
 
     def _track_leader(self, view: ClusterView) -> None:
         if view.leader is not None:

@@ -22,9 +22,9 @@ def since_text(started_at: float, now: float) -> str:
 
 def monitoring_headline_text(summary: WatchSummary, now: float) -> str:
     """Return a line such as ``3 elections since Friday (2 spurious, 1 node gone), 12.10 s without a leader``."""
-    counts = {cause: count for cause, count in summary.election_counts.items() if count}
+    counts = summary.counts_by_cause_label
     many = sum(counts.values())
-    causes = f" ({', '.join(f'{count} {cause.text}' for cause, count in counts.items())})" if many else ""
+    causes = f" ({', '.join(f'{count} {cause}' for cause, count in counts.items())})" if many else ""
     without = summary.total_leaderless_s(now)
     leaderless = f"{seconds(without)} without a leader" if without else "never without a leader"
     if unobserved := summary.unobserved_s(now):

@@ -26,6 +26,8 @@ _MAX_FAILURES = 2000
 _MAX_LEADER_CHANGES = 256
 _TIMEOUT_SHARE = 0.95
 """A write that fails after this share of its timeout has timed out: timers may fire slightly early."""
+_MIN_SERVER_TIMEOUT_S = 1.0
+"""An error that leaves the outcome open after this long means that the server gave up waiting, not that it refused."""
 _LATE_POLL_S = 1.0
 """A leader that is out of sight for less than this, and for a small part of the downtime, has only responded late."""
 _LONG_DOWNTIME_S = 30.0
@@ -59,7 +61,8 @@ class DowntimeExplainer:
 
     def _failure_of(self, write: Operation) -> Failure:
         could_have_served = self._could_have_served(write)
-        if not self._timed_out(write):
+        has_waited = write.outcome is WriteOutcome.UNKNOWN and write.end - write.start >= _MIN_SERVER_TIMEOUT_S
+        if not (has_waited or self._timed_out(write)):
             return Failure(DowntimeKind.REFUSED, could_have_served=could_have_served)
         if not could_have_served:
             return Failure(None, could_have_served=False)

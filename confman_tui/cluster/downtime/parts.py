@@ -196,9 +196,7 @@ class DowntimeDivider:
 
 def _corrects(only_part: DowntimePart, reason: DowntimeReason) -> bool:
     """Return whether a downtime's single part says more than its reason, which describes how it ended."""
-    return reason.after_election or (
-        only_part.had_leader and not reason.had_leader and only_part.seconds >= _FALTERING_S
-    )
+    return reason.after_election or (only_part.had_leader and only_part.seconds >= _FALTERING_S)
 
 
 def _lost_at(leader: str, view: ClusterView) -> float:

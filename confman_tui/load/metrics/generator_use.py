@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from confman_tui.load.metrics.full_machine import FullMachine, filled_by_nodes
 from confman_tui.load.metrics.saturation import GeneratorSample
@@ -33,19 +33,8 @@ class GeneratorUse:
 
     @property
     def full_machine(self) -> FullMachine | None:
-        return filled_by_nodes(self._mean("machine_cpu"), self._nodes_cpu, self._mean("program_cpu"), self.others_cpu)
-
-    def on_machine_with(self, cores: int | None) -> GeneratorUse:
-        """Fill in ``others_cpu``, which early versions did not save, from the machine's number of cores."""
-        busy = self._mean("machine_cpu")
-        program = self._mean("program_cpu")
-        if self.others_cpu is not None or not cores or busy is None or program is None:
-            return self
-        return replace(self, others_cpu=max(0.0, busy * cores - program - self._nodes_cpu))
-
-    @property
-    def _nodes_cpu(self) -> float:
-        return sum(cpu.mean for cpu in self.node_cpu.values())
+        nodes = sum(cpu.mean for cpu in self.node_cpu.values())
+        return filled_by_nodes(self._mean("machine_cpu"), nodes, self._mean("program_cpu"), self.others_cpu)
 
     def _mean(self, gauge: str) -> float | None:
         return self.gauges[gauge].mean if gauge in self.gauges else None

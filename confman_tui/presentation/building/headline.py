@@ -186,7 +186,7 @@ def _election_cause_text(election: Election) -> str:
     if cause in (None, ElectionCause.UNKNOWN) and explanation_text(election):
         has_returned = trigger_of(election).kind is TriggerKind.RETURNING_NODE
         return "forced by a returning node" if has_returned else "not injected"
-    return "cause unknown" if cause is None or cause is ElectionCause.UNKNOWN else cause.text
+    return "cause unknown" if cause is None or cause is ElectionCause.UNKNOWN else election.cause_label
 
 
 def _failed_checks(verdict: Verdict, results: Sequence[AnyResult]) -> Iterator[Phrase]:

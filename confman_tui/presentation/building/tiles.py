@@ -112,7 +112,7 @@ def _outages_tile(outages: Sequence[Outage]) -> Tile:
     number = duration(longest.seconds, longest.uncertainty_s, unfinished=unfinished)
     details = [f"longest of {events}"] if events > 1 else []
     if (reason := longest.main_reason) is not None and reason.kind is not DowntimeKind.NO_LEADER:
-        details.append(f"mainly {reason.text}" if len(longest.parts) > 1 else reason.text)
+        details.append(f"mainly because {reason.text}" if len(longest.parts) > 1 else reason.text)
     text = f"{format_number(number)} write downtime" + (f" ({'; '.join(details)})" if details else "")
     phrase = Phrase(Topic.DOWNTIME, text, f"{format_number(number, with_margin=False)} write downtime")
     detail = "had not ended" if unfinished else f"max of {len(outages):,}" if len(outages) > 1 else ""

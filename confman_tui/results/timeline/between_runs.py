@@ -113,7 +113,7 @@ def _election_statement(election: Election, new_leader: str) -> Statement:
         downtime_s=election.first_write_s if election.earlier_downtime_s else election.without_writes_s,
         uncertainty_s=election.write_uncertainty_s,
         is_lasting=False,
-        cause=election.cause.text if election.cause is not None else "",
+        cause=election.cause_label if election.cause is not None else "",
         fault=None,
     )
     return _with_fault(statement, election.fault)

@@ -17,7 +17,6 @@ from confman_tui.results.timeline.run_timeline import (
     IncidentKind,
     NodeNamer,
     elected_at,
-    election_cause_text,
     election_outcome_text,
     election_text,
     fault_text,
@@ -25,6 +24,7 @@ from confman_tui.results.timeline.run_timeline import (
     outage_text,
     rate_change_text,
     recovery_text,
+    saved_cause_text,
     stalled_writes_text,
     unobserved_text,
 )
@@ -136,7 +136,7 @@ def cluster_incidents(
             yield Incident(fault.at, IncidentKind.FAULT, fault_text(fault, name_of))
     for election in elections:
         yield from _election_incidents(election, name_of)
-    election_causes = {election_cause_text(election) for election in elections}
+    election_causes = {saved_cause_text(election) for election in elections}
     for event in downtime_events(outages):
         cause = "" if event[0].cause in election_causes else event[0].cause
         text = _downtime_event_text(event, cause, name_of)

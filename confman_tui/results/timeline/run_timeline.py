@@ -94,6 +94,7 @@ class RunTimeline:
             case ElectionMeasured(election):
                 self._add_election(election)
             case ElectionEventsAdded(election):
+                self.watched.relabel(election)
                 self.elections = [election if known.origin == election.origin else known for known in self.elections]
             case ReturnMeasured(recovery):
                 self._add_recovery(recovery)
@@ -222,7 +223,7 @@ class RunTimeline:
         inside = [*takewhile(lambda election: elected_at(election) > window.start, reversed(before))][::-1]
         fault = next((election.fault for election in inside if election.fault is not None), None)
         if inside and not (fault is not None and outage.began_before(fault.at)):
-            cause = next(filter(None, map(election_cause_text, inside)), "") if fault is None else ""
+            cause = next(filter(None, map(saved_cause_text, inside)), "") if fault is None else ""
             return replace(outage, fault=fault, cause=cause)
         reach_s = outage.start_uncertainty_s + SAME_ONSET_S
         near = self.faults_between(outage.start - reach_s, outage.start + reach_s)
@@ -269,7 +270,7 @@ def outages_from_elections(elections: Sequence[Election]) -> tuple[Outage, ...]:
             seconds=one.without_writes_s,
             uncertainty_s=one.write_uncertainty_s,
             fault=one.fault,
-            cause="" if one.fault is not None else election_cause_text(one),
+            cause="" if one.fault is not None else saved_cause_text(one),
         )
         for one in elections
         if one.without_writes_s is not None
@@ -327,8 +328,15 @@ def election_cause_text(election: Election, name_of: NodeNamer = node_display_na
         return fault_text(election.fault, name_of)
     if election.cause is None:
         return ""
-    word = "cause unknown" if election.cause is ElectionCause.UNKNOWN else election.cause.text
+    word = "cause unknown" if election.cause is ElectionCause.UNKNOWN else election.cause_label
     return f"{word}: {election.evidence}" if election.evidence else word
+
+
+def saved_cause_text(election: Election) -> str:
+    """Return the value of `Outage.cause`, which names the cause as JSON does."""
+    if election.cause is ElectionCause.NODE_GONE:
+        return ": ".join(filter(None, (election.cause.text, election.evidence)))
+    return election_cause_text(election)
 
 
 def election_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
@@ -373,7 +381,12 @@ def outage_text(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
 
 
 def outage_cause(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
-    return fault_text(outage.fault, name_of) if outage.fault is not None else outage.cause
+    """Return what began the outage. Early versions saved a later fault too, and ``cause`` may be a later election's."""
+    if outage.fault is not None:
+        return "" if outage.began_before(outage.fault.at) else fault_text(outage.fault, name_of)
+    if len(outage.parts) > 1 and outage.parts[0].had_leader:
+        return ""
+    return outage.cause.removeprefix(f"{ElectionCause.NODE_GONE.text}: ")
 
 
 def recovery_text(recovery: NodeRecovery, name_of: NodeNamer = node_display_name) -> str:

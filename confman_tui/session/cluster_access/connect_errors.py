@@ -82,7 +82,7 @@ async def why_no_leader(settings: Settings, system: System, view: ClusterView) -
     found = await _diagnose_nodes(
         settings, [node.node for node in view.nodes if node.state is not NodeState.SILENT], None
     )
-    return f"; {found[0].shown_text}" if found else ""
+    return f"; {found[0].text}" if found else ""
 
 
 async def _cannot_check_tokens(settings: Settings, system: System, node: str) -> bool:

@@ -14,6 +14,7 @@ from confman_tui.core.clock import Clock, now
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
 from confman_tui.results.model import DrillEnded
+from confman_tui.results.timeline.cluster_events import HealthChanged, WindowClosed, WindowRevised
 from confman_tui.session.event_log.event_codec import EventLineError
 from confman_tui.session.event_log.event_reader import EventsReader, RawEventLine
 from confman_tui.session.events import (
@@ -28,6 +29,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.early_elections import EarlyElections
+from confman_tui.storage.runs.early_health import with_timeouts_marked
 
 SPEEDS = (0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0)
 """Playback speeds, as multiples of real time."""
@@ -96,6 +98,10 @@ class RecordedEvents:
                 return replace(event, election=self._early_elections.with_events(election, line.at))
             case ElectionMeasured(election):
                 return replace(event, election=self._early_elections.with_events(election))
+            case WindowClosed(window) | WindowRevised(window):
+                return replace(event, window=self._early_elections.with_parts(window))
+            case HealthChanged():
+                return with_timeouts_marked(event)
             case ScenarioEnded(result):
                 return replace(event, result=self._early_elections.in_result(result))
             case DrillRoundEnded(round_):

@@ -277,13 +277,6 @@ def _generator_document(usage: GeneratorUse | None) -> dict[str, Any] | None:
     return {**dict.fromkeys(GAUGES), **document.pop("gauges"), **document}
 
 
-def _cores_in(document: Mapping[str, Any]) -> int | None:
-    match document:
-        case {"machine": {"cpu_count": int(cores)}}:
-            return cores
-    return None
-
-
 def _generator_fields(document: Mapping[str, Any]) -> dict[str, Any]:
     return {**document, "gauges": {name: document[name] for name in GAUGES if document.get(name) is not None}}
 
@@ -314,8 +307,6 @@ def _monitoring_fields(document: Mapping[str, Any]) -> dict[str, Any]:
 def result_from(document: Mapping[str, Any]) -> ScenarioResult:
     """Parse JSON written by `scenario_document`. If it is invalid, raise one of `formats.INVALID_DOCUMENT_ERRORS`."""
     result = from_json(result_fields(document), ScenarioResult)
-    if result.generator is not None and "others_cpu" not in document["generator"]:
-        result = replace(result, generator=result.generator.on_machine_with(_cores_in(document)))
     result = result if "caveat" in document else _with_caveat_of_old_note(result)
     return result if "outages" in document else replace(result, outages=outages_from_elections(result.elections))
 

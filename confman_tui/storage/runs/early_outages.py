@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from dataclasses import replace
 
 from confman_tui.cluster.downtime.part_lists import fitted
@@ -13,12 +12,8 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.cluster_events import (
     ClusterChanged,
     FaultCaused,
-    WindowClosed,
-    WindowRevised,
     WritesAcknowledged,
 )
-
-EVENTS_OF_OUTAGES = (ClusterChanged, FaultCaused, WritesAcknowledged)
 
 
 def lacks_parts(downtime: Outage | WriteWindow) -> bool:
@@ -28,10 +23,8 @@ def lacks_parts(downtime: Outage | WriteWindow) -> bool:
 class EarlyOutages:
     """Failed writes were not saved as events, but each report of a downtime in progress has its reason so far."""
 
-    def __init__(self, events: Iterable[object] = ()) -> None:
+    def __init__(self) -> None:
         self._divider = DowntimeDivider()
-        for event in events:
-            self.add_event(event)
 
     def add_event(self, event: object) -> None:
         match event:
@@ -45,11 +38,8 @@ class EarlyOutages:
                     failure = Failure(reason.kind, reason.timeout_s)
                 self._divider.record_failure(event.at, failure)
 
-    def divided_event(self, event: WindowClosed | WindowRevised) -> WindowClosed | WindowRevised:
-        window = event.window
-        if not lacks_parts(window):
-            return event
-        return replace(event, window=replace(window, parts=self._divider.divide(window, window.end or window.start)))
+    def divided_window(self, window: WriteWindow) -> WriteWindow:
+        return replace(window, parts=self._divider.divide(window, window.end or window.start))
 
     def divided_result(self, result: ScenarioResult) -> ScenarioResult:
         return replace(result, outages=tuple(replace(outage, parts=self._parts(outage)) for outage in result.outages))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TypeVar, get_args
@@ -10,12 +11,13 @@ from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.hunt.model import Hunt
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.seconds_bucket import SlicedSecond
-from confman_tui.results.timeline.cluster_events import ClusterEvent
+from confman_tui.results.timeline.cluster_events import ClusterEvent, HealthChanged
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.storage.files.event_lines import EventLines, LineDecoder
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.timeline_rows import Timeline, read_timeline
 from confman_tui.storage.runs.early_elections import EarlyElections
+from confman_tui.storage.runs.early_health import with_timeouts_marked
 from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 from confman_tui.storage.runs.run_store import StoredRun
 
@@ -79,12 +81,15 @@ class OpenedRun:
         lines = EventLines(self.stored.path(EVENT_LOG_NAME), decoder)
         for _, event in lines:
             if not isinstance(event, _ReportedSecond):
-                events.add_event(event)
+                events.add_event(with_timeouts_marked(event) if isinstance(event, HealthChanged) else event)
                 continue
             events.waits.add(event.sample)
             if len(events.sliced_seconds) < _MAX_SLICED_SECONDS:
                 events.sliced_seconds.append(event.sample)
+        events.windows = deque(map(self.early_elections.with_parts, events.windows), events.windows.maxlen)
         events.elections = [self.early_elections.with_events(election) for election in events.elections]
+        for election in events.elections:
+            events.watched.relabel(election)
         if self.stored.manifest.complete and (lines.truncated or lines.damaged or lines.over_read_limit):
             self.problems += (f"{lines.path.name} is truncated or damaged: faults and elections may be missing.",)
         return events

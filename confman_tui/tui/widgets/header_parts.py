@@ -119,9 +119,9 @@ def leader_badge(summary: WatchSummary, frame: Frame, look: ThemeStyles) -> Part
 
 def election_counts(summary: WatchSummary, look: ThemeStyles) -> Part:
     """Return the number of elections by cause, and the longest time without a leader."""
-    counts = {cause: count for cause, count in summary.election_counts.items() if count}
+    counts = summary.counts_by_cause_label
     total = sum(counts.values())
-    causes = ", ".join(f"{count} {cause.text}" for cause, count in counts.items())
+    causes = ", ".join(f"{count} {cause}" for cause, count in counts.items())
     if not total:
         return Part("")
     text = numbers.counted(total, "election")

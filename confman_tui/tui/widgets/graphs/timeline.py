@@ -245,6 +245,8 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             parts.append((leads + term, "alarm" if moment.leader is None else "leader"))
         if moment.outage is not None:
             parts.append((f"write downtime {short_seconds(moment.outage.seconds)}", "alarm"))
+            if len(moment.outage.parts) > 1:
+                parts.append((moment.outage.why, "warn"))
             if cause := outage_cause(moment.outage, lambda node: name_of(node, self._names)):
                 parts.append((clean(cause, 60), "warn"))
         elif moment.acks_per_s >= 0.5:
