@@ -107,3 +107,17 @@ def test_a_node_agrees_when_its_leader_is_silent_and_the_log_is_no_worse(heard_a
         pre_vote.on_leader_message(20.0 - heard_ago)
     pre_vote.on_request(links.peers["b"], {"round": 5, "term": term, "index": index}, 20.0, leads=leads)
     assert links.sent == ([("b", {"type": "pre_vote_granted", "round": 5})] if agrees else [])
+
+
+def test_a_timeout_and_its_rejection_are_reported_once_for_all_retries():
+    candidate, inside, links = made("b", "c")
+    voter, _, _ = made("a", "c")
+    reported = []
+    candidate.on_timeout = lambda: reported.append("timeout")
+    voter.on_rejected = lambda _peer, reason: reported.append(reason)
+    for deadline in (10.0, 20.0):
+        inside.election_deadline = deadline
+        for now in (deadline + 0.1, deadline + 0.5):
+            candidate.before_tick(now)
+            voter.on_request(Node("a"), links.sent[-1][1], now, leads=True)
+    assert reported == ["timeout", "has_leader"] * 2

@@ -46,7 +46,8 @@ class _LogLines(Lines):
         if not self.lines:
             self.visible_lines = ()
             return [Content.assemble(("no such lines yet", look.dim))]
-        whole = "" if self.chosen is None else clean(self.lines[self.chosen].text, width * _MAX_CHOSEN_ROWS)
+        chosen_text = "" if self.chosen is None else self.lines[self.chosen].text_with_repeats
+        whole = clean(chosen_text, width * _MAX_CHOSEN_ROWS)
         full_text = [Content.assemble((whole[at : at + width], look.dim)) for at in range(0, len(whole), width)]
         rows = max(1, height - (0 if self.chosen is None else _MAX_CHOSEN_ROWS))
         end = len(self.lines) if self.chosen is None else min(len(self.lines), max(rows, self.chosen + rows // 2 + 1))
@@ -176,7 +177,7 @@ class NodeLogsDialog(Dialog[None]):
     def action_copy_text(self) -> None:
         lines = self._pane.visible_lines
         names = self._pane.names
-        text = "\n".join(f"{name_of(line.node, names)} {line.text}" for line in lines)
+        text = "\n".join(f"{name_of(line.node, names)} {line.text_with_repeats}" for line in lines)
         cast(DialogHost, self.app).copy(text, "1 line" if len(lines) == 1 else f"{len(lines)} lines")
 
 

@@ -1,0 +1,142 @@
+"""The lines that the excerpts of real runs lack, worded as in the libraries' sources."""
+
+import json
+
+import pytest
+
+from tests.support.raft_logs import events_of
+
+ETCD = "raft2026/12/31 07:22:45 INFO: "
+HCLOG = "2026-12-31T07:22:56.653Z [INFO]  storage.raft: "
+DOTNEXT = "[2026-12-31T03:57:37.893Z INF] DotNext.Net.Cluster.Consensus.Raft.Http.RaftHttpCluster: "
+B_IN_ETCD = "b> b2 became follower at term 1"
+B_IN_HCLOG = 'b> entering follower state: follower="Node at h:2 [Follower]" leader-address= leader-id='
+TIMEOUT = "heartbeat timeout reached, starting election: last-leader-addr= last-leader-id="
+CANDIDATE = 'entering candidate state: node="Node at h:1 [Candidate]" term=4'
+LEADER = 'entering leader state: leader="Node at h:1 [Leader]"'
+FOLLOWER = 'entering follower state: follower="Node at h:1 [Follower]" leader-address= leader-id='
+WON = "election won: term=4 tally=2"
+
+
+@pytest.mark.parametrize(
+    "form",
+    [
+        "2019-10-10 12:00:00.123456 I | raft: %s",
+        "2026-12-31T07:22:47.672Z\tinfo\traft\tetcdserver/zap_raft.go:77\t%s",
+        'time="2026-12-31T07:22:47Z" level=info msg="%s" module=raft',
+        "I1231 07:22:47.672871      17 log.go:34] %s",
+        "INFO[0003] %s",
+        '{"level":"info","caller":"raft/raft.go:765","msg":"%s"}',
+    ],
+)
+def test_etcds_raft_is_read_through_other_loggers(form):
+    assert events_of("", form % "1234 became leader at term 7") == ["a win 7"]
+
+
+@pytest.mark.parametrize(
+    ("own", "message", "ending", "expected"),
+    [
+        ("2, index: 9, vote: a1", "rejected MsgVote", "", "3 b already_voted"),
+        ("2, index: 10, vote: 0", "rejected MsgVote", "", "3 b older_log"),
+        ("3, index: 10, vote: 0", "rejected MsgVote", "", "3 b"),
+        ("2, index: 10, vote: a1", "rejected MsgPreVote", "", "b older_log in_pre_vote"),
+        ("2, index: 9, vote: a1", "rejected MsgPreVote", "", "b older_term in_pre_vote"),
+        ("2, index: 10, vote: 0", "ignored MsgVote", ": lease is not expired (remaining ticks: 8)", "b has_leader"),
+    ],
+)
+def test_etcds_reason_for_a_rejection_follows_from_its_line(own, message, ending, expected):
+    line = f"a1 [logterm: {own}] {message} from b2 [logterm: 2, index: 9] at term 3{ending}"
+    assert events_of(ETCD, line, B_IN_ETCD) == [f"a rejection {expected}"]
+
+
+def test_an_etcd_leader_without_a_quorum_steps_down():
+    lines = ("a1 stepped down to follower since quorum is not active", "a1 became follower at term 3")
+    assert events_of(ETCD, *lines, "raft.node: a1 lost leader a1 at term 3") == ["a step_down 3 no_quorum"]
+
+
+def test_an_etcd_transfer_has_no_timeout():
+    assert events_of(
+        ETCD,
+        "a1 [term 2] starts to transfer leadership to b2",
+        "b> b2 [term 2] received MsgTimeoutNow from a1 and starts an election to get leadership.",
+        "b> b2 is starting a new election at term 2",
+        "b> b2 became candidate at term 3",
+        "a1 [term: 2] received a MsgVote message with higher term from b2 [term: 3]",
+        "raft.node: a1 lost leader a1 at term 3",
+    ) == ["b campaign 3", "a step_down 3 b transfer"]
+
+
+def test_a_server_with_several_raft_groups_has_no_events():
+    assert events_of(ETCD, "1 became candidate at term 2", "1 became candidate at term 2") == []
+    assert events_of(ETCD, *(f"{member} became leader at term 2" for member in "121")) == []
+    assert events_of("", '{"level":"info","msg":"1 became leader at term 2","shard":7}') == []
+    assert events_of(HCLOG, TIMEOUT, CANDIDATE, CANDIDATE.replace("h:1", "h:9"), WON) == []
+
+
+def test_a_replaced_etcd_member_is_not_a_second_group():
+    assert events_of(ETCD, "1 became leader at term 2", "2 became leader at term 4") == ["a win 2", "a win 4"]
+
+
+def test_a_candidacy_is_not_an_event_while_it_may_be_a_pre_vote():
+    assert events_of(HCLOG, TIMEOUT, CANDIDATE, FOLLOWER) == ["a timeout"]
+
+
+def test_a_win_without_a_pre_vote_shows_that_all_nodes_campaign_at_once():
+    other = "b> " + CANDIDATE.replace("h:1", "h:2").replace("=4", "=5")
+    events = events_of(HCLOG, TIMEOUT, CANDIDATE, WON, f"b> {TIMEOUT}", other)
+    assert events == ["a timeout", "a campaign 4", "a win 4 votes=2", "b timeout", "b campaign 5"]
+
+
+def test_a_transfer_does_not_show_that_there_are_no_pre_votes():
+    other = "b> " + CANDIDATE.replace("h:1", "h:2")
+    assert events_of(HCLOG, CANDIDATE, WON, f"b> {TIMEOUT}", other) == ["a campaign 4", "a win 4 votes=2", "b timeout"]
+
+
+def test_a_deposed_leader_steps_down_once_and_a_restarted_one_never():
+    newer = 'peer has newer term, stopping replication: peer="{Voter node-2 h:2}"'
+    assert events_of(HCLOG, LEADER, newer, newer, FOLLOWER, B_IN_HCLOG) == ["a step_down b higher_term"]
+    assert events_of(HCLOG, LEADER, FOLLOWER) == ["a step_down"]
+    assert events_of(HCLOG, LEADER, "initial configuration: index=1 servers=[]", FOLLOWER) == ["a back"]
+
+
+def test_a_repeated_request_of_the_chosen_candidate_is_not_a_rejection():
+    duplicate = "duplicate requestVote for same term: term=3"
+    assert events_of(HCLOG, duplicate) == ["a rejection 3 already_voted"]
+    assert events_of(HCLOG, duplicate, "duplicate requestVote from: candidate=h:2") == []
+
+
+def test_hashicorps_wording_before_fields():
+    assert events_of(
+        "    2019/10/10 12:00:00 [WARN]  raft: ",
+        'Heartbeat timeout from "" reached, starting election',
+        "Node at h:1 [Candidate] entering Candidate state in term 3",
+        "b> Rejecting vote request from h:1 since our last index is greater (9, 8)",
+        "Election won. Tally: 2",
+    ) == ["a timeout", "a campaign 3", "b rejection a older_log", "a win 3 votes=2"]
+
+
+def test_hashicorps_json_lines():
+    line = {"@level": "info", "@message": "election won", "@module": "storage.raft", "tally": 2, "term": 4}
+    assert events_of("", json.dumps(line)) == ["a win 4 votes=2"]
+    assert events_of("", json.dumps({**line, "@module": "agent.http"})) == []
+
+
+def test_a_dotnext_campaign_has_no_term_without_the_line_before_it():
+    assert events_of(DOTNEXT, "Transition to Candidate state has completed with term 2") == ["a campaign"]
+
+
+@pytest.mark.parametrize(
+    ("exception", "expected"),
+    [
+        ("System.Threading.Tasks.TaskCanceledException: The operation was canceled.", ["a no_reply b"]),
+        ("System.Net.Http.HttpRequestException: Connection refused (127.0.0.1:20180)", []),
+    ],
+)
+def test_only_a_timeout_is_a_missing_reply(exception, expected):
+    assert events_of("", DOTNEXT + "Cluster member b/ is unavailable", exception) == expected
+
+
+def test_dotnext_is_read_through_microsofts_console_logger():
+    message = "      Transition to Leader state has completed with term 3"
+    assert events_of("", "info: DotNext.Net.Cluster.RaftCluster[74005]", message) == ["a win 3"]
+    assert events_of("", "info: Store.Values[0]", message) == []
