@@ -467,8 +467,8 @@ results.reports.story > presentation.graphs.chart_data: Story>TimeChartData stor
 results.reports.svg > presentation.html.svg: QUIET>GRID_COLOUR number>format_coordinate clock>format_elapsed
   path>path_data
 results.reports.time_charts > presentation.graphs.time_charts
-results.reports.time_pictures > presentation.graphs.time_charts: over_time>time_charts MOST_DRAWN>MAX_ELECTIONS_DRAWN
-  throughput>throughput_graph waterfall>election_waterfall
+results.reports.time_pictures > presentation.graphs.time_charts: over_time>time_charts
+  throughput>throughput_graph
 results.reports.writing > presentation.commands.report_files: STEP_SUMMARY>STEP_SUMMARY_VARIABLE save>save_report_text
   append_summary>append_github_summary
 results.results_only > presentation.commands.results_only
@@ -504,8 +504,7 @@ results.store.run_folder > storage.runs.run_folder: RUNS>RUNS_FOLDER
 results.store.run_store > storage.runs.run_store: read_judged>read_manifest_with_verdict is_under_way>is_in_progress
 results.tables > presentation.tables
 results.tables.drill_table > presentation.tables.drill_table: returns_table>recovery_table
-results.tables.election_words > presentation.tables.election_text: term_words>term_change_text STEPS>CHARTED_PHASES
-  step_ends>phase_end_times
+results.tables.election_words > presentation.tables.election_text: term_words>term_change_text
 results.tables.evidence > presentation.tables.finding_line:
   axis_lines>presentation.renderers.plain_text.evidence_chart_lines
 results.tables.findings > presentation.tables.finding_line: GLYPHS>STATUS_GLYPHS

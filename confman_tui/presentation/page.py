@@ -7,7 +7,8 @@ from typing import Literal
 
 from confman_tui.cluster.elections import Election
 from confman_tui.history.finding import Evidence as Evidence
-from confman_tui.presentation.graphs.graph import Graph, Swimlanes, TimeGraphs
+from confman_tui.presentation.graphs.graph import Graph, TimeGraphs
+from confman_tui.presentation.graphs.of_election import ElectionPicture
 from confman_tui.presentation.tables.table import NO_TABLE as NO_TABLE
 from confman_tui.presentation.tables.table import Table as Table
 from confman_tui.presentation.tables.table import Tone as Tone
@@ -172,6 +173,10 @@ class Section:
     """Replaces ``table`` without ``--verbose``; None if that has no diagnostics of this program."""
     in_details: bool = False
     """Whether the TUI's details show this wide section although a brief page leaves it out."""
+    in_html: bool = True
+    """False if the HTML report has pictures in its place."""
+    key_row: int | None = None
+    """The index of the row of ``brief`` events that stays, however long the page is: it explains an election."""
 
     @classmethod
     def main(cls, table: Table, brief: Table | None = None, *, may_be_cut: bool = False) -> Section:
@@ -180,6 +185,17 @@ class Section:
 
     def brief_table(self, *, with_tiles: bool) -> Table:
         return self.below_tiles if with_tiles and self.below_tiles is not None else self.brief
+
+
+@dataclass(frozen=True, slots=True)
+class ElectionGallery:
+    pictures: tuple[tuple[str, ElectionPicture], ...]
+    """Each election's time of day, and its picture."""
+    notes: tuple[str, ...]
+
+    @property
+    def longest_s(self) -> float:
+        return max((phase.end_s for _, picture in self.pictures for phase in picture.phases), default=0.0)
 
 
 @dataclass(frozen=True, slots=True)
@@ -230,7 +246,7 @@ class ResultPage:
     file_problems: tuple[str, ...] = ()
     """What is missing from the page, because the run's files are damaged or incomplete."""
     time_graphs: TimeGraphs | None = None
-    election_steps: Swimlanes | None = None
+    election_gallery: ElectionGallery | None = None
     test_cases: tuple[TestCase, ...] = ()
     properties: tuple[tuple[str, str], ...] = ()
     """(name, value) for a CI server, spelled as in JSON."""
@@ -257,7 +273,7 @@ class ResultPage:
             warnings=tuple(_with_brief_evidence(warning, details_in) for warning in self.warnings),
             notes=tuple(_with_brief_evidence(note, details_in) for note in self.notes),
             passed_checks=(),
-            events=Section(replace(self.events.brief, rest_in=details_in)),
+            events=Section(replace(self.events.brief, rest_in=details_in), key_row=self.events.key_row),
             sections=tuple(
                 replace(section, table=replace(table, rest_in=details_in))
                 for section in self.sections
@@ -268,13 +284,17 @@ class ResultPage:
         )
 
     def shortened(self, details_in: str) -> ResultPage | None:
-        """Return the page without its last event or, if it has none, without a row that may be cut; else None."""
+        """Return the page without one of its events or, if none can go, without a row that may be cut; else None."""
 
         def shorter(section: Section) -> Section:
             return replace(section, table=section.table.first(len(section.table.rows) - 1, details_in))
 
-        if self.events.table.rows:
-            return replace(self, events=shorter(self.events))
+        events = self.events
+        last = len(events.table.rows) - 1
+        if last >= 0 and events.key_row != last:
+            return replace(self, events=shorter(events))
+        if last > 0:
+            return replace(self, events=replace(events, table=events.table.without_row(last - 1), key_row=last - 1))
         cut = next((one for one in self.sections if one.may_be_cut and len(one.table.rows) > 1), None)
         sections = tuple(shorter(one) if one is cut else one for one in self.sections)
         return None if cut is None else replace(self, sections=sections)

@@ -31,12 +31,12 @@ from confman_tui.results.statistics.drill_rounds import round_downtime
 from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_failure_text
 from confman_tui.results.timeline.run_timeline import (
     NodeNamer,
-    elected_at,
     election_cause_text,
     election_text,
     fault_text,
     recovery_impact_text,
     recovery_steps_text,
+    shown_elected_at,
     stalled_writes_text,
     unobserved_text,
 )
@@ -114,7 +114,7 @@ def _election_line(
         case ElectionMeasured(election) if election.origin in logged_election_starts:
             return _throughput_recovery_line(election)
     one = event.election
-    return EventLine(elected_at(one), "◔", election_text(one, node_name), Topic.CLUSTER, election_log_level(one))
+    return EventLine(shown_elected_at(one), "◔", election_text(one, node_name), Topic.CLUSTER, election_log_level(one))
 
 
 def _later_finding_line(election: Election, text: str, node_name: NodeNamer, now: float) -> EventLine:

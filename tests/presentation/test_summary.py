@@ -142,7 +142,8 @@ def test_a_drill_has_the_same_layout():
     assert re.split(r"  +", lines[lines.index("Rounds, in seconds") + 1]) == [
         "round",
         "node",
-        "elected",
+        "winner",
+        "detection and voting",
         "write downtime",
         "client stall",
     ]

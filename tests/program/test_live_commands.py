@@ -40,7 +40,7 @@ def test_a_drill_is_shown_live_and_ends_by_itself(start, tmp_path):
     screen.press("2")
     screen.wait_shows("runs nothing else")
     code = screen.wait_end()
-    assert "elected" in printed(screen, "Rounds")
+    assert "winner" in printed(screen, "Rounds")
     assert code == json.loads((tmp_path / "results/small-drill.json").read_text())["exit_code"]
     assert list(tmp_path.glob("results/runs/*/report.md"))
     assert not list(tmp_path.glob("results/*write-10u*"))

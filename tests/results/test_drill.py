@@ -110,13 +110,13 @@ def test_an_inconclusive_round_never_counts():
 
 def test_the_drills_table():
     assert in_pipe(_drill()).partition("\nRounds\n")[2].splitlines()[:9] == [
-        "round   fault  node            detected  elected  agreed  write ok  90 % rate  downtime  stall  term",
-        "1       kill   127.0.0.1:6100      0.12     1.43    1.50      1.60       2.50      1.62      -   6→7",
-        "2       kill   127.0.0.1:6100      0.12     1.43    1.50      1.60          -      2.62      -   6→7",
-        "3 ?     kill   127.0.0.1:6100         -        -       -         -          -         -      -     -",
-        "min                                0.12     1.43    1.50      1.60       2.50      1.62      -",
-        "median                             0.12     1.43    1.50      1.60       2.50      2.12      -",
-        "max                                0.12     1.43    1.50      1.60       2.50      2.62      -",
+        "round   fault  node            winner          detection and voting  first write  downtime  stall",
+        "1       kill   127.0.0.1:6100  127.0.0.1:6200                  1.43         0.17      1.62      -",
+        "2       kill   127.0.0.1:6100  127.0.0.1:6200                  1.43         0.17      2.62      -",
+        "3 ?     kill   127.0.0.1:6100  -                                  -            -         -      -",
+        "min                                                            1.43         0.17      1.62      -",
+        "median                                                         1.43         0.17      2.12      -",
+        "max                                                            1.43         0.17      2.62      -",
         "round 2: 127.0.0.1:6100 did not come back: not ready for 30 s",
         "round 3 inconclusive: too few writes to measure",
     ]
@@ -156,9 +156,10 @@ def test_moments_of_a_round_have_one_origin(first_write_s, longer):
     election = result_samples.election(
         first_write_s=first_write_s, recover90_s=first_write_s + longer, without_writes_s=first_write_s + 0.1
     )
-    line = rounds_table([DrillRound(1, 1, election.fault, True, "", election)]).lines()[1]
-    write, back = line.split()[6:8]
-    assert float(write) <= float(back)
+    [row] = rounds_table([DrillRound(1, 1, election.fault, True, "", election)]).rows
+    elected, first_write, back = map(float, row[4:7])
+    assert abs(elected + first_write - first_write_s) <= 0.01
+    assert round(first_write_s, 2) <= back
 
 
 def test_a_wide_row_of_the_drill_is_shown_whole():

@@ -11,6 +11,7 @@ from confman_tui.core.errors import EXIT_INTERRUPTED, Reason
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.history.finding import FindingStatus
 from confman_tui.load.metrics.full_machine import MORE_CPU_FOR_NODES
+from confman_tui.presentation.building.elections import elections_as_events, elections_section, round_explanations
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline, series_headline
 from confman_tui.presentation.building.remarks import RemarkContext, of_run, remark_fields, remarks_of, run_notes
 from confman_tui.presentation.building.tiles import split_acknowledged
@@ -18,7 +19,6 @@ from confman_tui.presentation.graphs.of_latency import latency_graphs
 from confman_tui.presentation.graphs.of_series import series_graphs
 from confman_tui.presentation.page import Remark, ResultPage, Section, Table
 from confman_tui.presentation.tables import drill_table, result_notes, run_tables
-from confman_tui.presentation.tables.election_text import elections_table
 from confman_tui.presentation.tables.reply_table import result_replies_table
 from confman_tui.presentation.tables.results_table import breakdown_table, measurement_notes, scenarios_table
 from confman_tui.presentation.tables.series_table import metrics_by_step_table
@@ -120,13 +120,15 @@ def drill_page(drill: DrillEnded) -> ResultPage:
         for incident in _incidents_with_violations(run, names)
     ]
     happened = events_section(events, names)
-    is_violated = any(incident.kind is IncidentKind.VIOLATION for _, incident in events)
+    if not any(incident.kind is IncidentKind.VIOLATION for _, incident in events):
+        explanations = round_explanations(drill.rounds, names)
+        happened = replace(explanations, table=happened.table or explanations.table)
     return ResultPage(
         "rolling restart" if drill.is_rolling_restart else "election drill",
         headline_of(drill),
         **_shared_fields(remarks, sections, loads, [*unserved, *measurement_notes(loads, names)]),
         repeat_commands=_repeat_commands([drill]),
-        events=happened if is_violated else Section(happened.table),
+        events=happened,
         graphs=latency_graphs(load.outcome) if load is not None else (),
     )
 
@@ -158,14 +160,12 @@ def series_page(series: RunSeries) -> ResultPage:
                 remarks += of_run(where, remarks_of(reasons, (), RemarkContext(names, [result], [result])))
     remarks += _passed_checks(series.results, names)
     remarks += [Remark("knee", "note", text) for text in insignificant_change_lines(series) if capacity is None]
+    elections = [(where, election) for where, result in steps for election in result.elections]
     sections = [
         *(Section.main(metrics_by_step_table(series, name)) for name in series.scenarios),
         _thresholds_section(thresholds),
         Section(_verification_table(series.results, names)),
-        Section(
-            elections_table([election for result in series.results for election in result.elections], names),
-            place="wide",
-        ),
+        elections_section([election for _, election in elections], names),
         *_reply_sections(steps, names),
     ]
     caveats = [f"each step lasted {series.step_s:g} s"]
@@ -176,6 +176,7 @@ def series_page(series: RunSeries) -> ResultPage:
         series_headline(series),
         **_shared_fields(remarks, sections, series.results, caveats),
         repeat_commands=_repeat_commands(series.results),
+        events=elections_as_events(elections, names),
         graphs=tuple(series_graphs(series)),
     )
 
@@ -250,7 +251,7 @@ def _shared_fields(
 
 def events_section(events: Sequence[tuple[str, Incident]], names: NodeNames) -> Section:
     """Tabulate (time label, incident) pairs. A brief page has a few of them, faults, elections and downtime first:
-    those around the first violation, or else the earliest."""
+    those around the first violation, or else the earliest, and at least one election."""
 
     def table(some: Sequence[tuple[str, Incident]]) -> Table:
         return Table.of_pairs(
@@ -262,7 +263,11 @@ def events_section(events: Sequence[tuple[str, Incident]], names: NodeNames) -> 
     violation = next((place for place, pair in enumerate(key) if pair[1].kind is IncidentKind.VIOLATION), 0)
     first = max(0, min(violation - _EVENTS_BEFORE_VIOLATION, len(key) - _BRIEF_EVENTS))
     kept = events if len(events) <= _BRIEF_EVENTS else (key or events)[first : first + _BRIEF_EVENTS]
-    return Section(table(events), replace(table(kept), left_out=len(events) - len(kept)))
+    elections = [pair for pair in events if pair[1].kind is IncidentKind.ELECTION]
+    if elections and not any(pair in elections for pair in kept):
+        kept = [pair for pair in events if pair in kept or pair is elections[0]]
+    key_row = next((place for place, pair in enumerate(kept) if pair in elections), None)
+    return Section(table(events), replace(table(kept), left_out=len(events) - len(kept)), key_row=key_row)
 
 
 def _thresholds_section(thresholds: Sequence[tuple[str, ThresholdOutcome]]) -> Section:
@@ -293,5 +298,5 @@ def _run_sections(result: ScenarioResult, names: NodeNames) -> list[Section]:
     usage = Section(run_tables.resource_usage_table(result.generator, names))
     if result.generator_bound is None:  # otherwise the generator's numbers are the evidence of a warning
         usage = replace(usage, without_diagnostics=run_tables.node_cpu_table(result.generator, names))
-    elections = Section(elections_table(result.elections, names), place="wide")
+    elections = elections_section(result.elections, names)
     return [elections, *_reply_sections([("", result)], names), *map(Section, columns), usage]

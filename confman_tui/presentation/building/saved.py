@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from confman_tui.cluster.elections import Election
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.presentation.building import ci_cases
 from confman_tui.presentation.building.conditions import caveats_of, cluster_text, setup_tables
+from confman_tui.presentation.building.elections import election_gallery, elections_as_events, elections_section
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
 from confman_tui.presentation.building.run_pages import (
@@ -18,9 +20,9 @@ from confman_tui.presentation.building.run_pages import (
     series_page,
 )
 from confman_tui.presentation.graphs.chart_data import time_chart_data
-from confman_tui.presentation.graphs.time_charts import election_waterfall, time_charts
+from confman_tui.presentation.graphs.time_charts import time_charts
 from confman_tui.presentation.page import Headline, Remark, ResultPage, Section, TestCase
-from confman_tui.presentation.tables.election_text import elections_table
+from confman_tui.presentation.tables.election_text import start_time_text
 from confman_tui.presentation.tables.health_tables import findings_history_table, health_headline, members_table
 from confman_tui.results.command import CommandResult
 from confman_tui.results.disruptions import Outage
@@ -35,7 +37,7 @@ from confman_tui.settings.tiers import DEFAULT_TIER
 from confman_tui.storage.runs.run_data import RunData
 
 
-def watch_page(watched: WatchSummary, verdict: Verdict, now: float) -> ResultPage:
+def watch_page(watched: WatchSummary, verdict: Verdict, now: float, elections: Sequence[Election] = ()) -> ResultPage:
     """Build the page of read-only monitoring that ended, or is looked at, at the epoch time ``now``."""
     nodes = [node.node for node in watched.view.nodes] if watched.view is not None else []
     names = NodeNames(display_names(nodes, watched.health.latest))
@@ -45,7 +47,8 @@ def watch_page(watched: WatchSummary, verdict: Verdict, now: float) -> ResultPag
         remarks.append(Remark("election", "note", f"at the last spurious election, {names.resolve(why)}"))
     phrases = (HeadlineMetric(HeadlineTopic.ELECTIONS, seen),) if seen else ()
     head = Headline(badge_of(verdict), seen, (), phrases)
-    return ResultPage("watch", head, **remark_fields(remarks), sections=_health_sections(watched))
+    events = elections_as_events([(start_time_text(election), election) for election in elections], names)
+    return ResultPage("watch", head, **remark_fields(remarks), events=events, sections=_health_sections(watched))
 
 
 def command_of(runs: Sequence[RunData]) -> CommandResult:
@@ -69,7 +72,7 @@ def saved_page(data: RunData) -> ResultPage:
         timed = [(f"{incident.at - origin:.2f} s", incident) for incident in incidents]
         happened = events_section(timed, events.node_names)
         page = replace(page, elections=tuple(events.elections), events=happened)
-        sections.insert(0, Section(elections_table(events.elections, events.node_names), place="wide"))
+        sections.insert(0, elections_section(events.elections, events.node_names))
     names = names_of(data.series.results if data.series is not None else filter(None, [result]))
     sections += [Section(table, place="setup") for table in setup_tables(data)]
     return replace(
@@ -81,7 +84,7 @@ def saved_page(data: RunData) -> ResultPage:
         about=_about(data),
         file_problems=_file_problems(data),
         time_graphs=time_charts(charts) if charts is not None else None,
-        election_steps=election_waterfall(page.elections, names if names.by_url else events.node_names),
+        election_gallery=election_gallery(page.elections, names if names.by_url else events.node_names),
         test_cases=tuple(cases),
         properties=_properties(data),
     )

@@ -1,8 +1,8 @@
 """Derives the lanes of an election's picture from its events: one for each node, and one for writes.
 
 A node has a role, such as candidate, and may have a condition, such as down, which hides the role. Each lasts until an
-event changes it. For example, "killed at 0 s, restarted at 2 s, follows at 3 s" gives leader, down, unknown and follower:
-nothing shows what the node did in the second after its restart.
+event changes it. For example, "killed at 0 s, restarted at 2 s, follows at 3 s" gives leader, down, unknown and
+follower: nothing shows what the node did in the second after its restart.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from math import inf
 
+from confman_tui.cluster.downtime.measured import unproven_downtime
 from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind, EventSource
 from confman_tui.cluster.elections import Election, FaultKind
 
@@ -118,7 +119,12 @@ def writes_lane(election: Election, start_s: float, end_s: float) -> ElectionLan
         if not election.writes_from_poll:
             changes = [(-inf, LaneState.WRITES)]
         if election.without_writes_s is not None:
-            changes.append((election.first_write_s - election.without_writes_s, LaneState.NO_WRITES))
+            stopped_s = election.first_write_s - election.without_writes_s
+            if stopped_s > 0.0:  # no write was seen to succeed within the margin of error
+                stopped_s = max(0.0, stopped_s - election.write_uncertainty_s)
+            changes.append((stopped_s, LaneState.NO_WRITES))
+        elif unproven_downtime(election).seconds:
+            changes.append((0.0, LaneState.UNKNOWN))
         changes.append((election.first_write_s, LaneState.WRITES))
     return ElectionLane("writes", None, _spans(changes, start_s, end_s))
 
@@ -137,7 +143,7 @@ def _changes_from_events(election: Election, node: str, events: Sequence[Electio
     status = _initial_status(election, node, events[0])
     yield -inf, status.state
     for event in events:
-        status.apply(event, election.old_leader)
+        status.apply(event)
         yield event.at_s, status.state
 
 
@@ -154,7 +160,7 @@ class _NodeStatus:
             return self.silence
         return LaneState.CUT_OFF if self.is_cut_off else self.role
 
-    def apply(self, event: ElectionEvent, old_leader: str | None) -> None:
+    def apply(self, event: ElectionEvent) -> None:
         match event.kind:
             case ElectionEventKind.FAULT if event.reason in _FAULT_KINDS:
                 self._apply_fault(_FAULT_KINDS[event.reason])
@@ -166,8 +172,6 @@ class _NodeStatus:
                 self.silence = None
             case ElectionEventKind.LEADER_LOST if self.role is LaneState.CANDIDATE:
                 pass
-            case ElectionEventKind.LEADER_LOST if self.role is LaneState.LEADER and event.node != old_leader:
-                pass  # a late report of what came before its win
             case kind if kind in _ROLE_AFTER:
                 self.role = _ROLE_AFTER[kind]
                 if event.source is EventSource.POLL or self.silence is LaneState.UNRESPONSIVE:

@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from confman_tui.checks.client_stall import worst_stall
-from confman_tui.cluster.election_events import ElectionEvent
+from confman_tui.cluster.downtime.measured import unproven_downtime
+from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind
 from confman_tui.cluster.elections import Election
 from confman_tui.presentation.graphs.election_lanes import (
     MARK_SYMBOLS,
@@ -19,12 +20,14 @@ from confman_tui.presentation.graphs.election_lanes import (
 from confman_tui.results.elections.event_text import election_event_text, hidden_votes_text
 from confman_tui.results.elections.explanation_text import explanation_text, old_leader_activity_text
 from confman_tui.results.elections.phases import ElectionPhase, phases_of
+from confman_tui.results.elections.phases import ElectionPhaseKind as ElectionPhaseKind
 from confman_tui.results.formatting import NodeNamer, counted, seconds
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.timeline.run_timeline import election_cause_text, stalled_writes_text
 
 _MARGIN_SHARE = 0.05
 """The time range exceeds the events by this share on each side, to show the states before and after them."""
+_NOTABLY_EARLIER_S = 0.5
 _MIN_RANGE_S = 0.01
 
 
@@ -73,6 +76,10 @@ class ElectionPicture:
     def legend_symbols(self) -> tuple[MarkSymbol, ...]:
         used = {mark.symbol for lane in self.lanes for mark in lane.marks}
         return tuple(symbol for symbol in MARK_SYMBOLS.values() if symbol in used)
+
+    @property
+    def shows_votes(self) -> bool:
+        return any(row.event.kind is ElectionEventKind.VOTE for row in self.rows)
 
     def share(self, at_s: float) -> float:
         """Return the position of a time in the picture, from 0 to 1."""
@@ -146,19 +153,25 @@ def _cost_text(election: Election, elapsed_s: float | None) -> str:
     if election.without_writes_s is not None:
         return f"write downtime {format_number(duration(election.without_writes_s, election.write_uncertainty_s))}"
     if election.first_write_s is not None:
-        return "no write downtime"
+        return "write downtime unknown" if unproven_downtime(election).seconds else "no write downtime"
     if election.elected_s is not None:
         return f"{'back' if election.stalled else 'elected'} after {seconds(election.elected_s)}"
     return "" if elapsed_s is None else f"for {seconds(elapsed_s)}"
 
 
 def _notes(election: Election, name_of: NodeNamer) -> Iterator[str]:
+    if election.without_writes_s is not None and election.first_write_s is not None:
+        earlier_s = election.without_writes_s - election.first_write_s
+        if earlier_s > election.write_uncertainty_s + _NOTABLY_EARLIER_S:
+            yield f"The write downtime began {earlier_s:.1f} s before this election."
     if stall := worst_stall([election]):
         yield _sentence(str(stall))
     if election.stuck_writes:
         yield _sentence(stalled_writes_text(election, name_of))
     if election.recover90_s is not None:
         yield f"Throughput was back at 90 % after {seconds(election.recover90_s)}."
+    if missed := round(election.writes_missed or 0.0):
+        yield f"About {counted(missed, 'write')} missed, compared with the earlier rate."
     if election.writes_from_poll and election.without_writes_s is not None:
         yield "Without writes in flight, write downtime counts from the last healthy poll."
     if left_out := election.context.events_left_out:

@@ -1,15 +1,13 @@
-"""Builds a report's graphs over time (throughput, latency, failures, cluster lanes), and its elections step by step."""
+"""Builds a report's graphs over time: throughput, latency, failures and cluster lanes."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from itertools import accumulate
+from collections.abc import Callable
 from typing import Any
 
-from confman_tui.cluster.elections import Election
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.load.run_model import CAUSE_TEXT, Cause
-from confman_tui.presentation.graphs.chart_data import Lane, Span, TimeChartData
+from confman_tui.presentation.graphs.chart_data import TimeChartData
 from confman_tui.presentation.graphs.graph import (
     Axis,
     AxisUnit,
@@ -29,17 +27,14 @@ from confman_tui.presentation.graphs.over_time import (
     latency_lines,
     sample_points,
 )
-from confman_tui.presentation.tables.election_text import CHARTED_PHASES, phase_end_times, short_cause, term_change_text
-from confman_tui.results.formatting import clock_time, node_display_name, one_line
-from confman_tui.results.number import duration, format_number
+from confman_tui.results.formatting import clock_time
 from confman_tui.results.seconds_bucket import RequestStep
-from confman_tui.results.timeline.run_timeline import IncidentKind, NodeNamer
+from confman_tui.results.timeline.run_timeline import IncidentKind
 
 _TICK_INTERVALS_S = (
     *(0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900),
     *(1800, 3600, 7200, 14_400, 21_600, 43_200, 86_400),
 )
-MAX_ELECTIONS_DRAWN = 40
 _DOWNTIME_LEGEND = {"no-writes": "write downtime"}
 
 
@@ -150,41 +145,6 @@ def _cluster_swimlanes(data: TimeChartData) -> Swimlanes:
         if flag.role in (IncidentKind.FAULT, IncidentKind.LOAD)
     ]
     return Swimlanes("Cluster", about, data.lanes, _time_axis(data.length_s), legend, flags, _event_marks(data))
-
-
-def election_waterfall(elections: Sequence[Election], name_of: NodeNamer = node_display_name) -> Swimlanes | None:
-    """Draw the phases and write downtime of the longest elections on one scale; None without elections."""
-    drawn = [election for election in elections if _election_phase_spans(election)]
-    if not drawn:
-        return None
-    longest = sorted(drawn, key=lambda one: one.without_writes_s or 0.0, reverse=True)[:MAX_ELECTIONS_DRAWN]
-    shown = [election for election in drawn if election in longest]
-    rows = [lane for election in shown for lane in _phase_and_downtime_lanes(election, name_of)]
-    about = "Seconds until each step, from the fault or from the last moment at which the old leader was seen healthy."
-    about += f" The {len(shown)} longest of {len(drawn)}." if len(drawn) > len(shown) else ""
-    axis = Axis.up_to(max(span.end_s for lane in rows for span in lane.spans) * 1.1, 8)
-    legend = {**{f"step-{index}": text for index, (_, text) in enumerate(CHARTED_PHASES)}, **_DOWNTIME_LEGEND}
-    return Swimlanes("Elections, step by step", about, rows, axis, legend)
-
-
-def _election_phase_spans(election: Election) -> list[Span]:
-    ends = phase_end_times(election)
-    steps = zip(accumulate(ends.values(), max, initial=0.0), ends.items(), strict=False)
-    return [
-        Span(start, end, f"step-{place}", "", CHARTED_PHASES[place][1]) for start, (place, end) in steps if end > start
-    ]
-
-
-def _phase_and_downtime_lanes(election: Election, name_of: NodeNamer) -> tuple[Lane, Lane]:
-    leader = name_of(election.new_leader) if election.new_leader is not None else "no leader elected"
-    spans = []
-    if (gap := election.without_writes_s) is not None:
-        text = f"{format_number(duration(gap, election.write_uncertainty_s))} write downtime"
-        end = max(election.first_write_s or gap, gap)
-        spans.append(Span(end - gap, end, "no-writes", text, "write downtime"))
-    term = "" if election.term_after is None else f", term {term_change_text(election)}"
-    names = (one_line(short_cause(election, name_of), 34), one_line(f"→ {leader}{term}", 34))
-    return Lane(names[0], tuple(_election_phase_spans(election))), Lane(names[1], tuple(spans))
 
 
 def _hover_data(chart: TimeChartData) -> dict[str, Any]:

@@ -185,8 +185,8 @@ def _draw_line(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
         yield tag("circle", tip, fill=tint, cx=point[0], cy=point[1], r=4)
 
 
-def draw_swimlanes(lanes: Swimlanes, left: float = LEFT) -> SvgChart:
-    return draw_lanes(lanes.title, lanes.caption, lanes.rows, lanes.x, lanes.legend, lanes.flags, lanes.marks, left)
+def draw_swimlanes(lanes: Swimlanes) -> SvgChart:
+    return draw_lanes(lanes.title, lanes.caption, lanes.rows, lanes.x, lanes.legend, lanes.flags, lanes.marks)
 
 
 def draw_lanes(

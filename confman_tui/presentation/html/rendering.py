@@ -18,6 +18,7 @@ from markupsafe import Markup
 
 from confman_tui import __version__
 from confman_tui.presentation.html.drawing import LEFT, WIDTH, SvgChart, draw_graph, draw_swimlanes
+from confman_tui.presentation.html.election_drawing import draw_election, draw_phase_bar
 from confman_tui.presentation.html.evidence import evidence_chart
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.tables.terminal import COMMAND
@@ -35,8 +36,6 @@ class RunSection:
     """The charts with a time axis, which zoom together."""
     data: Markup
     """The values that the page's script shows in the time charts' tooltips, as JSON."""
-    waterfall: SvgChart | None
-    """The chart of each election's phases; None without elections."""
     left: int = LEFT
     width: int = WIDTH
     """The width of the charts' plot area, which begins ``left`` from their left edge. Both are in SVG user units."""
@@ -56,6 +55,8 @@ def render_html(pages: Sequence[ResultPage]) -> str:
             pages=[_drawn(page, f"run-{number}") for number, page in enumerate(pages, 1)],
             draw=lambda graph: draw_graph(graph, 230 if graph.y.log or graph.y.unit else 140),
             draw_evidence=evidence_chart,
+            draw_election=draw_election,
+            draw_phase_bar=draw_phase_bar,
             version=__version__,
             made=time.strftime("%Y-%m-%d %H:%M"),
         )
@@ -109,8 +110,7 @@ def _drawn(page: ResultPage, anchor: str) -> RunSection:
             for at, (graph, height) in enumerate(shown.graphs)
         ]
         charts.append(draw_swimlanes(shown.lanes))
-    waterfall = draw_swimlanes(page.election_steps, left=230) if page.election_steps else None
-    return RunSection(anchor, page, tuple(charts), _script_safe_json(shown and shown.tooltips), waterfall)
+    return RunSection(anchor, page, tuple(charts), _script_safe_json(shown and shown.tooltips))
 
 
 def _script_safe_json(value: Any) -> Markup:

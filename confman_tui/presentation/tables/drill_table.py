@@ -8,7 +8,9 @@ from dataclasses import replace
 from confman_tui.cluster.downtime.measured import unproven_downtime
 from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S
 from confman_tui.presentation.tables.election_text import PHASE_NAMES, term_change_text
+from confman_tui.presentation.tables.phase_columns import PHASE_TITLES, phase_columns
 from confman_tui.presentation.tables.table import Table, Tone
+from confman_tui.results.elections.phases import won_s
 from confman_tui.results.formatting import (
     UNKNOWN_TEXT,
     count,
@@ -18,27 +20,23 @@ from confman_tui.results.formatting import (
 from confman_tui.results.model import DrillRound
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.drill_rounds import (
-    TIMES_SINCE_FAULT,
-    distributions,
+    distribution,
     downtimes,
-    measured_downtimes,
     round_downtime,
     round_metrics,
     statistic_names_to_show,
 )
 from confman_tui.results.timeline.run_timeline import stalled_writes_text
 
-_ELECTION_PHASE_TITLES = tuple(
-    PHASE_NAMES[field] for field in ("detected_s", "serving_s", "agree_s", "first_write_s", "recover90_s")
-)
+_RATE_TITLE = PHASE_NAMES["recover90_s"]
 _CLIENT_IMPACT_COLUMNS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
-_BRIEF_COLUMNS = ("round", "node", "member", "leader change", PHASE_NAMES["serving_s"], *_CLIENT_IMPACT_COLUMNS, "±")
+_BRIEF_COLUMNS = ("round", "node", "member", "leader change", "winner", *PHASE_TITLES, *_CLIENT_IMPACT_COLUMNS, "±")
 _TILE_NAMES = {"downtime": "write downtime", "stall": "client stall"}
 _BRIEF_ROUNDS, _BRIEF_TOTALS = 8, ("median", "max", "total")
 _NOTABLE_RECOVERY_S = 10.0
 _PHASE_NOTE = (
-    "seconds after the fault: leader loss detected, new leader elected, all nodes agreed on it, first write ok, "
-    "throughput back at 90 %"
+    "detection, voting and first write divide the seconds from the fault to the first write; "
+    "90 % rate: seconds from the fault until throughput was back"
 )
 _RECOVERY_NOTES = (
     "seconds after the node was brought back: it responded, followed the leader, caught up",
@@ -49,7 +47,7 @@ _RECOVERY_NOTES = (
 def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES) -> Table:
     """Tabulate the timings of a drill's rounds, with statistics or, for a rolling restart, the total downtime."""
     table = (_rolling_restart_table if any(one.rolling for one in rounds) else _election_table)(rounds, name_of)
-    if any(downtime.is_imprecise for downtime in measured_downtimes(rounds)):
+    if any(_needs_margin(round_) for round_ in rounds if round_.judged):
         table = _with_margins(table, rounds)
     notes = [*(note for one in rounds for note in _round_notes(one, name_of)), *table.notes]
     if errors := [round_metrics(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
@@ -62,6 +60,17 @@ def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES) ->
     tones: list[Tone] = ["bad" if one.no_return else "plain" if one.judged else "warn" for one in rounds]
     tones += ["plain"] * (len(table.rows) - len(tones))
     return replace(table, notes=notes, tones=tones)
+
+
+def _needs_margin(round_: DrillRound) -> bool:
+    """Return whether the round's downtime is imprecise, or would seem to end before its election does. It is the
+    midpoint of two bounds, whereas the phases end at observed events."""
+    downtime = round_downtime(round_)
+    if downtime.is_imprecise:
+        return True
+    if round_.election is None or round_.rolling:
+        return False
+    return 0.0 < round(downtime.seconds, 2) < round(won_s(round_.election) or 0.0, 2)
 
 
 def _with_margins(table: Table, rounds: Sequence[DrillRound]) -> Table:
@@ -94,25 +103,37 @@ def brief_rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Tabl
 
 
 def _election_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
-    measures = (*TIMES_SINCE_FAULT, *_CLIENT_IMPACT_COLUMNS.values())
+    columns = phase_columns([round_.election for round_ in rounds])
+    notes = [_PHASE_NOTE] if columns else []
+    for title, metric in {_RATE_TITLE: "recover90_s", **_CLIENT_IMPACT_COLUMNS}.items():
+        columns[title] = [round_metrics(round_)[metric] for round_ in rounds]
     rows = [
         (
             _round_label(round_),
             round_.fault.name if round_.fault else UNKNOWN_TEXT,
             _faulted_node_name(round_, name_of),
-            *_metric_cells(round_, measures),
+            _winner_name(round_, name_of),
+            *(two_decimals(column[index]) for column in columns.values()),
             _term_change(round_),
         )
-        for round_ in rounds
+        for index, round_ in enumerate(rounds)
     ]
     if (checked := len(downtimes(rounds))) > 1:
-        spread = distributions(rounds)
+        spreads = [distribution(_checked_values(column, rounds)) for column in columns.values()]
         for key in statistic_names_to_show(checked):
-            rows.append((key, "", "", *(two_decimals(spread[measure][key]) for measure in measures), ""))
-    heading = ("round", "fault", "node", *_ELECTION_PHASE_TITLES, *_CLIENT_IMPACT_COLUMNS, "term")
-    spare = ("agreed", "term", "detected", "90 % rate", "write ok", "fault", "elected")
-    notes = [_PHASE_NOTE] if any(round_.election for round_ in rounds) else []
-    return Table("Rounds", heading, rows, notes, 3, optional_columns=spare, long_columns=("node",))
+            rows.append((key, "", "", "", *(two_decimals(spread[key]) for spread in spreads), ""))
+    heading = ("round", "fault", "node", "winner", *columns, "term")
+    spare = ("term", _RATE_TITLE, "fault", *PHASE_TITLES)
+    return Table("Rounds", heading, rows, notes, 4, optional_columns=spare, long_columns=("node", "winner"))
+
+
+def _checked_values(column: Sequence[float | None], rounds: Sequence[DrillRound]) -> list[float]:
+    return [value for value, round_ in zip(column, rounds, strict=True) if round_.judged and value is not None]
+
+
+def _winner_name(round_: DrillRound, name_of: NodeNames) -> str:
+    election = round_.election
+    return UNKNOWN_TEXT if election is None or election.stalled else name_of(election.new_leader)
 
 
 def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
@@ -138,21 +159,22 @@ def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> 
                 _faulted_node_name(round_, name_of),
                 role,
                 change,
+                _winner_name(round_, name_of),
                 *_metric_cells(round_, _CLIENT_IMPACT_COLUMNS.values()),
                 two_decimals(round_.votes_s),
             )
         )
     if gaps := downtimes(rounds):
-        rows.append(("total", "", "", "", two_decimals(rounded(sum(gaps))), *[""] * len(_CLIENT_IMPACT_COLUMNS)))
+        rows.append(("total", "", "", "", "", two_decimals(rounded(sum(gaps))), *[""] * len(_CLIENT_IMPACT_COLUMNS)))
     note = "rejoined: seconds from the restart until the member had caught up and was a voter"
     return Table(
         "Rounds",
-        ("round", "member", "role", "leader change", *_CLIENT_IMPACT_COLUMNS, "rejoined"),
+        ("round", "member", "role", "leader change", "winner", *_CLIENT_IMPACT_COLUMNS, "rejoined"),
         rows,
         [note],
-        4,
+        5,
         optional_columns=("role", "rejoined", "leader change"),
-        long_columns=("member",),
+        long_columns=("member", "winner"),
     )
 
 

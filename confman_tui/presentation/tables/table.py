@@ -62,6 +62,11 @@ class Table:
         kept = replace(self, rows=self.rows[:limit], notes=self.notes[: max(limit, _MIN_NOTES)])
         return replace(kept, left_out=self.left_out + cut, rest_in=rest_in) if cut else self
 
+    def without_row(self, index: int) -> Table:
+        rows = [*self.rows[:index], *self.rows[index + 1 :]]
+        tones = [*self.tones[:index], *self.tones[index + 1 :]]
+        return replace(self, rows=rows, tones=tones, left_out=self.left_out + 1)
+
     def without_column(self, title: str) -> Table:
         kept = [name != title for name in self.heading]
         heading, *rows = (tuple(compress(row, kept)) for row in (self.heading, *self.rows))

@@ -16,7 +16,6 @@ from confman_tui.results.timeline.run_timeline import (
     Incident,
     IncidentKind,
     NodeNamer,
-    elected_at,
     election_outcome_text,
     election_text,
     fault_text,
@@ -25,6 +24,7 @@ from confman_tui.results.timeline.run_timeline import (
     rate_change_text,
     recovery_text,
     saved_cause_text,
+    shown_elected_at,
     stalled_writes_text,
     unobserved_text,
 )
@@ -168,7 +168,7 @@ def _election_incidents(election: Election, name_of: NodeNamer) -> Iterator[Inci
     text = election_text(election, name_of)
     if election.fault is not None and not election.events:
         text = election_outcome_text(election, name_of)  # the fault has a line of its own
-    yield Incident(elected_at(election), IncidentKind.ELECTION, text)
+    yield Incident(shown_elected_at(election), IncidentKind.ELECTION, text)
     if election.stuck_writes:
         resumed_at = election.origin + (election.first_write_s or 0.0)
         yield Incident(resumed_at, IncidentKind.OTHER, stalled_writes_text(election, name_of))

@@ -262,6 +262,13 @@ def elected_at(election: Election) -> float:
     return election.origin + next((after for after in steps if after is not None), 0.0)
 
 
+def shown_elected_at(election: Election) -> float:
+    """Return the epoch time of an election's line: no later than the first write, but not before the leader's loss."""
+    if election.elected_s is None:
+        return elected_at(election)
+    return election.origin + max(election.elected_s, election.lost_s or 0.0)
+
+
 def outages_from_elections(elections: Sequence[Election]) -> tuple[Outage, ...]:
     """Derive outages for results of early versions, which measured write downtime only during elections."""
     return tuple(

@@ -172,7 +172,7 @@ class WatchSession(Session):
         self.cluster.monitor.conclude_observation()
 
     def page(self, verdict: Verdict) -> ResultPage:
-        page = watch_page(self.watched, verdict, self.clock())
+        page = watch_page(self.watched, verdict, self.clock(), self.cluster.incidents.elections)
         return replace(page, footer=(f"{self.requests_sent():,} requests sent",))
 
     async def close(self, *, within_s: float = CLEANUP_TIMEOUT_S) -> None:

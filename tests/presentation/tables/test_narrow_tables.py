@@ -58,13 +58,12 @@ def test_an_optional_first_column_is_dropped_like_any_other():
     assert lines_of(table, 20) == ["cause    term", "kill n1     3"]
 
 
-def test_the_note_on_an_election_names_its_row_when_the_time_is_dropped():
+def test_an_election_keeps_its_term_when_the_time_is_dropped():
     late = election(fault=None, cause=ElectionCause.SPURIOUS, evidence="it answered all 12 polls")
     table = elections_table([late], NodeNames({NODES[0]: "n1", NODES[1]: "n2"}))
     heading, row = lines_of(table, 80)
     assert heading.startswith("cause")
     assert "6 → 7" in row
-    assert "term 6 → 7, spurious: it answered all 12 polls" in table.notes[-1]
 
 
 def test_a_cell_that_fits_no_row_has_a_line_of_its_own():

@@ -1,0 +1,87 @@
+"""Builds what a page shows of its elections: their table, their explanations and, for a report, their pictures."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from confman_tui.cluster.elections import Election
+from confman_tui.presentation.graphs.of_election import election_picture
+from confman_tui.presentation.page import ElectionGallery, Section, Table
+from confman_tui.presentation.tables.election_text import elections_table, start_time_text
+from confman_tui.results.elections.explanation_text import explanation_text
+from confman_tui.results.model import DrillRound
+from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.timeline.run_timeline import election_text
+
+MAX_PICTURES = 100
+MAX_PICTURED_EVENTS = 2000
+"""With `MAX_PICTURES`, this keeps a run's elections at about a megabyte of its report."""
+_BRIEF_EXPLANATIONS = 3
+
+
+def elections_section(elections: Sequence[Election], names: NodeNames) -> Section:
+    return Section(elections_table(elections, names), place="wide", in_html=False)
+
+
+def election_gallery(elections: Sequence[Election], names: NodeNames) -> ElectionGallery | None:
+    """Return the pictures of the elections in their order, or of the longest if they are too many."""
+    if not elections:
+        return None
+    shown: list[int] = []
+    events = 0
+    for index in _longest_first(elections)[:MAX_PICTURES]:
+        events += len(elections[index].events)
+        if shown and events > MAX_PICTURED_EVENTS:
+            break
+        shown.append(index)
+    pictures = tuple(
+        (start_time_text(elections[index]), election_picture(elections[index], index + 1, len(elections), names))
+        for index in sorted(shown)
+    )
+    notes = ["Times count from the fault, or from when the old leader was last seen healthy."]
+    if len(shown) < len(elections):
+        notes.insert(0, f"The {len(shown):,} longest of {len(elections):,}; `confman-tui replay` shows the others.")
+    hidden_votes = [picture.hidden_votes for _, picture in pictures if picture.hidden_votes]
+    if hidden_votes:
+        most_common = max(hidden_votes, key=hidden_votes.count)
+        share = ""
+        if any(picture.shows_votes for _, picture in pictures):
+            share = f" This applies to {hidden_votes.count(most_common)} of these elections."
+        notes.append(most_common + share)
+    return ElectionGallery(pictures, tuple(notes))
+
+
+def elections_as_events(labelled: Sequence[tuple[str, Election]], names: NodeNames) -> Section:
+    """Return a line for each (label, election), for a page that has no timeline."""
+    rows = [(label, names.resolve(election_text(election, names))) for label, election in labelled]
+    table = Table.of_pairs("What happened", *rows)
+    return _with_longest_in_brief(table, [election for _, election in labelled])
+
+
+def round_explanations(rounds: Sequence[DrillRound], names: NodeNames) -> Section:
+    rows = []
+    elections = []
+    for round_ in rounds:
+        if round_.election is not None and (explanation := explanation_text(round_.election, names)):
+            rows.append((f"round {round_.number}", explanation))
+            elections.append(round_.election)
+    return _with_longest_in_brief(Table.of_pairs("", *rows), elections)
+
+
+def _with_longest_in_brief(table: Table, elections: Sequence[Election]) -> Section:
+    """Return the section of a table that has a row for each election."""
+    longest = _longest_first(elections)[:_BRIEF_EXPLANATIONS]
+    kept = sorted(longest)
+    brief = replace(table, rows=[table.rows[index] for index in kept], left_out=len(elections) - len(kept))
+    return Section(table, brief, key_row=kept.index(longest[0]) if longest else None)
+
+
+def _longest_first(elections: Sequence[Election]) -> list[int]:
+    """Return the indexes of the elections. One without a winner never ended, and so comes first."""
+
+    def length(index: int) -> tuple[bool, float]:
+        election = elections[index]
+        return election.new_leader is None, election.without_writes_s or election.elected_s or 0.0
+
+    return sorted(range(len(elections)), key=length, reverse=True)

@@ -1,0 +1,131 @@
+"""Draws the picture of an election as SVG: a bar of states for each lane, its marks above, and the phases below."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from markupsafe import Markup
+
+from confman_tui.presentation.graphs.election_lanes import ElectionLane, LaneState
+from confman_tui.presentation.graphs.graph import Axis
+from confman_tui.presentation.graphs.of_election import ElectionPhaseKind, ElectionPicture, phase_text
+from confman_tui.presentation.html.drawing import LEFT, RIGHT, WIDTH, SvgChart
+from confman_tui.presentation.html.svg import GRID_COLOUR, colour, tag
+from confman_tui.presentation.page import one_line
+
+_ROW_HEIGHT = 38
+_BAR_HEIGHT = 17
+_AXIS_HEIGHT = 26
+_LETTER_WIDTH = 7.0
+_MARK_WIDTH = 14.0
+_MAX_LABEL_LENGTH = 60
+_PHASE_BAR_WIDTH = 160
+
+_STATE_COLOURS = {
+    LaneState.LEADER: colour("state-leader"),
+    LaneState.FOLLOWER: "#00795c48",
+    LaneState.FOLLOWS_OLD_LEADER: "#7f8a9958",
+    LaneState.NO_LEADER: colour("state-not_ready"),
+    LaneState.CANDIDATE: colour("state-elected"),
+    LaneState.DOWN: colour("state-refused"),
+    LaneState.UNRESPONSIVE: colour("state-silent"),
+    LaneState.CUT_OFF: "#9a4a37",
+    LaneState.WRITES: "#2b7fc358",
+    LaneState.NO_WRITES: "#d2463c58",
+    LaneState.UNKNOWN: "#7f8a9918",
+}
+_PALE_STATES = frozenset(
+    {LaneState.FOLLOWER, LaneState.FOLLOWS_OLD_LEADER, LaneState.WRITES, LaneState.NO_WRITES, LaneState.UNKNOWN}
+)
+"""Their labels have the colour of the page's text, and all others are white."""
+_PHASE_COLOURS = {
+    ElectionPhaseKind.DETECTION: "#667283",
+    ElectionPhaseKind.VOTING: "#4f5fb3",
+    ElectionPhaseKind.ELECTION: "#75527a",
+    ElectionPhaseKind.FIRST_WRITE: "#1c8577",
+}
+
+
+def draw_election(picture: ElectionPicture) -> SvgChart:
+    labels = [one_line(lane.label, _MAX_LABEL_LENGTH) for lane in picture.lanes]
+    rows = [[*_state_bars(picture, lane), *_marks(picture, lane)] for lane in picture.lanes]
+    if picture.phases:
+        labels.append("phases")
+        rows.append(list(_phase_bars(picture)))
+    height = len(rows) * _ROW_HEIGHT
+    elements = list(_time_axis(picture, height))
+    for number, (label, row) in enumerate(zip(labels, rows, strict=True), 1):
+        name = tag("text", label, x=-8, y=13, text_anchor="end")
+        elements.append(tag("g", name, *row, transform=f"translate(0 {number * _ROW_HEIGHT - _BAR_HEIGHT})"))
+    left = max(LEFT / 2, max(map(len, labels)) * _LETTER_WIDTH + 16)
+    title = " · ".join(picture.title_parts)
+    svg = tag(
+        "svg",
+        *elements,
+        class_="graph",
+        viewBox=f"{-left:g} 0 {left + WIDTH + RIGHT:g} {height + _AXIS_HEIGHT}",
+        role="img",
+        aria_label=title,
+        font_size=12,
+        font_family="sans-serif",
+        text_anchor="middle",
+        fill="currentColor",
+    )
+    legend = tuple((_STATE_COLOURS[state], state.value) for state in picture.legend_states)
+    return SvgChart(title, "", legend, svg)
+
+
+def draw_phase_bar(picture: ElectionPicture, full_bar_s: float) -> SvgChart:
+    """Draw the phases as one small bar, whose whole width stands for ``full_bar_s``."""
+    scale = _PHASE_BAR_WIDTH / (full_bar_s or 1.0)
+    bars = []
+    for phase in picture.phases:
+        size = {"x": phase.start_s * scale, "width": phase.seconds * scale, "height": 10}
+        bars.append(tag("rect", tag("title", phase_text(phase)), fill=_PHASE_COLOURS[phase.kind], **size))
+    svg = tag("svg", *bars, class_="phases", width=_PHASE_BAR_WIDTH, height=10, aria_hidden="true")
+    legend = tuple((_PHASE_COLOURS[phase.kind], phase_text(phase)) for phase in picture.phases)
+    return SvgChart("", "", legend, svg)
+
+
+def _time_axis(picture: ElectionPicture, height: float) -> Iterator[Markup]:
+    for at_s, _ in Axis(picture.start_s, picture.end_s).ticks(10):
+        x = picture.share(at_s) * WIDTH
+        yield tag("line", stroke=GRID_COLOUR, x1=x, x2=x, y1=4, y2=height + 6)
+        yield tag("text", f"{at_s:g} s", x=x, y=height + 20)
+
+
+def _state_bars(picture: ElectionPicture, lane: ElectionLane) -> Iterator[Markup]:
+    for span in lane.spans:
+        start = picture.share(span.start_s)
+        end = picture.share(span.end_s)
+        yield from _bar(start, end, span.state.value, _STATE_COLOURS[span.state], is_pale=span.state in _PALE_STATES)
+
+
+def _phase_bars(picture: ElectionPicture) -> Iterator[Markup]:
+    for phase in picture.phases:
+        start = picture.share(phase.start_s)
+        end = picture.share(phase.end_s)
+        yield from _bar(start, end, phase_text(phase), _PHASE_COLOURS[phase.kind], is_pale=False)
+
+
+def _bar(start_share: float, end_share: float, label: str, fill: str, *, is_pale: bool) -> Iterator[Markup]:
+    x = start_share * WIDTH
+    width = (end_share - start_share) * WIDTH
+    yield tag("rect", tag("title", label), fill=fill, x=x, width=max(width, 0.8), height=_BAR_HEIGHT)
+    if width >= len(label) * _LETTER_WIDTH:
+        yield tag("text", label, x=x + width / 2, y=13, fill=None if is_pale else "#ffffff")
+
+
+def _marks(picture: ElectionPicture, lane: ElectionLane) -> Iterator[Markup]:
+    """Draw the marks from the highest priority down, except for those that would overlap one that is drawn."""
+    taken: list[tuple[float, float]] = []
+    for mark in sorted(lane.marks, key=lambda mark: -mark.symbol.priority):
+        term = "" if mark.term is None else str(mark.term)
+        start = picture.share(mark.at_s) * WIDTH - _MARK_WIDTH / 2
+        end = start + _MARK_WIDTH + len(term) * (_LETTER_WIDTH + 2)
+        if any(start < taken_end and taken_start < end for taken_start, taken_end in taken):
+            continue
+        taken.append((start, end))
+        row = picture.rows[mark.row]
+        tooltip = tag("title", f"{row.time}: {row.node} {row.text}")
+        yield tag("text", tooltip, mark.symbol.glyph + term, x=start + 1, y=-3, font_size=14, text_anchor="start")

@@ -1,0 +1,28 @@
+"""The phases of several elections as columns of a table."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from confman_tui.cluster.elections import Election
+from confman_tui.results.elections.phases import ElectionPhaseKind, phases_of
+
+PHASE_TITLES = tuple(kind.value for kind in reversed(ElectionPhaseKind))
+"""In the order in which a narrow table drops them."""
+
+
+def phase_columns(elections: Sequence[Election | None]) -> dict[str, list[float | None]]:
+    """Return each election's seconds in a phase, by the phase's title, without the phases that none of them has.
+    Detection and voting share a column unless every election tells them apart."""
+    rows = [_seconds_by_phase(election) for election in elections]
+    if any(ElectionPhaseKind.ELECTION in row for row in rows):
+        for row in rows:
+            detection_s = row.pop(ElectionPhaseKind.DETECTION, 0.0)
+            if ElectionPhaseKind.VOTING in row:
+                row[ElectionPhaseKind.ELECTION] = detection_s + row.pop(ElectionPhaseKind.VOTING)
+    kinds = [kind for kind in ElectionPhaseKind if any(kind in row for row in rows)]
+    return {kind.value: [row.get(kind) for row in rows] for kind in kinds}
+
+
+def _seconds_by_phase(election: Election | None) -> dict[ElectionPhaseKind, float]:
+    return {} if election is None else {phase.kind: phase.seconds for phase in phases_of(election)}
