@@ -1,0 +1,1 @@
+"""Tests of `confman_tui.results.comparison`."""

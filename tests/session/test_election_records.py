@@ -1,0 +1,47 @@
+"""The events of a live session's elections, in a simulation."""
+
+import asyncio
+from pathlib import Path
+
+import pytest
+
+from confman_tui.cluster.election_events import ElectionEventKind, LoggedEvent, RaftLibrary
+from confman_tui.session.events import ElectionAdvanced, ElectionEventsAdded, RaftEventsLogged
+from confman_tui.session.monitors.election_records import FINAL_AFTER_S
+from confman_tui.storage.runs.run_store import RunStore
+from tests.support.simulation.cluster import SimulatedCluster
+from tests.support.simulation.session import open_session, run_command
+
+pytestmark = pytest.mark.usefixtures("simulation")
+
+
+async def test_an_elections_record_is_in_the_json_and_in_the_saved_run():
+    async with SimulatedCluster() as cluster:
+        ended = await run_command("--scenario write-1u --duration 5 --faults 'kill leader @1s for 2s' --json", cluster)
+    (election,) = ended.document["scenarios"][0]["elections"]
+    kinds = [event["kind"] for event in election["events"]]
+    assert kinds.index("fault") < kinds.index("leader_lost") < kinds.index("win") < kinds.index("first_write")
+    assert " was killed." in election["explanation"]
+    (saved,) = RunStore(Path("results")).find("latest").result().elections
+    assert saved.events == ended.result.elections[0].events
+
+
+async def test_a_logged_event_reaches_an_election_in_progress_and_one_that_has_ended():
+    async with SimulatedCluster(outage_s=3) as cluster, open_session("", cluster) as (session, recorded):
+        incidents = session.cluster.incidents
+        follower = next(node for node in cluster.urls if node != cluster.leader)
+        cluster.crash(cluster.leader, "a bug")
+        await asyncio.sleep(1)
+        logged_at = cluster.now()
+
+        async def log(kind):
+            incidents.record_and_emit(RaftEventsLogged((LoggedEvent(logged_at, follower, kind, RaftLibrary.DEMO, ""),)))
+            await asyncio.sleep(0.5)
+
+        await log(ElectionEventKind.TIMEOUT)
+        assert "timeout" in {event.kind for event in recorded.of(ElectionAdvanced)[-1].election.events}
+        await asyncio.sleep(4)
+        await log(ElectionEventKind.PRE_VOTE)
+        assert incidents.elections == [recorded.of(ElectionEventsAdded)[-1].election]
+        await asyncio.sleep(FINAL_AFTER_S)
+        assert {"timeout", "pre_vote", "win"} <= {event.kind for event in incidents.elections[0].events}
