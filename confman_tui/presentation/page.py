@@ -167,6 +167,8 @@ class Section:
     graphs: tuple[Graph, ...] = ()
     may_be_cut: bool = False
     """Whether its last rows give way, after the events, if a brief page is too long."""
+    spare_notes: int = 0
+    """How many of the last notes of ``brief`` give way before those rows."""
     below_tiles: Table | None = None
     """Replaces ``brief`` where tiles are shown, because it would repeat their numbers; None if it would not."""
     without_diagnostics: Table | None = None
@@ -287,6 +289,9 @@ class ResultPage:
         """Return the page without one of its events or, if none can go, without a row that may be cut; else None."""
 
         def shorter(section: Section) -> Section:
+            if section.spare_notes:
+                table = replace(section.table, notes=section.table.notes[:-1])
+                return replace(section, table=table, spare_notes=section.spare_notes - 1)
             return replace(section, table=section.table.first(len(section.table.rows) - 1, details_in))
 
         events = self.events

@@ -143,7 +143,6 @@ def test_a_drill_has_the_same_layout():
         "round",
         "node",
         "winner",
-        "detection and voting",
         "write downtime",
         "client stall",
     ]

@@ -8,6 +8,7 @@ from dataclasses import replace
 from confman_tui.cluster.elections import Election
 from confman_tui.presentation.graphs.of_election import election_picture
 from confman_tui.presentation.page import ElectionGallery, Section, Table
+from confman_tui.presentation.tables.drill_table import brief_rounds_table, rounds_table
 from confman_tui.presentation.tables.election_text import elections_table, start_time_text
 from confman_tui.results.elections.explanation_text import explanation_text
 from confman_tui.results.model import DrillRound
@@ -56,25 +57,24 @@ def elections_as_events(labelled: Sequence[tuple[str, Election]], names: NodeNam
     """Return a line for each (label, election), for a page that has no timeline."""
     rows = [(label, names.resolve(election_text(election, names))) for label, election in labelled]
     table = Table.of_pairs("What happened", *rows)
-    return _with_longest_in_brief(table, [election for _, election in labelled])
+    longest = _longest_first([election for _, election in labelled])[:_BRIEF_EXPLANATIONS]
+    kept = sorted(longest)
+    brief = replace(table, rows=[rows[index] for index in kept], left_out=len(rows) - len(kept))
+    return Section(table, brief, key_row=kept.index(longest[0]) if longest else None)
 
 
-def round_explanations(rounds: Sequence[DrillRound], names: NodeNames) -> Section:
-    rows = []
+def rounds_section(rounds: Sequence[DrillRound], names: NodeNames, *, explained: bool) -> Section:
+    """Return a drill's rounds. If ``explained``, the brief table explains the longest elections, the longest first."""
+    notes = []
     elections = []
     for round_ in rounds:
-        if round_.election is not None and (explanation := explanation_text(round_.election, names)):
-            rows.append((f"round {round_.number}", explanation))
+        if explained and round_.election is not None and (explanation := explanation_text(round_.election, names)):
+            notes.append(f"round {round_.number}: {explanation}")
             elections.append(round_.election)
-    return _with_longest_in_brief(Table.of_pairs("", *rows), elections)
-
-
-def _with_longest_in_brief(table: Table, elections: Sequence[Election]) -> Section:
-    """Return the section of a table that has a row for each election."""
-    longest = _longest_first(elections)[:_BRIEF_EXPLANATIONS]
-    kept = sorted(longest)
-    brief = replace(table, rows=[table.rows[index] for index in kept], left_out=len(elections) - len(kept))
-    return Section(table, brief, key_row=kept.index(longest[0]) if longest else None)
+    longest = [notes[index] for index in _longest_first(elections)[:_BRIEF_EXPLANATIONS]]
+    brief = brief_rounds_table(rounds, names)
+    section = Section.main(rounds_table(rounds, names), replace(brief, notes=[*brief.notes, *longest]), may_be_cut=True)
+    return replace(section, spare_notes=len(longest[1:]))
 
 
 def _longest_first(elections: Sequence[Election]) -> list[int]:

@@ -11,7 +11,7 @@ from confman_tui.core.errors import EXIT_INTERRUPTED, Reason
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.history.finding import FindingStatus
 from confman_tui.load.metrics.full_machine import MORE_CPU_FOR_NODES
-from confman_tui.presentation.building.elections import elections_as_events, elections_section, round_explanations
+from confman_tui.presentation.building.elections import elections_as_events, elections_section, rounds_section
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline, series_headline
 from confman_tui.presentation.building.remarks import RemarkContext, of_run, remark_fields, remarks_of, run_notes
 from confman_tui.presentation.building.tiles import split_acknowledged
@@ -104,11 +104,6 @@ def drill_page(drill: DrillEnded) -> ResultPage:
     )
     thresholds = measured.thresholds or (load.thresholds if load is not None else ())
     sections = [
-        Section.main(
-            drill_table.rounds_table(drill.rounds, names),
-            drill_table.brief_rounds_table(drill.rounds, names),
-            may_be_cut=True,
-        ),
         Section.main(*(drill_table.recovery_table(drill.rounds, names, only_notable=brief) for brief in (False, True))),
         _thresholds_section([("", threshold) for threshold in thresholds]),
         *(_run_sections(replace(load, verification=measured.verification), names) if load else ()),
@@ -120,15 +115,14 @@ def drill_page(drill: DrillEnded) -> ResultPage:
         for incident in _incidents_with_violations(run, names)
     ]
     happened = events_section(events, names)
-    if not any(incident.kind is IncidentKind.VIOLATION for _, incident in events):
-        explanations = round_explanations(drill.rounds, names)
-        happened = replace(explanations, table=happened.table or explanations.table)
+    is_violated = any(incident.kind is IncidentKind.VIOLATION for _, incident in events)
+    sections.insert(0, rounds_section(drill.rounds, names, explained=not is_violated))
     return ResultPage(
         "rolling restart" if drill.is_rolling_restart else "election drill",
         headline_of(drill),
         **_shared_fields(remarks, sections, loads, [*unserved, *measurement_notes(loads, names)]),
         repeat_commands=_repeat_commands([drill]),
-        events=happened,
+        events=happened if is_violated else Section(happened.table),
         graphs=latency_graphs(load.outcome) if load is not None else (),
     )
 

@@ -30,13 +30,13 @@ from confman_tui.results.timeline.run_timeline import stalled_writes_text
 
 _RATE_TITLE = PHASE_NAMES["recover90_s"]
 _CLIENT_IMPACT_COLUMNS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
-_BRIEF_COLUMNS = ("round", "node", "member", "leader change", "winner", *PHASE_TITLES, *_CLIENT_IMPACT_COLUMNS, "±")
+_BRIEF_COLUMNS = ("round", "node", "member", "leader change", "winner", *_CLIENT_IMPACT_COLUMNS, "±")
 _TILE_NAMES = {"downtime": "write downtime", "stall": "client stall"}
 _BRIEF_ROUNDS, _BRIEF_TOTALS = 8, ("median", "max", "total")
 _NOTABLE_RECOVERY_S = 10.0
 _PHASE_NOTE = (
-    "detection, voting and first write divide the seconds from the fault to the first write; "
-    "90 % rate: seconds from the fault until throughput was back"
+    "detection, voting and first write divide the seconds from the fault to the first write; downtime is an "
+    "estimate, and can be shorter; 90 % rate: seconds from the fault until throughput was back"
 )
 _RECOVERY_NOTES = (
     "seconds after the node was brought back: it responded, followed the leader, caught up",
