@@ -35,7 +35,7 @@ class DemoParser(LogParser):
             return
         message = logged[1]
         if found := _ELECTION_EVENT.fullmatch(message):
-            self.own_names.add(found["own_name"])
+            self.note_own_name(found["own_name"])
             yield ParsedEvent(
                 kind=Kind(found["kind"]),
                 term=_number(found["term"]),
@@ -45,7 +45,7 @@ class DemoParser(LogParser):
                 votes=_number(found["votes"]),
             )
         elif found := _STARTED.fullmatch(message):
-            self.own_names.add(found[1])
+            self.note_own_name(found[1])
             yield ParsedEvent(Kind.BACK)
         elif found := _LEADER_CHANGED.fullmatch(message):
             if found[2]:

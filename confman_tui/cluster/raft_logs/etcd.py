@@ -54,7 +54,6 @@ class EtcdParser(LogParser):
 
     def __init__(self) -> None:
         super().__init__()
-        self._own_id = ""
         self._campaign_term = 0
         self._votes: int | None = None
         self._step_down: ParsedEvent | None = None
@@ -72,15 +71,8 @@ class EtcdParser(LogParser):
         elif split.may_be_from_raft and (found := _MESSAGE.fullmatch(split.message)):
             events = list(self._parse_message(found["own_id"], found["rest"], line))
             if events or _BECAME.fullmatch(found["rest"]):
-                self._note_own_id(found["own_id"])
+                self.note_own_name(found["own_id"])
             yield from events
-
-    def _note_own_id(self, own_id: str) -> None:
-        """A member that is replaced gets a new ID, but it never returns to an earlier one."""
-        if own_id != self._own_id and own_id in self.own_names:
-            self.has_several_groups = True
-        self._own_id = own_id
-        self.own_names.add(own_id)
 
     def _parse_message(self, own_id: str, message: str, line: NodeLogLine) -> Iterator[ParsedEvent]:
         if found := _STARTED.fullmatch(message):

@@ -111,8 +111,10 @@ class HashiCorpParser(LogParser):
         self._held_rejection = None
 
     def _note_identity(self, logger: str, fields: dict[str, str]) -> None:
-        self.own_names.update(found[1] for value in fields.values() if (found := _OWN_ADDRESS.fullmatch(value)))
-        if len(self.own_names) > 1 or self._logger not in (None, logger):
+        for value in fields.values():
+            if found := _OWN_ADDRESS.fullmatch(value):
+                self.note_own_name(found[1])
+        if self._logger not in (None, logger):
             self.has_several_groups = True
         self._logger = logger
 

@@ -43,10 +43,19 @@ class LogParser(ABC):
         """What other nodes' logs call this node, besides its base URL."""
         self.has_several_groups = False
         """Whether the log shows more than one Raft group. Then it is unknown which lines are about the polled one."""
+        self._own_name = ""
 
     @classmethod
     def for_cluster(cls, node_count: int) -> Sequence[LogParser]:
         return [cls() for _ in range(node_count)]
+
+    def note_own_name(self, name: str) -> None:
+        """A node can get a new name, as a replaced member or Vault's first server does. Only a server with several
+        Raft groups returns to an earlier one."""
+        if name != self._own_name and name in self.own_names:
+            self.has_several_groups = True
+        self._own_name = name
+        self.own_names.add(name)
 
     def has_keyword(self, line: NodeLogLine) -> bool:
         return any(map(line.text.__contains__, self.keywords))

@@ -70,11 +70,15 @@ def test_a_server_with_several_raft_groups_has_no_events():
     assert events_of(ETCD, "1 became candidate at term 2", "1 became candidate at term 2") == []
     assert events_of(ETCD, *(f"{member} became leader at term 2" for member in "121")) == []
     assert events_of("", '{"level":"info","msg":"1 became leader at term 2","shard":7}') == []
-    assert events_of(HCLOG, TIMEOUT, CANDIDATE, CANDIDATE.replace("h:1", "h:9"), WON) == []
+    assert events_of(HCLOG, TIMEOUT, CANDIDATE, CANDIDATE.replace("h:1", "h:9"), WON, LEADER) == []
 
 
 def test_a_replaced_etcd_member_is_not_a_second_group():
     assert events_of(ETCD, "1 became leader at term 2", "2 became leader at term 4") == ["a win 2", "a win 4"]
+
+
+def test_vaults_name_during_its_initialization_is_not_a_second_group():
+    assert events_of(HCLOG, FOLLOWER.replace("h:1", "node-1"), FOLLOWER, TIMEOUT) == ["a timeout"]
 
 
 def test_a_candidacy_is_not_an_event_while_it_may_be_a_pre_vote():
