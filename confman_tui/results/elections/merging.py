@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Sequence
+from dataclasses import replace
 
 from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind, EventSource
 
 _SAME_EVENT_WITHIN_S = 0.2
+_REJECTED_WITHIN_S = 0.5
 _CANDIDACY = frozenset({ElectionEventKind.PRE_VOTE, ElectionEventKind.CAMPAIGN})
 _GIVING_UP_THE_LEADER = _CANDIDACY | {ElectionEventKind.LEADER_LOST, ElectionEventKind.TIMEOUT}
 _IN_ITS_TERM = frozenset(
@@ -24,20 +26,48 @@ _IN_ITS_TERM = frozenset(
 
 def without_duplicates(events: Sequence[ElectionEvent]) -> list[ElectionEvent]:
     """``events`` and the result are in order of time."""
-    logged = _logged_once([event for event in events if event.source is EventSource.LOG])
-    has_logged_candidates = any(event.kind in _CANDIDACY for event in logged)
+    logged = [event for event in events if event.source is EventSource.LOG]
+    candidacies = [event for event in logged if event.kind in _CANDIDACY]
+    logged = _logged_once([_with_its_candidacy(event, candidacies) for event in logged])
     logged_by_node: defaultdict[str | None, list[ElectionEvent]] = defaultdict(list)
     for event in logged:
         logged_by_node[event.node].append(event)
-    kept = list(logged)
+    kept = [event for event in logged if not _is_implied(event, logged_by_node[event.node])]
     for event in events:
-        if event.source is EventSource.LOG or (event.source is EventSource.METRICS and has_logged_candidates):
+        if event.source is EventSource.LOG or (event.source is EventSource.METRICS and candidacies):
             continue
         if event.source is EventSource.POLL and any(_shows(line, event) for line in logged_by_node[event.node]):
             continue
         kept.append(event)
     wins = [event for event in kept if event.kind is ElectionEventKind.WIN]
     return sorted((event for event in kept if not _serves_at_once(event, wins)), key=lambda event: event.at_s)
+
+
+def _with_its_candidacy(event: ElectionEvent, candidacies: Sequence[ElectionEvent]) -> ElectionEvent:
+    """Complete a rejection whose line has only the candidate or only the term, if just one candidacy fits it."""
+    if event.kind is not ElectionEventKind.REJECTION or (event.term is None) == (event.peer is None):
+        return event
+    kind = ElectionEventKind.PRE_VOTE if event.in_pre_vote else ElectionEventKind.CAMPAIGN
+    fitting = [
+        candidacy
+        for candidacy in candidacies
+        if -candidacy.uncertainty_s <= event.at_s - candidacy.at_s <= _REJECTED_WITHIN_S
+        and candidacy.kind is kind
+        and candidacy.node != event.node
+        and event.peer in (None, candidacy.node)
+        and event.term in (None, candidacy.term)
+    ]
+    if len(fitting) != 1:
+        return event
+    return replace(event, term=fitting[0].term, peer=fitting[0].node)
+
+
+def _is_implied(event: ElectionEvent, of_its_node: Sequence[ElectionEvent]) -> bool:
+    """Return whether a node only gave up its leader as a part of its timeout or its vote."""
+    if event.kind is not ElectionEventKind.LEADER_LOST:
+        return False
+    steps = (other for other in of_its_node if other.kind in (ElectionEventKind.TIMEOUT, ElectionEventKind.VOTE))
+    return any(0 <= event.at_s - step.at_s <= _SAME_EVENT_WITHIN_S for step in steps)
 
 
 def _logged_once(logged: Sequence[ElectionEvent]) -> list[ElectionEvent]:

@@ -48,6 +48,26 @@ def test_a_log_replaces_what_the_other_sources_saw_too():
     assert between_fault_and_write(seen.election(1.2)) == ["b campaign log", "c vote log", "b win log", "c follow poll"]
 
 
+def test_a_timeout_says_that_the_node_gave_up_its_leader():
+    seen = ObservedElection()
+    seen.log(1.0, B, "timeout")
+    seen.log(1.0, B, "leader_lost", peer=A)
+    seen.log(1.05, C, "leader_lost", peer=A)
+    seen.log(1.1, B, "win", 3)
+    assert between_fault_and_write(seen.election(1.2)) == ["b timeout log", "c leader_lost log", "b win log"]
+
+
+@pytest.mark.parametrize(("delay_s", "expected"), [(0.01, [(3, B), (3, C)]), (0.9, [(None, B), (3, None)])])
+def test_a_prompt_rejection_gets_the_term_and_the_node_of_its_campaign(delay_s, expected):
+    seen = ObservedElection()
+    seen.log(1.0, B, "campaign", 3)
+    seen.log(1.0 + delay_s, C, "rejection", peer=B, reason="has_leader")
+    seen.log(1.1, C, "campaign", 3)
+    seen.log(1.1 + delay_s, B, "rejection", 3, reason="already_voted")
+    rejections = [event for event in seen.election(3.0).events if event.kind == "rejection"]
+    assert [(event.term, event.peer) for event in rejections] == expected
+
+
 def test_lines_that_were_read_late_are_ordered_by_cause_and_come_before_the_first_write():
     seen = ObservedElection()
     seen.log(1.30, B, "win", 3, uncertainty_s=0.1)
