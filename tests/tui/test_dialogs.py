@@ -10,10 +10,9 @@ from textual.geometry import Region
 from textual.widget import Widget
 from textual.widgets import Input, Static
 
-from confman_tui.session.events import Phase, PhaseChanged, ScenarioStarted, SeriesEnded
+from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged, ScenarioStarted, SeriesEnded
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.dialog import Box, Dialog
-from confman_tui.tui.screens.event_list import EventsDialog
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.screens.rounds import RoundsDialog
 from tests.support import result_samples, screen_story
@@ -50,12 +49,6 @@ async def _details(board):
     board.app.show_details("write-10u")
 
 
-async def _events(board):
-    await board.play(screen_story.election_run(START))
-    await board.app.push_screen(EventsDialog(board.app.state, board.clock, "l"))
-    await until(lambda: str(board.app.screen.query_one("#events", Static).content) != "", "the events laid out")
-
-
 async def _quit(board):
     await running(board)
     await board.press("q")
@@ -82,7 +75,7 @@ async def _sweep(board):
 
 
 Open = Callable[[ScreenUnderTest], Awaitable[None]]
-READ: list[Open] = [_help, _series, _rounds, _details, _events]
+READ: list[Open] = [_help, _series, _rounds, _details]
 """Dialogs to read."""
 ASK: list[Open] = [_quit, _tier, _overrides, _fault, _drill, _sweep]
 """Dialogs that ask for something."""
@@ -139,7 +132,7 @@ async def reach_the_end(board, opened):
 @pytest.mark.parametrize("size", SIZES)
 async def test_the_last_line_is_reached_by_keys_and_by_the_wheel(size, tmp_path):
     async with open_screen(tmp_path, size) as board:
-        for opened in (_help, _tier, _overrides, _drill, _sweep, _fault, _series, _rounds, _details, _events, _quit):
+        for opened in (_help, _tier, _overrides, _drill, _sweep, _fault, _series, _rounds, _details, _quit):
             await reach_the_end(board, opened)
 
 
@@ -206,3 +199,22 @@ async def test_an_interrupt_closes_any_other_dialog(tmp_path):
             await board.press("ctrl+c")
             assert board.at_home()
             assert board.asked("quit") == []
+
+
+@pytest.mark.heavy
+async def test_the_event_list_scrolls_to_its_end_and_copies_what_is_out_of_sight(tmp_path):
+    async with open_screen(tmp_path, (60, 20)) as board:
+        await board.emit(*(NoticeGiven(Level.INFO, f"notice {at:02}", START + 3 + at) for at in range(30)))
+        await board.press("l", "c", "f2")
+        assert "notice 00" not in board.text()
+        assert "notice 00" in board.app.clipboard
+        assert board.toasts()[-1].startswith("Screenshot saved")
+        board.app.clear_notifications()
+        await board.press("end")
+        assert "notice 00" in board.text()
+        await board.press("home")
+        for _ in range(10):
+            await board.pilot._post_mouse_events([MouseScrollDown], "#events", offset=(2, 15))
+        assert "notice 00" in board.text()
+        await board.press("escape")
+        assert board.at_home()

@@ -336,12 +336,14 @@ async def test_a_click_on_the_keys_of_all_scenarios_starts_nothing_by_itself(tmp
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("size", [(60, 20), (120, 40)])
-async def test_enter_opens_the_details_whatever_has_the_focus(size, tmp_path):
+async def test_enter_opens_the_details_unless_an_election_is_selected(size, tmp_path):
     async with open_screen(tmp_path, size) as board:
         assert "enter details" not in board.text(), "nothing has run"
         await board.play(screen_story.election_run(screen_story.START))
         assert "enter details" in board.text() or size == (60, 20)
         for _ in range(4):
+            if board.app.dashboard.log_pane.selected_election is not None:
+                await board.press("down")
             await board.press("enter")
             assert isinstance(board.app.screen, DetailsDialog)
             assert str(board.app.screen.query_one(Box).border_title) == "write-10u", "what runs is selected"

@@ -194,7 +194,7 @@ def pictures(folder):
 
 
 @pytest.mark.heavy
-async def test_the_details_hold_the_elections_card(tmp_path):
+async def test_the_details_lead_to_their_elections(tmp_path):
     async with open_screen(tmp_path, (120, 60)) as board:
         await board.play(screen_story.election_run(T))
         row = board.app.state.rows["write-1u"]
@@ -204,9 +204,9 @@ async def test_the_details_hold_the_elections_card(tmp_path):
         board.app.show_details("write-1u")
         await board.pilot.pause()
         await board.drawn()
-        text = board.text()
-        assert "kill :6100 → :6200, term 7" in text
-        assert "▒ leader named 1.30 s" in text
+        assert "W elections" in board.text()
+        await board.press("W")
+        assert "Election 1 of 1 · :6100 → :6200" in board.text()
 
 
 def test_large_screens_have_more_columns_and_panes():

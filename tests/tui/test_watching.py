@@ -14,7 +14,7 @@ async def test_it_says_who_leads_and_why_keys_do_nothing(tmp_path):
     async with open_screen(tmp_path, read_only=True) as board:
         assert ":6100 leads, term 6" in board.lines()[1]
         for action in ACTIONS:
-            if action.section in ("Load", "Elections") and action.id not in ("stop", "series", "rounds"):
+            if action.section in ("Load", "Elections") and action.id not in ("stop", "series", "rounds", "election"):
                 assert "is read-only" in board.app.why_unavailable(action.id)
         await board.press("1", "k")
         lost = board.clock.now

@@ -189,32 +189,39 @@ class EventLineDialog(NodeLogsDialog):
 
     def __init__(self, state: Callable[[], UiState], quoted: NodeLogLine, peer: str | None) -> None:
         super().__init__(state, lambda: quoted.at, lambda columns: None)
-        matches = [
-            line
-            for line in state().node_log.lines()
-            if abs(line.at - quoted.at) <= _SAME_LINE_S
-            and line.node in (quoted.node, peer)
-            and line.text.startswith(quoted.text)
-        ]
-        self._is_quoted = not matches
-        if matches:
-            self.line = min(matches, key=lambda line: (abs(line.at - quoted.at), line.node != quoted.node))
-        else:
-            level = level_of(quoted.text)
-            node = quoted.node if peer is None else ""
-            self.line = replace(quoted, node=node, level=quoted.level if level is None else level)
+        self._quoted = quoted
+        self._peer = peer
+        level = level_of(quoted.text)
+        node = quoted.node if peer is None else ""
+        self._stand_in = replace(quoted, node=node, level=quoted.level if level is None else level)
+        self.line = self._logged_line() or self._stand_in
         if self.line.level is LogLevel.DEBUG:
             self._filter = 0
         self._followed_moment = quoted.at
         self._chosen_line = self.line
 
+    def _logged_line(self) -> NodeLogLine | None:
+        quoted = self._quoted
+        matches = (
+            line
+            for line in self._state().node_log.lines()
+            if abs(line.at - quoted.at) <= _SAME_LINE_S
+            and line.node in (quoted.node, self._peer)
+            and line.text.startswith(quoted.text)
+        )
+        return min(matches, key=lambda line: (abs(line.at - quoted.at), line.node != quoted.node), default=None)
+
     def _filtered_lines(self) -> list[NodeLogLine]:
+        # An event can arrive up to a second before its line.
+        if self.line is self._stand_in and (logged := self._logged_line()) is not None:
+            self.line = logged
+            self._chosen_line = logged
         lines = super()._filtered_lines()
         if not any(line is self.line for line in lines):
             insort(lines, self.line, key=lambda line: line.at)
         return lines
 
     def _title(self) -> str:
-        if self._is_quoted:
+        if self.line is self._stand_in:
             return "node logs · this line was kept with its event; others may be missing"
         return super()._title()

@@ -65,7 +65,7 @@ async def test_two_runs_side_by_side(sizes, tmp_path):
                     assert words in board.text()
             box = screen.query_one(Box)
             await at_the_end(board, box)
-            assert "░ leader lost" in board.text(), "its last line"
+            assert "█ first write" in board.text(), "its last line"
             await board.press("escape", "escape")
             assert board.at_home()
 

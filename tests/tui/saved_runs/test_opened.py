@@ -79,7 +79,7 @@ async def test_enter_opens_details_and_graphs_as_they_were_live(sizes, tmp_path)
                     assert words in text
                 assert text.count("█") > 20, "the area of its requests"
             text = whole_text(board)
-            for words in ("throughput", "kill :6100 → :6200", "1.62 s write downtime", "before the fix", "a processor"):
+            for words in ("throughput", ":6200 elected", "1.62 s write downtime", "before the fix", "a processor"):
                 assert words in text
             box = screen.query_one(Box)
             await at_the_end(board, box)
@@ -171,3 +171,17 @@ async def test_the_details_quote_a_servers_reply_as_text(tmp_path):
     async with open_screen(tmp_path, (80, 24)) as board:
         await open_first(board)
         assert f"outcome unknown 7 1.00 s 2.00 s 503 {text}" in " ".join(whole_text(board).split())
+
+
+async def test_its_election_opens_by_key_and_band_without_the_present_clusters_keys(tmp_path):
+    keep_story(tmp_path)
+    async with open_screen(tmp_path) as board:
+        await open_first(board)
+        band = next((line.index("░░"), row) for row, line in enumerate(board.lines()) if "░░" in line)
+        await board.press("W", "k")
+        await board.app.workers.wait_for_complete()
+        assert "Election 1 of 1" in board.text()
+        assert not board.asked("cause_fault")
+        await board.press("escape")
+        await board.pilot.click(offset=band)
+        await until(lambda: "Election 1 of 1" in board.text(), "the election")

@@ -1,0 +1,82 @@
+"""The layout of an election: its marks, and that any pane has room for all of it."""
+
+from dataclasses import replace
+
+import pytest
+
+from confman_tui.cluster.election_events import AgainstUsual, ElectionContext, ElectionEventKind, OldLeaderActivity
+from confman_tui.core.text.glyphs import ASCII_TABLE, CONSOLE_TABLE
+from confman_tui.presentation.graphs.election_lanes import MARK_SYMBOLS, LaneState
+from confman_tui.presentation.graphs.of_election import election_picture
+from confman_tui.results.shown_names import NodeNames
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.election.lanes import SPAN_GLYPHS, LaneDrawing
+from confman_tui.tui.election.page import election_page, event_lines
+from tests.support.election_stories import OTHER, logged, plain_election, split_vote
+
+LOOK = ThemeStyles(True)
+NAMES = {f"http://127.0.0.1:6{number}00": f"node-{number}" for number in range(1, 10)}
+
+
+def picture_of(election):
+    return election_picture(election, 1, 1, NodeNames(NAMES))
+
+
+def crowded_picture():
+    """Nine nodes, many campaigns, and every kind of note."""
+    election = split_vote()
+    campaigns = [logged(term / 100, OTHER, ElectionEventKind.CAMPAIGN, term) for term in range(1, 100)]
+    activity = OldLeaderActivity(cpu_cores=AgainstUsual(1.8, 0.3), fsync_ms=AgainstUsual(400, 3))
+    return picture_of(
+        replace(
+            election,
+            fault=None,
+            client_stall_s=7.0,
+            events=(*campaigns, *election.events[-3:]),
+            context=ElectionContext(tuple(NAMES), voters=9, events_left_out=12, old_leader_activity=activity),
+        )
+    )
+
+
+def page_of(picture, width, height):
+    return election_page(picture, event_lines(picture, width, LOOK), 0, width, height, LOOK)
+
+
+def test_a_campaign_and_its_win_in_one_column_are_both_drawn():
+    drawing = LaneDrawing(picture_of(plain_election()), 78, LOOK)
+    assert "┄◆7★━" in drawing.lanes()[1].plain
+    legend = " ".join(line.plain for line in drawing.legend())
+    assert "◆ campaign" in legend
+    assert "timeout" not in legend, "its mark had no room"
+
+
+def test_a_split_vote_shows_both_campaigns_and_rejections():
+    _, winner, other, _ = LaneDrawing(picture_of(split_vote()), 78, LOOK).lanes()
+    assert "◆7✗" in winner.plain
+    assert "◆7✗" in other.plain
+
+
+@pytest.mark.parametrize(("width", "height"), [(38, 8), (58, 18), (78, 22), (118, 38), (198, 48)])
+def test_a_crowded_election_fits_and_loses_nothing(width, height):
+    picture = crowded_picture()
+    page = page_of(picture, width, height)
+    assert len(page.above) + 1 + page.list_rows + len(page.below) == height
+    lines = [*page.above, *(line.content for line in page.listed), *page.below]
+    assert max(line.cell_length for line in lines) <= width
+    text = " ".join(" ".join(line.plain for line in lines).split())
+    for expected in (picture.explanation, picture.old_leader_activity, picture.hidden_votes, *picture.notes, "node-9"):
+        assert text.count(expected) == 1, expected
+
+
+def test_nine_lanes_stay_above_the_events_at_80_by_24():
+    page = page_of(crowded_picture(), 78, 22)
+    assert set(NAMES.values()) <= {line.plain.partition("  ")[0] for line in page.above}
+    assert page.list_rows >= 4
+
+
+@pytest.mark.parametrize("table", [{}, ASCII_TABLE, CONSOLE_TABLE], ids=["Unicode", "ASCII", "console"])
+def test_the_glyphs_of_a_nodes_lane_differ_without_colour(table):
+    glyphs = [glyph for state, glyph in SPAN_GLYPHS.items() if state not in (LaneState.WRITES, LaneState.NO_WRITES)]
+    glyphs += [symbol.glyph for symbol in MARK_SYMBOLS.values()]
+    shown = sorted(glyph.translate(table) for glyph in glyphs)
+    assert shown == sorted(set(shown))
