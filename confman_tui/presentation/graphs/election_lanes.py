@@ -60,7 +60,7 @@ MARK_SYMBOLS = {
     ElectionEventKind.NO_REPLY: MarkSymbol("?", "no reply", 1),
     ElectionEventKind.WIN: MarkSymbol("★", "win", 10, shows_term=True),
     ElectionEventKind.STEP_DOWN: MarkSymbol("▼", "step-down", 7),
-    ElectionEventKind.SNAPSHOT: MarkSymbol("■", "snapshot", 0),
+    ElectionEventKind.SNAPSHOT: MarkSymbol("§", "snapshot", 0),
 }
 
 

@@ -30,7 +30,6 @@ from confman_tui.tui.screens.node_logs import EventLineDialog
 from confman_tui.tui.state.event_log import fault_text
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 from confman_tui.tui.widgets.header import Header
 from confman_tui.tui.widgets.keybar import KeyBar
 
@@ -76,7 +75,7 @@ class ElectionHost(DialogHost, Protocol):
     def skip_to_election_ahead(self) -> None: ...
 
 
-class ElectionScreen(Dialog[None], ScreenUnderDialogs[None]):
+class ElectionScreen(Dialog[None]):
     """Shows the election that began at ``origin``, or the latest. While it shows the latest, it follows each new one.
     With a ``saved_run`` it shows that run's elections, and has nothing of the present cluster."""
 

@@ -31,7 +31,6 @@ from confman_tui.tui.screens.dialog import Dialog, DialogHost
 from confman_tui.tui.screens.findings import CheckDialog
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.text import clean
-from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 from confman_tui.tui.widgets.keybar import KeyBar
 
 
@@ -43,7 +42,7 @@ class HistoryCallbacks:
     start_replay: Callable[[StoredRun], None]
 
 
-class HistoryScreen(Dialog[None], ScreenUnderDialogs[None]):
+class HistoryScreen(Dialog[None]):
     """The full-screen table of saved runs. Disk work runs on other threads, one task at a time."""
 
     BINDINGS: ClassVar[list[BindingType]] = [*keys.bindings(), Binding("q,h", "leave", "Close", show=False)]

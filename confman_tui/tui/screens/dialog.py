@@ -12,6 +12,7 @@ from textual.widgets import Static
 
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import clean
+from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 
 Result = TypeVar("Result")
 
@@ -39,7 +40,7 @@ class Box(VerticalScroll):
         self.border_subtitle = Content(key_hints)
 
 
-class Dialog(ModalScreen[Result]):
+class Dialog(ModalScreen[Result], ScreenUnderDialogs[Result]):
     """Base of all dialogs: a modal screen with keys to close, copy and take a screenshot."""
 
     BINDINGS: ClassVar[list[BindingType]] = [

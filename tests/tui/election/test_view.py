@@ -130,7 +130,8 @@ async def test_a_click_on_a_band_opens_its_election_and_one_elsewhere_does_not(t
 
 async def test_a_drills_results_open_its_last_round(tmp_path):
     events = list(screen_story.drill(screen_story.START, rounds=3))
-    elections = [event.round.election for event in events if isinstance(event, DrillRoundEnded)]
+    rounds = [event.round for event in events if isinstance(event, DrillRoundEnded)]
+    elections = [round_.election for round_ in rounds if round_.election]
     async with open_screen(tmp_path) as board:
         await board.emit(*map(ElectionMeasured, elections), *events)
         await until(lambda: "W elections" in board.text(), "the rounds")
