@@ -38,6 +38,8 @@ def headline_text(election: Election, names: Mapping[str, str], *, ongoing: bool
 
 def cost_text(election: Election) -> str:
     """Return the write downtime or, where nothing writes, the time until the new leader; empty if neither is known."""
+    if election.earlier_downtime_s and election.first_write_s is not None:
+        return f"{numbers.short_seconds(election.first_write_s)} more write downtime"
     if election.without_writes_s is not None:
         return f"{numbers.short_seconds(election.without_writes_s)} write downtime"
     if election.first_write_s is not None:

@@ -17,7 +17,7 @@ LATE = NodeState.FOLLOWER_OF_DEAD
 BLIND = NodeState.REFUSED
 
 
-def parts_of(end, changes=(), refused=(), faults=(), written_to=NodeState.FOLLOWER):
+def parts_of(end, changes=(), refused=(), faults=(), written_to=NodeState.FOLLOWER, error_after_s=0.01):
     """Writes time out from 0 s, except in the seconds of ``refused``. A change names a leader, or all nodes' state."""
     explainer = DowntimeExplainer(2.0, 2.0)
     for at, seen in [(-5, "a"), *changes]:
@@ -28,7 +28,7 @@ def parts_of(end, changes=(), refused=(), faults=(), written_to=NodeState.FOLLOW
     for at, kind, node in faults:
         explainer.divider.record_fault(Fault(FaultKind(kind), node, 100 + at))
     for at in range(int(end)):
-        ended = 100 + at + (0.01 if at in refused else 2.0)
+        ended = 100 + at + (error_after_s if at in refused else 2.0)
         explainer.record_failed_write(put("bench-small-000", "k", 1, 100 + at, ended, "node", WriteOutcome.UNKNOWN))
     parts = explainer.explain(WriteWindow(100, 100 + end, 0.1), 101 + end).parts
     return [(part.kind, round(part.seconds, 6)) for part in parts]
@@ -77,6 +77,10 @@ def test_a_leader_that_is_cut_off_is_none_although_it_claims_to_lead(faults, par
 def test_failures_of_another_kind_begin_a_part_only_if_they_last():
     assert parts_of(30, refused=range(10)) == [("refused", 10), ("slow", 20)]
     assert parts_of(30, refused=[7, 20]) == [("slow", 30)]
+
+
+def test_a_server_that_gives_up_waiting_is_slow():
+    assert parts_of(30, refused=range(30), error_after_s=1.5) == [("slow", 30)]
 
 
 def test_writes_that_hang_on_a_silent_follower_explain_nothing():

@@ -112,6 +112,8 @@ class DowntimeDivider:
         start = window.likely_start
         seconds = now - start if window.seconds is None else window.seconds
         stretches = self._stretches(start, start + seconds)
+        if not stretches:
+            return ()
         stretches = _joined(self._with_elections_widened(_without_late_polls(_with_elections_named(stretches))))
         parts = _merged(part for stretch in stretches for part in self._parts_of(stretch) if part.seconds > 0)
         reason = window.reason

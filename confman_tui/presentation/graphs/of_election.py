@@ -27,7 +27,6 @@ from confman_tui.results.timeline.run_timeline import election_cause_text, stall
 
 _MARGIN_SHARE = 0.05
 """The time range exceeds the events by this share on each side, to show the states before and after them."""
-_NOTABLY_EARLIER_S = 0.5
 _MIN_RANGE_S = 0.01
 
 
@@ -160,10 +159,8 @@ def _cost_text(election: Election, elapsed_s: float | None) -> str:
 
 
 def _notes(election: Election, name_of: NodeNamer) -> Iterator[str]:
-    if election.without_writes_s is not None and election.first_write_s is not None:
-        earlier_s = election.without_writes_s - election.first_write_s
-        if earlier_s > election.write_uncertainty_s + _NOTABLY_EARLIER_S:
-            yield f"The write downtime began {earlier_s:.1f} s before this election."
+    if earlier_s := election.earlier_downtime_s:
+        yield f"The write downtime began {earlier_s:.1f} s before this election."
     if stall := worst_stall([election]):
         yield _sentence(str(stall))
     if election.stuck_writes:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.presentation.tables.phase_columns import PHASE_TITLES, phase_columns
 from confman_tui.presentation.tables.table import NO_TABLE, Table
-from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, node_display_name, two_decimals
+from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, name_list, node_display_name, two_decimals
 from confman_tui.results.metrics import PHASE_NAMES as PHASE_NAMES
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames
@@ -31,7 +31,7 @@ def short_cause(election: Election, name_of: NodeNamer = node_display_name) -> s
         return f"{election.fault.kind} {'all' if election.fault.power_cut else name_of(election.fault.node)}"
     if election.cause in (ElectionCause.SPURIOUS, ElectionCause.TRANSFER, ElectionCause.PARTITION):
         return f"{election.cause}, {name_of(election.old_leader)}"
-    return f"{name_of(election.old_leader)} {'gone' if election.cause is ElectionCause.NODE_GONE else 'lost'}"
+    return f"{name_of(election.old_leader)} {election.old_leader_fate}"
 
 
 def start_time_text(election: Election) -> str:
@@ -67,6 +67,8 @@ def elections_table(elections: Sequence[Election], name_of: NodeNames) -> Table:
     ]
     if any(election.writes_from_poll for election in elections):
         notes.append("Without writes in flight, write downtime counts from the last healthy poll.")
+    if earlier := [f"{election.earlier_downtime_s:.1f} s" for election in elections if election.earlier_downtime_s]:
+        notes.append(f"Write downtime that is longer than its election had begun before it, by {name_list(earlier)}.")
     heading = ("at", "cause", "new leader", "term", *columns, "write downtime", "client stall", "writes missed")
     spare = ("writes missed", "at", "90 % rate", *PHASE_TITLES, "term")
     return Table("Elections", heading, rows, notes, texts=4, optional_columns=spare) if rows else NO_TABLE

@@ -68,7 +68,7 @@ def health_findings(watched: WatchSummary, now: float) -> Iterator[Finding]:
         passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY)
         said = gaps is not None and finding.kind is Problem.UNREACHABLE
         unchecked = finding.kind is Problem.NOT_CHECKED and finding.severity is Severity.WARNING
-        text = finding.text + (", since cleared" if seen.cleared else "")
+        text = finding.shown_text + (", since cleared" if seen.cleared else "")
         if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
             yield Finding.of_statement(EXIT_UNHEALTHY, Quote(text, Reason(f"{finding.subject} alarm")))
         elif finding.kind in CONTRADICTIONS:

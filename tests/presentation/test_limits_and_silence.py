@@ -1,0 +1,65 @@
+"""A node that only times out is unresponsive, and a machine that its nodes fill is full."""
+
+from dataclasses import replace
+
+import pytest
+
+from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind, EventSource
+from confman_tui.cluster.elections import ElectionCause
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Severity
+from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
+from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.presentation.building.run_pages import scenarios_page
+from confman_tui.results.timeline.cluster_events import HealthChanged
+from confman_tui.results.timeline.run_timeline import election_cause_text, outage_text, outages_from_elections
+from confman_tui.session.watch.status import status_text
+from confman_tui.storage.files.health_json import health_document
+from confman_tui.storage.runs.early_health import with_timeouts_marked
+from tests.support import result_samples
+
+
+@pytest.mark.parametrize(
+    ("seen", "label"),
+    [(["unresponsive"], "node unresponsive"), (["unresponsive", "down"], "node gone"), ([], "leader lost")],
+)
+def test_a_leader_is_gone_only_if_it_was_seen_down(seen, label):
+    election = result_samples.election(fault=None, cause=ElectionCause.NODE_GONE, evidence="why")
+    events = tuple(ElectionEvent(0.1, election.old_leader, ElectionEventKind(kind), EventSource.POLL) for kind in seen)
+    election = replace(election, events=events)
+    assert election_cause_text(election) == f"{label}: why"
+    (outage,) = outages_from_elections([election])
+    assert outage.cause == "node gone: why"
+    assert "gone" not in outage_text(outage)
+
+
+@pytest.mark.parametrize(("error", "state"), [("timed out", "unresponsive"), ("connection refused", "down")])
+def test_saved_health_tells_people_of_a_timeout_and_keeps_its_json(error, state):
+    finding = HealthFinding(Problem.MEMBER_DOWN, Severity.DEGRADED, f"a is down ({error})", "Restart it.", "a")
+    saved = ClusterHealth(0.0, (), (finding,))
+    health = with_timeouts_marked(HealthChanged(saved)).health
+    assert f"a is {state} ({error})" in status_text(health, 100)
+    assert health_document(health) == health_document(saved)
+
+
+def page_with(busy=0.99, nodes=1.6, program=0.3, others=0.1, bound=None):
+    gauges = {"machine_cpu": MeanAndMax(busy, 1.0), "program_cpu": MeanAndMax(program, 2.0)}
+    use = GeneratorUse(gauges, {}, {"http://a:1": MeanAndMax(nodes, 2.0)}, others)
+    return scenarios_page([result_samples.run(100.0, generator=use, generator_bound=bound)])
+
+
+def test_a_full_machine_is_a_note_that_names_its_users():
+    page = page_with()
+    (note,) = (note for note in page.notes if note.kind == "machine full")
+    assert "the nodes used 1.6 cores, this program 0.3, other programs 0.1" in note.cause
+    assert not page.warnings
+
+
+@pytest.mark.parametrize("use", [{"busy": 0.7}, {"nodes": 0.8, "program": 1.1}, {"others": 6.0}, {"others": None}])
+def test_the_nodes_are_not_blamed_without_evidence(use):
+    assert "machine full" not in [note.kind for note in page_with(**use).notes]
+
+
+def test_on_a_full_machine_the_generator_is_not_the_only_limit():
+    (warning,) = page_with(bound=GeneratorBound(4, "lag", "a dedicated machine for the generator")).warnings
+    assert warning.cause.startswith("the machine was full")
+    assert "for the nodes" in warning.advice
