@@ -50,6 +50,21 @@ def election(screen: TerminalProgram, target: Path) -> None:
     wait_for((screen.home / "results" / "small-write-10u_summary.json").exists, screen.said)
 
 
+def election_view(screen: TerminalProgram, target: Path) -> None:
+    """The election that follows a kill under load."""
+    screen.wait_idle()
+    screen.press("2")
+    screen.wait_shows("10 users")
+    time.sleep(2.0)
+    screen.press("k")
+    screen.wait_shows("W opens it")
+    screen.press("W")
+    screen.wait_shows("Client stall")
+    picture(screen, target)
+    screen.press("q")
+    screen.wait_shows("q quit")
+
+
 def drill(screen: TerminalProgram, target: Path) -> None:
     """Three rounds of the drill with a killed leader; the picture is of its result, which opens by itself."""
     screen.wait_idle()
@@ -105,7 +120,13 @@ def comparison(screen: TerminalProgram, target: Path) -> None:
     time.sleep(1.0)
 
 
-PICTURES = {"dashboard": election, "drill": drill, "launch": launched_drill, "compare": comparison}
+PICTURES = {
+    "dashboard": election,
+    "election": election_view,
+    "drill": drill,
+    "launch": launched_drill,
+    "compare": comparison,
+}
 
 
 def main() -> None:

@@ -14,7 +14,8 @@ from math import inf
 
 from confman_tui.cluster.downtime.measured import unproven_downtime
 from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind, EventSource
-from confman_tui.cluster.elections import Election, FaultKind
+from confman_tui.cluster.elections import Election, FaultKind, WriteWindow
+from confman_tui.cluster.states import ClusterView, NodeState
 
 
 class LaneState(StrEnum):
@@ -127,6 +128,25 @@ def writes_lane(election: Election, start_s: float, end_s: float) -> ElectionLan
             changes.append((0.0, LaneState.UNKNOWN))
         changes.append((election.first_write_s, LaneState.WRITES))
     return ElectionLane("writes", None, _spans(changes, start_s, end_s))
+
+
+def with_present_state(
+    lane: ElectionLane, election: Election, view: ClusterView | None, open_downtime: WriteWindow | None
+) -> ElectionLane:
+    """Fill a lane of an ongoing election that no event has said anything about, from the latest polls and writes."""
+    span, *others = lane.spans
+    if others or span.state is not LaneState.UNKNOWN:
+        return lane
+    changes = [(-inf, LaneState.UNKNOWN)]
+    if lane.node is None and open_downtime is not None:
+        if not open_downtime.from_poll:
+            changes = [(-inf, LaneState.WRITES)]
+        changes.append((open_downtime.start - election.origin, LaneState.NO_WRITES))
+    elif lane.node is not None and view is not None and (polled := view.node(lane.node)) is not None:
+        is_follower = polled.state in (NodeState.FOLLOWER, NodeState.FOLLOWER_OF_DEAD)
+        if is_follower and polled.names_leader is not None and polled.names_leader == election.old_leader:
+            changes = [(-inf, LaneState.FOLLOWS_OLD_LEADER)]
+    return replace(lane, spans=_spans(changes, span.start_s, span.end_s))
 
 
 def _changes_from_steps(election: Election, node: str) -> Iterator[_StateChange]:

@@ -21,8 +21,9 @@ from confman_tui.results.elections.event_text import election_event_text, hidden
 from confman_tui.results.elections.explanation_text import explanation_text, old_leader_activity_text
 from confman_tui.results.elections.phases import ElectionPhase, phases_of
 from confman_tui.results.elections.phases import ElectionPhaseKind as ElectionPhaseKind
-from confman_tui.results.formatting import NodeNamer, counted, seconds
+from confman_tui.results.formatting import counted, seconds
 from confman_tui.results.number import duration, format_number
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.run_timeline import election_cause_text, stalled_writes_text
 
 _MARGIN_SHARE = 0.05
@@ -86,7 +87,7 @@ class ElectionPicture:
 
 
 def election_picture(
-    election: Election, number: int, count: int, name_of: NodeNamer, now: float | None = None
+    election: Election, number: int, count: int, name_of: NodeNames, now: float | None = None
 ) -> ElectionPicture:
     """Return the picture of election ``number`` (from 1) of ``count``. ``now`` (epoch seconds) marks an ongoing one."""
     elapsed_s = None if now is None else max(0.0, now - election.origin)
@@ -133,7 +134,7 @@ def _time_range(election: Election, elapsed_s: float | None) -> tuple[float, flo
     return min(times) - margin_s, max(times) + margin_s
 
 
-def _leaders_text(election: Election, name_of: NodeNamer, *, is_ongoing: bool) -> str:
+def _leaders_text(election: Election, name_of: NodeNames, *, is_ongoing: bool) -> str:
     if election.stalled:
         return f"{name_of(election.new_leader)} is still the leader"
     if election.new_leader is not None:
@@ -158,7 +159,7 @@ def _cost_text(election: Election, elapsed_s: float | None) -> str:
     return "" if elapsed_s is None else f"for {seconds(elapsed_s)}"
 
 
-def _notes(election: Election, name_of: NodeNamer) -> Iterator[str]:
+def _notes(election: Election, name_of: NodeNames) -> Iterator[str]:
     if earlier_s := election.earlier_downtime_s:
         yield f"The write downtime began {earlier_s:.1f} s before this election."
     if stall := worst_stall([election]):
@@ -169,6 +170,8 @@ def _notes(election: Election, name_of: NodeNamer) -> Iterator[str]:
         yield f"Throughput was back at 90 % after {seconds(election.recover90_s)}."
     if missed := round(election.writes_missed or 0.0):
         yield f"About {counted(missed, 'write')} missed, compared with the earlier rate."
+    if election.evidence and election.fault is None and explanation_text(election, name_of):
+        yield f"Evidence: {name_of.resolve(election.evidence)}."
     if election.writes_from_poll and election.without_writes_s is not None:
         yield "Without writes in flight, write downtime counts from the last healthy poll."
     if left_out := election.context.events_left_out:
@@ -179,7 +182,7 @@ def _sentence(text: str) -> str:
     return f"{text[:1].upper()}{text[1:]}."
 
 
-def _row(event: ElectionEvent, election: Election, name_of: NodeNamer) -> ElectionRow:
+def _row(event: ElectionEvent, election: Election, name_of: NodeNames) -> ElectionRow:
     symbol = MARK_SYMBOLS.get(event.kind)
     return ElectionRow(
         time=f"{event.at_s:z.2f} s",

@@ -12,6 +12,7 @@ from confman_tui.cluster.election_events import ElectionEventKind
 from confman_tui.cluster.states import NodeState
 from confman_tui.presentation.graphs.election_lanes import ElectionLane, LaneMark, LaneState
 from confman_tui.presentation.graphs.of_election import ElectionPicture, phase_text
+from confman_tui.results.elections.phases import ElectionPhase
 from confman_tui.tui.charts.marks import DOWNTIME_GLYPH
 from confman_tui.tui.charts.palette import LANE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles
@@ -173,12 +174,18 @@ class LaneDrawing:
                 unlabelled.append(phase)
         cells[self._column(phases[0].start_s)] = ("└", look.disabled)
         cells[self._column(phases[-1].end_s)] = ("┘", look.disabled)
-        lines = [Content.assemble(" " * self._indent, _joined(cells))]
-        if unlabelled:
-            text = " │ ".join(map(phase_text, unlabelled))
-            indent = min(self._indent + self._column(unlabelled[0].start_s), self._width - len(text))
-            lines += [Content.assemble(" " * indent, (line, look.text)) for line in wrap(text, self._width, 2)]
-        return lines
+        return [Content.assemble(" " * self._indent, _joined(cells)), *self._labels_below(unlabelled)]
+
+    def _labels_below(self, phases: Sequence[ElectionPhase]) -> list[Content]:
+        """Put each label as near to its phase's start as the other labels allow."""
+        labels = [phase_text(phase) for phase in phases]
+        if len(GAP.join(labels)) > self._width:
+            return wrap_pieces((Content.assemble((label, self._look.text)) for label in labels), self._width)
+        text = ""
+        for index, phase in enumerate(phases):
+            rightmost = self._width - len(GAP.join(labels[index:]))
+            text = text.ljust(min(self._indent + self._column(phase.start_s), rightmost)) + labels[index] + GAP
+        return [Content.assemble((text.rstrip(), self._look.text))] if text else []
 
     def legend(self) -> list[Content]:
         """Name the glyphs that are drawn."""

@@ -23,6 +23,7 @@ from confman_tui.tui.text import GAP, MAX_CHARACTERS, clean, fit, pad, wrap
 _FEWEST_LIST_ROWS = 2
 _FEW_LIST_ROWS = 5
 _ENOUGH_LIST_ROWS = 8
+_TALL_PANE = 32
 _MAX_PARAGRAPH_WIDTH = 130
 _MIN_LOG_LINE_WIDTH = 70
 """The log lines are shown beside their events if this many columns are left."""
@@ -72,7 +73,9 @@ def election_page(
 ) -> ElectionPage:
     """Arrange the picture around ``events``, its `event_lines`."""
     drawing = LaneDrawing(picture, width, look)
-    title = _paragraph([" · ".join(picture.title_parts)], width, f"bold {look.accent}")
+    title = _title_lines(picture, width, look)
+    if height >= _TALL_PANE:
+        title.insert(0, Content())
     budget = _RowBudget(height - len(title) - 1, len(events))
     lanes = budget.take_or_list(drawing.lanes(cursor if cursor < len(picture.rows) else None), _FEWEST_LIST_ROWS)
     explanation = budget.take_or_list(_paragraph([picture.explanation], width, look.strong), _FEWEST_LIST_ROWS)
@@ -85,15 +88,25 @@ def election_page(
     notes = budget.take_or_list(_paragraph(picture.notes, width, look.dim), _ENOUGH_LIST_ROWS)
     gap_above_notes = budget.take_if_free([Content()], 2 * _ENOUGH_LIST_ROWS)
     gap_above_list = budget.take_if_free([Content()], 2 * _ENOUGH_LIST_ROWS)
-    gap_above_title = budget.take_if_free([Content()], 2 * _ENOUGH_LIST_ROWS)
     overflow = [ListLine(line, entry) for entry, line in enumerate(budget.overflow, events[-1].entry + 1)]
-    texts = [*gap_above_title, *title, *explanation, *activity]
+    texts = [*title, *explanation, *activity]
     return ElectionPage(
         above=[*texts, *gap_above_lanes, *lanes, *phases, *legend, *gap_above_list],
         listed=[*events, *overflow],
         list_rows=max(1, budget.rows),
         below=[*gap_above_notes, *hidden_votes, *notes],
     )
+
+
+def _title_lines(picture: ElectionPicture, width: int, look: ThemeStyles) -> list[Content]:
+    """Break the title between its parts."""
+    texts: list[str] = []
+    for part in picture.title_parts:
+        if texts and cell_len(joined := f"{texts[-1]} · {part}") <= width:
+            texts[-1] = joined
+        else:
+            texts.append(part)
+    return [line for text in texts for line in _paragraph([text], width, f"bold {look.accent}")]
 
 
 def _paragraph(sentences: Iterable[str], width: int, style: str) -> list[Content]:

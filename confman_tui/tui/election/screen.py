@@ -16,6 +16,7 @@ from confman_tui.cluster.election_events import EventSource
 from confman_tui.cluster.elections import Election
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text.log_lines import LogLevel
+from confman_tui.presentation.graphs.election_lanes import with_present_state
 from confman_tui.presentation.graphs.of_election import election_picture
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.settings.faults.kinds import ALL_FAULTS
@@ -150,6 +151,9 @@ class ElectionScreen(Dialog[None]):
         is_update = self.election is not None and self.election.origin == election.origin
         self.election = election
         picture = election_picture(election, number, count, NodeNames(state.names), ongoing_until)
+        if ongoing_until is not None:
+            lanes = (with_present_state(lane, election, state.view, state.open_downtime) for lane in picture.lanes)
+            picture = replace(picture, lanes=tuple(lanes))
         self.pane.show(picture, is_update=is_update)
 
     def _placeholder(self, shared_hints: list[KeyHint]) -> str:

@@ -5,14 +5,17 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cluster.election_events import AgainstUsual, ElectionContext, ElectionEventKind, OldLeaderActivity
+from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.states import NodeState
 from confman_tui.core.text.glyphs import ASCII_TABLE, CONSOLE_TABLE
-from confman_tui.presentation.graphs.election_lanes import MARK_SYMBOLS, LaneState
+from confman_tui.presentation.graphs.election_lanes import MARK_SYMBOLS, LaneState, with_present_state
 from confman_tui.presentation.graphs.of_election import election_picture
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election.lanes import SPAN_GLYPHS, LaneDrawing
 from confman_tui.tui.election.page import election_page, event_lines
-from tests.support.election_stories import OTHER, logged, plain_election, split_vote
+from tests.support import screen_story
+from tests.support.election_stories import ORIGIN, OTHER, in_progress, logged, plain_election, split_vote
 
 LOOK = ThemeStyles(True)
 NAMES = {f"http://127.0.0.1:6{number}00": f"node-{number}" for number in range(1, 10)}
@@ -31,6 +34,7 @@ def crowded_picture():
         replace(
             election,
             fault=None,
+            evidence="it responded to no poll",
             client_stall_s=7.0,
             events=(*campaigns, *election.events[-3:]),
             context=ElectionContext(tuple(NAMES), voters=9, events_left_out=12, old_leader_activity=activity),
@@ -50,6 +54,19 @@ def test_a_campaign_and_its_win_in_one_column_are_both_drawn():
     assert "timeout" not in legend, "its mark had no room"
 
 
+def test_an_ongoing_election_shows_what_the_latest_polls_and_writes_say_and_no_more():
+    election = in_progress(plain_election())
+    lanes = election_picture(election, 1, 1, NodeNames(NAMES), ORIGIN + 1).lanes
+
+    def last_states(view, downtime):
+        return [with_present_state(lane, election, view, downtime).spans[-1].state for lane in lanes]
+
+    view = screen_story.view(ORIGIN + 1, states={2: NodeState.THROTTLED})
+    observed = [LaneState.DOWN, LaneState.FOLLOWS_OLD_LEADER, LaneState.UNKNOWN, LaneState.NO_WRITES]
+    assert last_states(view, WriteWindow(ORIGIN, None, 0.0)) == observed
+    assert set(last_states(None, None)[1:]) == {LaneState.UNKNOWN}
+
+
 def test_a_split_vote_shows_both_campaigns_and_rejections():
     _, winner, other, _ = LaneDrawing(picture_of(split_vote()), 78, LOOK).lanes()
     assert "◆7✗" in winner.plain
@@ -64,7 +81,9 @@ def test_a_crowded_election_fits_and_loses_nothing(width, height):
     lines = [*page.above, *(line.content for line in page.listed), *page.below]
     assert max(line.cell_length for line in lines) <= width
     text = " ".join(" ".join(line.plain for line in lines).split())
-    for expected in (picture.explanation, picture.old_leader_activity, picture.hidden_votes, *picture.notes, "node-9"):
+    for expected in (picture.explanation, picture.old_leader_activity, picture.hidden_votes, *picture.notes):
+        assert text.count(expected) == 1, expected
+    for expected in ("node-9", "it responded to no poll", "Client stall 7.00 s", "90 %", "12 events"):
         assert text.count(expected) == 1, expected
 
 
