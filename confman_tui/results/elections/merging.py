@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind, EventSource
+from confman_tui.results.elections.selection import is_return
 
 _SAME_EVENT_WITHIN_S = 0.2
 _REJECTED_WITHIN_S = 0.5
@@ -28,7 +29,12 @@ def without_duplicates(events: Sequence[ElectionEvent]) -> list[ElectionEvent]:
     """``events`` and the result are in order of time."""
     logged = [event for event in events if event.source is EventSource.LOG]
     candidacies = [event for event in logged if event.kind in _CANDIDACY]
-    logged = _logged_once([_with_its_candidacy(event, candidacies) for event in logged])
+    returns_s = [event.at_s for event in events if is_return(event)]
+    # a node's return releases older requests, whose rejections would seem to belong to the latest candidacy
+    undisturbed = [
+        event for event in candidacies if all(abs(event.at_s - at_s) > _REJECTED_WITHIN_S for at_s in returns_s)
+    ]
+    logged = _logged_once([_with_its_candidacy(event, undisturbed) for event in logged])
     logged_by_node: defaultdict[str | None, list[ElectionEvent]] = defaultdict(list)
     for event in logged:
         logged_by_node[event.node].append(event)

@@ -68,6 +68,14 @@ def test_a_prompt_rejection_gets_the_term_and_the_node_of_its_campaign(delay_s, 
     assert [(event.term, event.peer) for event in rejections] == expected
 
 
+def test_a_rejection_as_a_node_returns_may_be_of_an_older_request():
+    seen = ObservedElection()
+    seen.log(1.0, B, "campaign", 4)
+    seen.log(1.1, C, "back")
+    seen.log(1.1, C, "rejection", peer=B, reason="has_leader")
+    assert [event.term for event in seen.election(3.0).events if event.kind == "rejection"] == [None]
+
+
 def test_lines_that_were_read_late_are_ordered_by_cause_and_come_before_the_first_write():
     seen = ObservedElection()
     seen.log(1.30, B, "win", 3, uncertainty_s=0.1)
