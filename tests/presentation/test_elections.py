@@ -93,7 +93,8 @@ def test_a_long_drill_explains_its_longest_round_within_one_screen():
     drill = drill_of(rounds_of(*[plain_election()] * 29, plain_election(without_writes_s=1.46)))
     text = on_terminal(drill)
     assert f"round 30: 127.0.0.1:6100 {EXPLAINED}" in unwrapped(text)
-    assert text.count("was killed") == 1
+    assert text.count("was killed") == 2, "the third explanation gives way before any row"
+    assert "\nmax " in text
     assert len(text.splitlines()) <= MAX_LINES
 
 

@@ -33,6 +33,7 @@ from confman_tui.tui.colours import ThemeStyles
 from tests.support import result_samples as samples
 from tests.support.kept_runs import kept
 from tests.support.pages import page_of, read_back, single_lines, unwrapped
+from tests.support.pictured_elections import plain_election
 from tests.support.result_samples import NODES, START, election, outcome, result
 
 STORED = sorted((Path(__file__).parents[1] / "data/stored").glob("results-*"))
@@ -187,6 +188,10 @@ def test_a_renderer_that_says_something_else_is_noticed(changed, monkeypatch):
 @pytest.mark.parametrize("name", ["passed", "open outage", "lost", "probe writes", "generator-bound"])
 def test_a_saved_run_has_the_page_of_the_live_one(name, tmp_path):
     live = replace(GENERATED[name], node_names=dict(zip(NODES, "abc", strict=True)), longest_failure_s=7.0)
+    # a live election has events; one without any is taken for that of an earlier version
+    recorded = plain_election()
+    elections = (replace(election, events=recorded.events, context=recorded.context) for election in live.elections)
+    live = replace(live, elections=tuple(elections))
     saved = saved_page(load_run_data(RunStore(tmp_path).find(kept(tmp_path, 0, live).id)))
     page = scenarios_page([live])
     assert (saved.head, saved.remarks, saved.events) == (page.head, page.remarks, page.events)
