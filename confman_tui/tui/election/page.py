@@ -23,6 +23,7 @@ from confman_tui.tui.text import GAP, MAX_CHARACTERS, clean, fit, pad, wrap
 _FEWEST_LIST_ROWS = 2
 _FEW_LIST_ROWS = 5
 _ENOUGH_LIST_ROWS = 8
+_MANY_LIST_ROWS = 16
 _TALL_PANE = 32
 _MAX_PARAGRAPH_WIDTH = 130
 _MIN_LOG_LINE_WIDTH = 70
@@ -85,9 +86,9 @@ def election_page(
     legend = budget.take_or_list(drawing.legend(), _FEW_LIST_ROWS - 1)
     hidden_votes = budget.take_or_list(_paragraph([picture.hidden_votes], width, look.dim), _FEW_LIST_ROWS)
     gap_above_lanes = budget.take_if_free([Content()], _ENOUGH_LIST_ROWS)
-    notes = budget.take_or_list(_paragraph(picture.notes, width, look.dim), _ENOUGH_LIST_ROWS)
-    gap_above_notes = budget.take_if_free([Content()], 2 * _ENOUGH_LIST_ROWS)
-    gap_above_list = budget.take_if_free([Content()], 2 * _ENOUGH_LIST_ROWS)
+    notes = budget.take_or_list(_paragraph(picture.notes, width, look.dim), _MANY_LIST_ROWS)
+    gap_above_notes = budget.take_if_free([Content()], _MANY_LIST_ROWS)
+    gap_above_list = budget.take_if_free([Content()], _MANY_LIST_ROWS)
     overflow = [ListLine(line, entry) for entry, line in enumerate(budget.overflow, events[-1].entry + 1)]
     texts = [*title, *explanation, *activity]
     return ElectionPage(
