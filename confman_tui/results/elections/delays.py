@@ -198,8 +198,7 @@ class _DelayFinder:
         campaigns = [event for event in self._campaigns if event.term == term]
         if not campaigns:
             return DelayKind.NO_WINNER_SEEN, None
-        of_term = (event for event in self._of_kind(ElectionEventKind.REJECTION) if event.term == term)
-        rejections = [event for event in of_term if not event.in_pre_vote]
+        rejections = [event for event in self._of_kind(ElectionEventKind.REJECTION) if _may_answer(event, campaigns)]
         if campaigns[0].at_s >= self._since_s or self._without_quorum is None:
             if _is_split_vote(campaigns, rejections):
                 return DelayKind.SPLIT_VOTE, None
@@ -274,11 +273,20 @@ class _DelayFinder:
             yield ElectionDelay(DelayKind.SLOW_LEADER, seconds, self._win.node)
 
 
+def _may_answer(rejection: ElectionEvent, campaigns: Sequence[ElectionEvent]) -> bool:
+    """Return whether a rejection can be of one of a term's campaigns. HashiCorp's raft logs most without a term."""
+    if rejection.in_pre_vote:
+        return False
+    if rejection.term is not None:
+        return rejection.term == campaigns[0].term
+    return any(0 <= rejection.at_s - campaign.at_s <= _SPLIT_WITHIN_S for campaign in campaigns)
+
+
 def _is_split_vote(campaigns: Sequence[ElectionEvent], rejections: Sequence[ElectionEvent]) -> bool:
     """Return whether several candidates of one term lost only because each had taken votes from the other."""
     unfit = {event.peer for event in rejections if event.reason not in ("", RejectionReason.ALREADY_VOTED)}
     rivals = [campaign for campaign in campaigns if campaign.node not in unfit]
-    if len(rivals) < 2:
+    if len(rivals) < 2 or None in unfit:
         return False
     too_late = {event.peer for event in rejections if event.reason == RejectionReason.ALREADY_VOTED}
     return rivals[1].at_s - rivals[0].at_s <= _SPLIT_WITHIN_S or {rivals[0].node, rivals[1].node} <= too_late

@@ -80,24 +80,37 @@ def _before_its_effects(event: ElectionEvent, later_steps: Sequence[ElectionEven
 
 
 def _leads_to(cause: ElectionEvent, effect: ElectionEvent) -> bool:
-    is_same_term = cause.term == effect.term or None in (cause.term, effect.term)
-    is_own_part = effect.node == cause.node and effect.kind in _TAKING_PART and effect.kind is not cause.kind
+    if effect.kind is ElectionEventKind.FIRST_WRITE:
+        return cause.kind in (ElectionEventKind.WIN, ElectionEventKind.SERVING)
+    if effect.node == cause.node:
+        return _leads_to_own_step(cause, effect)
+    return _may_share_term(cause, effect) and _leads_to_peers_step(cause, effect)
+
+
+def _may_share_term(first: ElectionEvent, second: ElectionEvent) -> bool:
+    return first.term == second.term or None in (first.term, second.term)
+
+
+def _leads_to_own_step(cause: ElectionEvent, effect: ElectionEvent) -> bool:
+    takes_part = effect.kind in _TAKING_PART and effect.kind is not cause.kind
     match cause.kind:
         case ElectionEventKind.TIMEOUT:
-            return is_own_part or (effect.node == cause.node and effect.kind is ElectionEventKind.PRE_VOTE)
+            return takes_part or effect.kind is ElectionEventKind.PRE_VOTE
         case ElectionEventKind.LEADER_LOST | ElectionEventKind.STEP_DOWN:
-            return is_own_part and effect.source is cause.source
-        case ElectionEventKind.NEW_TERM:
-            return is_own_part and is_same_term
+            return takes_part and effect.source is cause.source
+        case ElectionEventKind.NEW_TERM | ElectionEventKind.PRE_VOTE | ElectionEventKind.CAMPAIGN:
+            return takes_part and _may_share_term(cause, effect)
+        case _:
+            return False
+
+
+def _leads_to_peers_step(cause: ElectionEvent, effect: ElectionEvent) -> bool:
+    match cause.kind:
         case ElectionEventKind.PRE_VOTE | ElectionEventKind.CAMPAIGN:
-            is_ballot = effect.kind in _BALLOTS and effect.peer == cause.node and cause.source is EventSource.LOG
-            return is_same_term and (is_own_part or is_ballot)
+            return effect.kind in _BALLOTS and effect.peer == cause.node and cause.source is EventSource.LOG
         case ElectionEventKind.VOTE:
-            return is_same_term and effect.kind is ElectionEventKind.WIN and effect.node == cause.peer
+            return effect.kind is ElectionEventKind.WIN and effect.node == cause.peer
         case ElectionEventKind.WIN:
-            is_followed = effect.kind is ElectionEventKind.FOLLOW and effect.peer == cause.node and is_same_term
-            return is_followed or effect.kind is ElectionEventKind.FIRST_WRITE
-        case ElectionEventKind.SERVING:
-            return effect.kind is ElectionEventKind.FIRST_WRITE
+            return effect.kind is ElectionEventKind.FOLLOW and effect.peer == cause.node
         case _:
             return False

@@ -45,6 +45,12 @@ class TriggerKind(Enum):
     NOT_OBSERVED = auto()
 
 
+_TRIGGERS_BY_CAUSE: dict[ElectionCause | None, TriggerKind] = {
+    ElectionCause.PARTITION: TriggerKind.LEADER_CUT_OFF,
+    ElectionCause.SPURIOUS: TriggerKind.LEADER_RESPONDED,
+}
+
+
 @dataclass(frozen=True, slots=True)
 class ElectionTrigger:
     kind: TriggerKind
@@ -72,19 +78,24 @@ def trigger_of(election: Election) -> ElectionTrigger:
         return ElectionTrigger(failure)
     if reason == StepDownReason.NO_QUORUM:
         return ElectionTrigger(TriggerKind.LEADER_WITHOUT_QUORUM)
-    if step_down is not None and (challenger := _challenger(events, step_down)) is not None:
-        earlier = events[: events.index(step_down)]
-        has_returned = any(event.node == challenger and is_return(event) for event in earlier)
+    if step_down is not None and (trigger := _trigger_of_other_node(election, events, step_down)) is not None:
+        return trigger
+    return ElectionTrigger(_TRIGGERS_BY_CAUSE.get(election.cause, TriggerKind.NOT_OBSERVED))
+
+
+def _trigger_of_other_node(
+    election: Election, events: list[ElectionEvent], step_down: ElectionEvent
+) -> ElectionTrigger | None:
+    returns = [event for event in events[: events.index(step_down)] if is_return(event)]
+    if (challenger := _challenger(events, step_down)) is not None:
+        has_returned = any(event.node == challenger for event in returns)
         return ElectionTrigger(TriggerKind.RETURNING_NODE if has_returned else TriggerKind.CHALLENGER, challenger)
-    if election.cause is ElectionCause.PARTITION:
-        return ElectionTrigger(TriggerKind.LEADER_CUT_OFF)
-    if step_down is not None and election.cause is not ElectionCause.NODE_GONE:
-        for event in events:
-            if is_return(event) and event.node != step_down.node and 0 <= step_down.at_s - event.at_s <= LOOK_BACK_S:
-                return ElectionTrigger(TriggerKind.AFTER_RETURN, event.node)
-    if election.cause is ElectionCause.SPURIOUS:
-        return ElectionTrigger(TriggerKind.LEADER_RESPONDED)
-    return ElectionTrigger(TriggerKind.NOT_OBSERVED)
+    if election.cause in (ElectionCause.PARTITION, ElectionCause.NODE_GONE):
+        return None
+    for event in returns:
+        if event.node != step_down.node and step_down.at_s - event.at_s <= LOOK_BACK_S:
+            return ElectionTrigger(TriggerKind.AFTER_RETURN, event.node)
+    return None
 
 
 def _failure_of_leader(election: Election, of_leader: list[ElectionEvent]) -> TriggerKind | None:

@@ -68,9 +68,10 @@ def test_one_candidate_is_no_split_vote():
 
 
 @pytest.mark.parametrize("second_campaign_s", [1.2, 2.1])
-def test_a_candidate_rejected_for_the_old_leader_splits_no_vote(second_campaign_s):
+@pytest.mark.parametrize(("term", "peer"), [(3, C), (None, C), (None, None)])
+def test_a_candidate_rejected_for_the_old_leader_splits_no_vote(second_campaign_s, term, peer):
     seen = lost_term()
-    seen.log(1.11, B, "rejection", 3, peer=C, reason="has_leader")
+    seen.log(1.11, B, "rejection", term, peer=peer, reason="has_leader")
     seen.log(second_campaign_s, B, "campaign", 3)
     seen.log(second_campaign_s, C, "rejection", 3, peer=B, reason="already_voted")
     assert seen.explanation(2.95, term=4) == "a was killed. Term 3 had no winner, which cost 1.8 s."
