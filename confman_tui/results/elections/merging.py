@@ -105,6 +105,8 @@ def _shows(logged: ElectionEvent, polled: ElectionEvent) -> bool:
         case ElectionEventKind.NEW_TERM:
             return logged.kind in _IN_ITS_TERM and logged.term == polled.term
         case ElectionEventKind.LEADER_LOST:
+            if logged.kind is polled.kind and logged.peer is not None and logged.peer == polled.peer:
+                return True  # Vault's API names a lost leader until there is a new one
             return logged.kind in _GIVING_UP_THE_LEADER and is_recent
         case ElectionEventKind.WIN:
             return logged.kind is polled.kind and (logged.term == polled.term or None in (logged.term, polled.term))

@@ -76,6 +76,14 @@ def test_a_rejection_as_a_node_returns_may_be_of_an_older_request():
     assert [event.term for event in seen.election(3.0).events if event.kind == "rejection"] == [None]
 
 
+def test_a_leader_is_lost_once_although_polls_show_it_much_later():
+    seen = ObservedElection()
+    seen.log(1.0, C, "leader_lost", peer=A)
+    seen.poll(2.0, C, "follower", 2, A)
+    seen.poll(2.1, C, "not_ready", 2)
+    assert [event.source for event in seen.election(3.0).events if event.kind == "leader_lost"] == ["log"]
+
+
 def test_lines_that_were_read_late_are_ordered_by_cause_and_come_before_the_first_write():
     seen = ObservedElection()
     seen.log(1.30, B, "win", 3, uncertainty_s=0.1)
