@@ -44,7 +44,7 @@ def test_saved_health_tells_people_of_a_timeout_and_keeps_its_json(error, state)
 def page_with(busy=0.99, nodes=1.6, program=0.3, others=0.1, bound=None):
     gauges = {"machine_cpu": MeanAndMax(busy, 1.0), "program_cpu": MeanAndMax(program, 2.0)}
     use = GeneratorUse(gauges, {}, {"http://a:1": MeanAndMax(nodes, 2.0)}, others)
-    return scenarios_page([result_samples.run(100.0, generator=use, generator_bound=bound)])
+    return scenarios_page([replace(result_samples.run(100.0), generator=use, generator_bound=bound)])
 
 
 def test_a_full_machine_is_a_note_that_names_its_users():
