@@ -8,8 +8,8 @@ from confman_tui.cluster.election_events import ElectionEventKind, LoggedEvent, 
 from confman_tui.cluster.node_logs import LOG_POLL_INTERVAL_S, NodeLogLine
 from confman_tui.cluster.raft_logs.demo import DemoParser
 from confman_tui.cluster.raft_logs.dotnext import DotNextParser
-from confman_tui.cluster.raft_logs.etcd import EtcdParser
-from confman_tui.cluster.raft_logs.hashicorp import HashiCorpParser
+from confman_tui.cluster.raft_logs.etcd_raft import EtcdParser
+from confman_tui.cluster.raft_logs.hashicorp_raft import HashiCorpParser
 from confman_tui.cluster.raft_logs.parser import LogParser, ParsedEvent
 from confman_tui.core.text.log_lines import time_of
 

@@ -27,6 +27,23 @@ _IN_ITS_TERM = frozenset(
 
 def without_duplicates(events: Sequence[ElectionEvent]) -> list[ElectionEvent]:
     """``events`` and the result are in order of time."""
+    logged = _logged_once(_logged_with_complete_rejections(events))
+    has_logged_candidates = any(event.kind in _CANDIDACY for event in logged)
+    logged_by_node: defaultdict[str | None, list[ElectionEvent]] = defaultdict(list)
+    for event in logged:
+        logged_by_node[event.node].append(event)
+    kept = [event for event in logged if not _is_implied(event, logged_by_node[event.node])]
+    for event in events:
+        if event.source is EventSource.LOG or (event.source is EventSource.METRICS and has_logged_candidates):
+            continue
+        if event.source is EventSource.POLL and any(_shows(line, event) for line in logged_by_node[event.node]):
+            continue
+        kept.append(event)
+    wins = [event for event in kept if event.kind is ElectionEventKind.WIN]
+    return sorted((event for event in kept if not _serves_at_once(event, wins)), key=lambda event: event.at_s)
+
+
+def _logged_with_complete_rejections(events: Sequence[ElectionEvent]) -> list[ElectionEvent]:
     logged = [event for event in events if event.source is EventSource.LOG]
     candidacies = [event for event in logged if event.kind in _CANDIDACY]
     returns_s = [event.at_s for event in events if is_return(event)]
@@ -34,19 +51,7 @@ def without_duplicates(events: Sequence[ElectionEvent]) -> list[ElectionEvent]:
     undisturbed = [
         event for event in candidacies if all(abs(event.at_s - at_s) > _REJECTED_WITHIN_S for at_s in returns_s)
     ]
-    logged = _logged_once([_with_its_candidacy(event, undisturbed) for event in logged])
-    logged_by_node: defaultdict[str | None, list[ElectionEvent]] = defaultdict(list)
-    for event in logged:
-        logged_by_node[event.node].append(event)
-    kept = [event for event in logged if not _is_implied(event, logged_by_node[event.node])]
-    for event in events:
-        if event.source is EventSource.LOG or (event.source is EventSource.METRICS and candidacies):
-            continue
-        if event.source is EventSource.POLL and any(_shows(line, event) for line in logged_by_node[event.node]):
-            continue
-        kept.append(event)
-    wins = [event for event in kept if event.kind is ElectionEventKind.WIN]
-    return sorted((event for event in kept if not _serves_at_once(event, wins)), key=lambda event: event.at_s)
+    return [_with_its_candidacy(event, undisturbed) for event in logged]
 
 
 def _with_its_candidacy(event: ElectionEvent, candidacies: Sequence[ElectionEvent]) -> ElectionEvent:
