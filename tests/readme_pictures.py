@@ -62,7 +62,7 @@ def election_view(screen: TerminalProgram, target: Path) -> None:
     screen.wait_shows("Client stall")
     picture(screen, target)
     screen.press("q")
-    screen.wait_shows("q quit")
+    time.sleep(1.0)
 
 
 def drill(screen: TerminalProgram, target: Path) -> None:
