@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.elections import ElectionCause, Fault, FaultKind
+from confman_tui.cluster.elections import DowntimeKind, DowntimePart, ElectionCause, Fault, FaultKind, WriteWindow
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, FactObserved
+from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, FactObserved, WindowClosed
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_bars import bars_on_common_scale
 from confman_tui.tui.state.event_log import Topic, election_line
@@ -88,6 +88,13 @@ def test_the_log_has_one_entry_in_place_of_the_lines_that_repeat_it():
     assert any("lost as leader" in text for text in about), "the lines are there for who asks for them"
     assert any(text.startswith("election after kill :6100 → :6200, term 7: 1.62 s write downtime") for text in about)
     assert "kill :6100 (you)" in [line.text for line in state.log.newest_first(Topic.FAULTS)]
+
+
+def test_an_outage_with_further_parts_keeps_its_line():
+    state = played()
+    parts = (DowntimePart(DowntimeKind.SLOW, 20.0), DowntimePart(DowntimeKind.NO_LEADER, 1.5))
+    apply(state, WindowClosed(WriteWindow(T + 30.3, T + 51.8, 0.1, parts=parts)), T + 53)
+    assert any("slow for 20.00 s, then no leader" in line.text for line in state.log.newest_first(None))
 
 
 def test_events_of_other_nodes_are_not_folded_into_the_entry():

@@ -184,6 +184,8 @@ def _election_step_node(event: Event) -> str | None:
             return ""
         case FactObserved(fact) if fact.kind in (FactKind.NODE_DOWN, FactKind.NOT_ANSWERING):
             return fact.node
+        case WindowClosed(window) if len(window.parts) > 1:
+            return None  # the election is only one of its parts
         case WindowClosed() | WindowRevised():
             return ""
         case _:
