@@ -18,7 +18,6 @@ from confman_tui.session.events import (
     HealthChanged,
     NodesSampled,
     ProgressMade,
-    RaftEventsLogged,
     ThresholdsChanged,
     WritesAcknowledged,
 )
@@ -62,8 +61,6 @@ class Mailbox:
 
     def put(self, event: Event) -> None:
         """Queue an event without blocking; safe on any thread."""
-        if isinstance(event, RaftEventsLogged):
-            return
         with self._lock:
             urgent = True
             if isinstance(event, ClusterChanged):

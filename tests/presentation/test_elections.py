@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cluster.watch_summary import WatchSummary
-from confman_tui.presentation.building.elections import MAX_PICTURES, election_gallery
+from confman_tui.presentation.building.election_sections import MAX_PICTURES, election_gallery
 from confman_tui.presentation.building.saved import watch_page
 from confman_tui.presentation.html.rendering import render_html
 from confman_tui.presentation.printed_summary import MAX_LINES, brief_text

@@ -26,6 +26,13 @@ async def test_an_elections_record_is_in_the_json_and_in_the_saved_run():
     assert saved.events == ended.result.elections[0].events
 
 
+async def test_a_drills_json_has_each_rounds_events():
+    async with SimulatedCluster() as cluster:
+        ended = await run_command("drill --rounds 1 --users 1 --json", cluster)
+    (round_,) = ended.document["rounds"]
+    assert [event["node"] for event in round_["election"]["events"] if event["kind"] == "win"] == [round_["new_leader"]]
+
+
 async def test_a_logged_event_reaches_an_election_in_progress_and_one_that_has_ended():
     async with SimulatedCluster(outage_s=3) as cluster, open_session("", cluster) as (session, recorded):
         incidents = session.cluster.incidents

@@ -11,7 +11,7 @@ from confman_tui.core.errors import EXIT_INTERRUPTED, Reason
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.history.finding import FindingStatus
 from confman_tui.load.metrics.full_machine import MORE_CPU_FOR_NODES
-from confman_tui.presentation.building.elections import elections_as_events, elections_section, rounds_section
+from confman_tui.presentation.building.election_sections import elections_as_events, elections_section, rounds_section
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline, series_headline
 from confman_tui.presentation.building.remarks import RemarkContext, of_run, remark_fields, remarks_of, run_notes
 from confman_tui.presentation.building.tiles import split_acknowledged

@@ -9,7 +9,7 @@ from confman_tui.cluster.elections import Election
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.presentation.building import ci_cases
 from confman_tui.presentation.building.conditions import caveats_of, cluster_text, setup_tables
-from confman_tui.presentation.building.elections import election_gallery, elections_as_events, elections_section
+from confman_tui.presentation.building.election_sections import election_gallery, elections_as_events, elections_section
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
 from confman_tui.presentation.building.run_pages import (

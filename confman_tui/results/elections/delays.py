@@ -25,7 +25,7 @@ from confman_tui.cluster.election_events import (
 from confman_tui.cluster.elections import Election, FaultKind
 from confman_tui.results.elections.participation import Participation
 from confman_tui.results.elections.phases import final_win, first_detection
-from confman_tui.results.elections.selection import is_return
+from confman_tui.results.elections.selection import is_of_earlier_term, is_return
 
 MIN_DELAY_S = 0.05
 MIN_SLOW_START_S = 0.5
@@ -103,6 +103,7 @@ class _DelayFinder:
             for event in election.events[: election.events.index(win) + 1]
             if event.source is not EventSource.METRICS
             and event.uncertainty_s <= _MAX_UNCERTAINTY_S
+            and not is_of_earlier_term(election, event)
             and not participation.is_cut_off(event.node, event.at_s)
         ]
         """The dated events up to the win, of the nodes that could reach the others."""

@@ -46,6 +46,13 @@ def is_return(event: ElectionEvent) -> bool:
     return event.kind is ElectionEventKind.FAULT and event.reason in _UNDOING_KINDS
 
 
+def is_of_earlier_term(election: Election, event: ElectionEvent) -> bool:
+    """Return whether a campaign, vote or win is for a term that had begun before, as a returning node's can be."""
+    if event.kind not in _KINDS_OF_ONE_TERM or event.term is None or election.term_before is None:
+        return False
+    return event.term <= election.term_before
+
+
 def events_of(election: Election, nearby: Sequence[ElectionEvent], end_s: float) -> list[ElectionEvent]:
     """Return the election's events in order of time, from those ``nearby`` and from its own measured steps."""
     previous_win_s = _previous_win_s(election, nearby)
@@ -73,17 +80,16 @@ def _previous_win_s(election: Election, nearby: Sequence[ElectionEvent]) -> floa
 
 
 def _raises_term(election: Election, event: ElectionEvent) -> bool:
-    return event.kind in (ElectionEventKind.CAMPAIGN, ElectionEventKind.NEW_TERM) and _fits(election, event)
+    begins_term = event.kind in (ElectionEventKind.CAMPAIGN, ElectionEventKind.NEW_TERM)
+    return begins_term and not is_of_earlier_term(election, event)
 
 
 def _fits(election: Election, event: ElectionEvent) -> bool:
     if event.kind is ElectionEventKind.SNAPSHOT:
         return election.fault is None and event.node == election.old_leader
-    if event.kind not in _KINDS_OF_ONE_TERM or event.term is None or election.term_before is None:
-        return True
-    if event.kind is ElectionEventKind.WIN and election.term_after is not None and event.term > election.term_after:
+    if event.kind is ElectionEventKind.WIN and (event.term or 0) > (election.term_after or inf):
         return False
-    return event.term > election.term_before
+    return event.kind is ElectionEventKind.CAMPAIGN or not is_of_earlier_term(election, event)
 
 
 def _may_have_led_to(election: Election, event: ElectionEvent, challengers: set[str | None]) -> bool:
@@ -93,7 +99,8 @@ def _may_have_led_to(election: Election, event: ElectionEvent, challengers: set[
     if event.kind is ElectionEventKind.FAULT and event.at_s > -_SAME_MOMENT_S:
         return True
     if election.fault is not None:
-        return event.kind in _KINDS_OF_ONE_TERM and event.at_s > -LOOK_BACK_S and event.node == election.new_leader
+        is_of_winner = event.kind in _KINDS_OF_ONE_TERM and event.node == election.new_leader
+        return is_of_winner and event.at_s > -LOOK_BACK_S and not is_of_earlier_term(election, event)
     if is_return(event) or _raises_term(election, event):
         return event.node in challengers or event.at_s > -LOOK_BACK_S
     is_routine = event.kind in (ElectionEventKind.FOLLOW, ElectionEventKind.BACK, ElectionEventKind.FAULT)

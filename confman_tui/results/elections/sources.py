@@ -21,7 +21,7 @@ from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import UNREACHABLE_STATES, ClusterView
 from confman_tui.load.metrics.saturation import GeneratorSample
-from confman_tui.results.elections.activity import USUAL_PERIOD_S, ActivityLog
+from confman_tui.results.elections.leader_activity import USUAL_PERIOD_S, ActivityLog
 from confman_tui.results.elections.limits import with_event_limit
 from confman_tui.results.elections.merging import without_duplicates
 from confman_tui.results.elections.ordering import in_causal_order

@@ -18,7 +18,7 @@ from confman_tui.cluster.election_events import (
 )
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.metrics.history import SLOW_MS
-from confman_tui.results.elections.selection import is_return
+from confman_tui.results.elections.selection import is_of_earlier_term, is_return
 
 BUSY_MACHINE_SHARE = 0.95
 _UNUSUAL_FACTOR = 2.0
@@ -68,7 +68,8 @@ class Coincidence(Enum):
 def trigger_of(election: Election) -> ElectionTrigger:
     if election.fault is not None:
         return ElectionTrigger(TriggerKind.FAULT)
-    events = list(takewhile(lambda event: event.kind is not ElectionEventKind.WIN, election.events))
+    before_win = takewhile(lambda event: event.kind is not ElectionEventKind.WIN, election.events)
+    events = [event for event in before_win if not is_of_earlier_term(election, event)]
     of_leader = [event for event in events if event.node == election.old_leader]
     step_down = next((event for event in of_leader if event.kind is ElectionEventKind.STEP_DOWN), None)
     reason = "" if step_down is None else step_down.reason

@@ -16,7 +16,6 @@ from confman_tui.session.events import (
     MetricsScraped,
     NodesSampled,
     PhaseChanged,
-    RaftEventsLogged,
     WatchModeChanged,
 )
 from confman_tui.storage.files.event_lines import dropped_events_text
@@ -110,8 +109,6 @@ class Recording:
             self.write(at, event)
 
     def write(self, at: float, event: Event) -> None:
-        if isinstance(event, RaftEventsLogged):
-            return
         if isinstance(event, NodesSampled) and event.lines:
             election_chars = sum(line.size_chars for line in event.lines if line.relevance)
             max_chars = MAX_RECORDED_LOG_CHARS + min(election_chars, MAX_RECORDED_ELECTION_CHARS)

@@ -51,7 +51,7 @@ _COLUMNS = (
 )
 
 
-def _round_document(round_: DrillRound) -> dict[str, Any]:
+def _round_document(round_: DrillRound, names: NodeNames) -> dict[str, Any]:
     fault = round_.fault
     election = round_.election
     return {
@@ -66,6 +66,7 @@ def _round_document(round_: DrillRound) -> dict[str, Any]:
         "transfer": election is not None and election.transfer,
         "votes_s": rounded(round_.votes_s),
         "back": None if round_.back is None else recovery_document(round_.back),
+        "election": None if election is None else election_document(election, names=names),
     }
 
 
@@ -78,7 +79,7 @@ def drill_document(
         "version": __version__,
         "cluster": None if cluster is None else cluster_document(cluster),
         "tier": tier,
-        "rounds": [_round_document(round_) for round_ in drill.rounds],
+        "rounds": [_round_document(round_, _node_names_of(drill)) for round_ in drill.rounds],
         "rolling_restart": _rolling_restart_document(drill) if drill.is_rolling_restart else None,
         "protocol": measured.protocol,
         **copied_fields(drill.load_totals, "requests", "failures", "client_stall_s", "stalled_users"),
@@ -116,7 +117,7 @@ def save_drill(
     cells = [{name: row[name] for name in _COLUMNS} for row in document["rounds"]]
     table = write_rows(directory / f"{tier}-drill_rounds.csv", _COLUMNS, cells)
     rounds = [
-        {**row, **_round_fields_only_in_json(round_, _node_names_of(drill))}
+        {**row, **_round_fields_only_in_json(round_)}
         for row, round_ in zip(document["rounds"], drill.rounds, strict=True)
     ]
     return table, write_json(directory / f"{tier}-drill.json", {**document, "rounds": rounds})
@@ -135,16 +136,14 @@ def _node_names_of(drill: DrillEnded) -> NodeNames:
     return NO_NAMES if drill.load is None else NodeNames(drill.load.node_names)
 
 
-def _round_fields_only_in_json(round_: DrillRound, names: NodeNames) -> dict[str, Any]:
+def _round_fields_only_in_json(round_: DrillRound) -> dict[str, Any]:
     fault = round_.fault
-    election = round_.election
     return {
         "total": round_.total,
         "began": None if round_.began is None else iso(round_.began, "microseconds"),
         "ended": None if round_.ended is None else iso(round_.ended, "microseconds"),
         "fault_at": iso(fault.at, "microseconds") if fault is not None else None,
         "fault_by": fault.by if fault is not None else None,
-        "election": election_document(election, names=names) if election is not None else None,
         "ok_per_tenth": to_json(round_.ok_per_tenth, 3),
     }
 

@@ -37,6 +37,14 @@ def test_a_node_that_missed_a_poll_has_not_come_back():
     assert trigger_of(seen.election(1.95, term=4)).kind is TriggerKind.CHALLENGER
 
 
+def test_a_campaign_for_an_old_term_is_listed_and_explains_nothing():
+    seen = deposed_by_c()
+    explanation = seen.explanation(1.95, term=4)
+    seen.log(-2, B, "campaign", 2)
+    assert seen.election(1.95, term=4).events[0].term == 2
+    assert seen.explanation(1.95, term=4) == explanation
+
+
 def test_a_returning_node_is_not_blamed_for_another_nodes_campaign():
     seen = deposed_by_c()
     seen.fault(-8, B, "restart")

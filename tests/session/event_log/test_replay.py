@@ -66,7 +66,8 @@ def test_events_are_due_when_the_clock_reaches_them(tmp_path):
     for _ in range(4000):
         passed[0] += 0.0371
         found += session.pop_due_events()
-    assert found == STORY
+    assert [(at, type(event)) for at, event in found] == [(at, type(event)) for at, event in STORY]
+    assert found == list(session.recording.events(0, len(STORY)))
     assert clock.ended
     assert list(session.pop_due_events()) == []
 
