@@ -58,6 +58,9 @@ class RoundsDialog(ResultWithElections):
         names = NodeNames(state.names)
         if any(round_.rolling for round_ in done):
             self.query_one(Box).border_title = "rolling restart"
+        elif faults := dict.fromkeys(round_.fault.name for round_ in done if round_.fault):
+            # a narrow table drops its column of faults
+            self.query_one(Box).border_title = f"election drill · {', '.join(faults)}"
         conclusive = [(str(round_.number), round_.election) for round_ in done if round_.judged and round_.election]
         self.offer_elections([round_.election for round_ in done if round_.election])
         bars = partial(bars_on_common_scale, conclusive)

@@ -15,12 +15,13 @@ from confman_tui.tui.replay.app import ReplayApp
 from confman_tui.tui.replay.keyframes import Keyframe, Keyframes
 from confman_tui.tui.replay.keys import REPLAY_KEYS, replay_keymap
 from confman_tui.tui.state.ui_state import initial_state
+from tests.support.election_stories import plain_election, run_with
 from tests.support.event_files import record
 from tests.support.replayed import open_replay
 from tests.support.screen import NoLag, open_screen
-from tests.support.screen_story import START, drill, election_run, saturated_run
+from tests.support.screen_story import START, drill, saturated_run
 
-STORY = list(election_run(START))
+STORY = run_with(plain_election())
 ELECTION = START + 50.3
 INSTANTS = (31.2, 33.2, 38.0, 45.5, 46.4, 48.0, 51.2, 52.4, 53.6, 57.0)
 """A run, its end, the next run, the kill, the election, and afterwards. (Before the first run, the live screen lists
