@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import inspect
+from dataclasses import replace
 from typing import Any
 
 import pytest
 
+from confman_tui.cluster.election_events import NO_CONTEXT
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.event_log.replay import REFUSAL_TEXT, SPEEDS, RecordedEvents, ReplayClock, ReplaySession
-from confman_tui.session.events import Event, Level, NoticeGiven
+from confman_tui.session.events import ElectionMeasured, Event, Level, NoticeGiven
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
 from confman_tui.storage.files.output_folder import ResultsError
@@ -24,6 +26,13 @@ STORY = list(election_run(START))
 def notices(*times):
     """A notice at each of these."""
     return [(at, NoticeGiven(Level.INFO, f"at {at}", at)) for at in times]
+
+
+def without_election_events(event):
+    """The story's elections have no events, like those of earlier versions, so a replay adds them."""
+    if isinstance(event, ElectionMeasured):
+        return replace(event, election=replace(event.election, events=(), context=NO_CONTEXT))
+    return event
 
 
 def session_of(path):
@@ -66,8 +75,7 @@ def test_events_are_due_when_the_clock_reaches_them(tmp_path):
     for _ in range(4000):
         passed[0] += 0.0371
         found += session.pop_due_events()
-    assert [(at, type(event)) for at, event in found] == [(at, type(event)) for at, event in STORY]
-    assert found == list(session.recording.events(0, len(STORY)))
+    assert [(at, without_election_events(event)) for at, event in found] == STORY
     assert clock.ended
     assert list(session.pop_due_events()) == []
 
