@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from confman_tui.cluster.downtime.measured import unproven_downtime
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.presentation.tables import election_text
 from confman_tui.results.elections.explanation_text import explanation_text
@@ -43,7 +44,7 @@ def cost_text(election: Election) -> str:
     if election.without_writes_s is not None:
         return f"{numbers.short_seconds(election.without_writes_s)} write downtime"
     if election.first_write_s is not None:
-        return "no write downtime"
+        return "write downtime unknown" if unproven_downtime(election).seconds else "no write downtime"
     if election.elected_s is None:
         return ""
     return f"{'back' if election.stalled else 'elected'} after {numbers.short_seconds(election.elected_s)}"

@@ -16,6 +16,7 @@ from confman_tui.cluster.downtime.measured import unproven_downtime
 from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind, EventSource
 from confman_tui.cluster.elections import Election, FaultKind, WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState
+from confman_tui.results.elections.selection import is_return
 
 
 class LaneState(StrEnum):
@@ -63,6 +64,13 @@ MARK_SYMBOLS = {
     ElectionEventKind.STEP_DOWN: MarkSymbol("▼", "step-down", 7),
     ElectionEventKind.SNAPSHOT: MarkSymbol("§", "snapshot", 0),
 }
+FAULT_UNDONE_SYMBOL = MarkSymbol("⚐", "fault undone", 9)
+
+
+def symbol_of(event: ElectionEvent) -> MarkSymbol | None:
+    if event.kind is ElectionEventKind.FAULT and is_return(event):
+        return FAULT_UNDONE_SYMBOL
+    return MARK_SYMBOLS.get(event.kind)
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,7 +112,7 @@ _ROLE_AFTER = {
 def node_lane(election: Election, node: str, label: str, start_s: float, end_s: float) -> ElectionLane:
     marks = []
     for row, event in enumerate(election.events):
-        symbol = MARK_SYMBOLS.get(event.kind)
+        symbol = symbol_of(event)
         if event.node == node and symbol is not None:
             marks.append(LaneMark(event.at_s, event.kind, symbol, event.term if symbol.shows_term else None, row))
     # Metrics are read too rarely to say when a state began.
@@ -142,7 +150,7 @@ def with_present_state(
         if not open_downtime.from_poll:
             changes = [(-inf, LaneState.WRITES)]
         changes.append((open_downtime.start - election.origin, LaneState.NO_WRITES))
-    elif lane.node is not None and view is not None and (polled := view.node(lane.node)) is not None:
+    elif view is not None and (polled := next((node for node in view.nodes if node.node == lane.node), None)):
         is_follower = polled.state in (NodeState.FOLLOWER, NodeState.FOLLOWER_OF_DEAD)
         if is_follower and polled.names_leader is not None and polled.names_leader == election.old_leader:
             changes = [(-inf, LaneState.FOLLOWS_OLD_LEADER)]
@@ -151,7 +159,9 @@ def with_present_state(
 
 def _changes_from_steps(election: Election, node: str) -> Iterator[_StateChange]:
     """Yield what the measured times say about a node without events."""
-    yield -inf, LaneState.UNRESPONSIVE if node in election.context.absent else LaneState.UNKNOWN
+    yield -inf, LaneState.CUT_OFF if node in election.context.cut_off else LaneState.UNKNOWN
+    if node in election.context.absent:
+        yield -inf, LaneState.UNRESPONSIVE
     if node == election.old_leader:
         yield -inf, LaneState.LEADER
         yield 0.0, LaneState.UNKNOWN
@@ -160,7 +170,7 @@ def _changes_from_steps(election: Election, node: str) -> Iterator[_StateChange]
 
 
 def _changes_from_events(election: Election, node: str, events: Sequence[ElectionEvent]) -> Iterator[_StateChange]:
-    status = _initial_status(election, node, events[0])
+    status = _initial_status(election, node, events)
     yield -inf, status.state
     for event in events:
         status.apply(event)
@@ -218,14 +228,18 @@ class _NodeStatus:
         self.role = LaneState.UNKNOWN
 
 
-def _initial_status(election: Election, node: str, first: ElectionEvent) -> _NodeStatus:
+def _initial_status(election: Election, node: str, events: Sequence[ElectionEvent]) -> _NodeStatus:
+    first = events[0]
     if node == election.old_leader:
         return _NodeStatus(LaneState.LEADER)
     if first.reason == FaultKind.RESTART:
         return _NodeStatus(LaneState.UNKNOWN, LaneState.DOWN)
     if first.reason == FaultKind.RESUME or node in election.context.absent:
         return _NodeStatus(LaneState.UNKNOWN, LaneState.UNRESPONSIVE)
-    if first.kind is ElectionEventKind.BACK or first.reason == FaultKind.HEAL or election.old_leader is None:
+    if node in election.context.cut_off:
+        return _NodeStatus(LaneState.UNKNOWN, is_cut_off=True)
+    was_healed = any(event.reason == FaultKind.HEAL for event in events)
+    if first.kind is ElectionEventKind.BACK or was_healed or election.old_leader is None:
         return _NodeStatus(LaneState.UNKNOWN)
     return _NodeStatus(LaneState.FOLLOWS_OLD_LEADER)
 

@@ -10,11 +10,13 @@ from confman_tui.cluster.downtime.measured import unproven_downtime
 from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind
 from confman_tui.cluster.elections import Election
 from confman_tui.presentation.graphs.election_lanes import (
+    FAULT_UNDONE_SYMBOL,
     MARK_SYMBOLS,
     ElectionLane,
     LaneState,
     MarkSymbol,
     node_lane,
+    symbol_of,
     writes_lane,
 )
 from confman_tui.results.elections.event_text import election_event_text, hidden_votes_text
@@ -75,7 +77,7 @@ class ElectionPicture:
     @property
     def legend_symbols(self) -> tuple[MarkSymbol, ...]:
         used = {mark.symbol for lane in self.lanes for mark in lane.marks}
-        return tuple(symbol for symbol in MARK_SYMBOLS.values() if symbol in used)
+        return tuple(symbol for symbol in (*MARK_SYMBOLS.values(), FAULT_UNDONE_SYMBOL) if symbol in used)
 
     @property
     def shows_votes(self) -> bool:
@@ -183,7 +185,7 @@ def _sentence(text: str) -> str:
 
 
 def _row(event: ElectionEvent, election: Election, name_of: NodeNames) -> ElectionRow:
-    symbol = MARK_SYMBOLS.get(event.kind)
+    symbol = symbol_of(event)
     return ElectionRow(
         time=f"{event.at_s:z.2f} s",
         node="" if event.node is None else name_of(event.node),

@@ -143,8 +143,10 @@ class _DelayFinder:
             yield from self._detection()
             return
         campaign = self._campaigns[0]
-        timed_out_s = campaign.at_s - silent.pre_vote_s
         earlier = [event for event in self._events if event.at_s <= campaign.at_s]
+        # a pre-vote succeeds only once the voters have timed out too, so the last timeout counts
+        timeouts_s = (event.at_s for event in earlier if event.kind is ElectionEventKind.TIMEOUT)
+        timed_out_s = max(timeouts_s, default=campaign.at_s - silent.pre_vote_s)
         for event in earlier:
             if event.reason == RejectionReason.OLDER_LOG and event.in_pre_vote and event.peer != campaign.node:
                 yield ElectionDelay(DelayKind.TIMEOUT, event.at_s)

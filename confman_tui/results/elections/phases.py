@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from enum import StrEnum
+from math import inf
 
 from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind, EventSource
 from confman_tui.cluster.elections import Election
@@ -47,10 +48,10 @@ def final_win(election: Election) -> ElectionEvent | None:
 def won_s(election: Election) -> float | None:
     """Return when the new leader had won. A poll can show that after the first write, which proves it too."""
     win = final_win(election)
-    if win is None and election.serving_s is None:
-        return None
-    known = (None if win is None else win.at_s, election.serving_s, election.first_write_s)
-    return max(0.0, min(seconds for seconds in known if seconds is not None))
+    if win is None:
+        return election.elected_s
+    first_write_s = inf if election.first_write_s is None else election.first_write_s
+    return max(0.0, min(win.at_s, first_write_s))
 
 
 def first_detection(election: Election) -> ElectionEvent | None:

@@ -12,6 +12,13 @@ def test_a_plain_election_waited_for_the_timeout():
     assert seen.explanation(1.55) == "a was killed. Waiting for the election timeout took 1.5 s."
 
 
+def test_a_pre_vote_is_not_part_of_the_timeout():
+    seen = ObservedElection()
+    seen.log(1.1, B, "timeout", 2)
+    seen.log_win(1.3)
+    assert seen.explanation(1.35) == "a was killed. Waiting for the election timeout took 1.1 s."
+
+
 def test_polls_show_the_timeout_after_a_kill():
     seen = ObservedElection()
     seen.poll(0.02, A, "refused")

@@ -6,7 +6,7 @@ import pytest
 
 from confman_tui.cluster.election_events import AgainstUsual, ElectionContext, ElectionEventKind, OldLeaderActivity
 from confman_tui.cluster.elections import WriteWindow
-from confman_tui.cluster.states import NodeState
+from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core.text.glyphs import ASCII_TABLE, CONSOLE_TABLE
 from confman_tui.presentation.graphs.election_lanes import MARK_SYMBOLS, LaneState, with_present_state
 from confman_tui.presentation.graphs.of_election import election_picture
@@ -44,6 +44,19 @@ def crowded_picture():
 
 def page_of(picture, width, height):
     return election_page(picture, event_lines(picture, width, LOOK), 0, width, height, LOOK)
+
+
+def test_a_node_that_was_cut_off_before_is_not_drawn_as_a_follower():
+    election = plain_election()
+    picture = picture_of(replace(election, context=replace(election.context, cut_off=(OTHER,))))
+    (lane,) = (lane for lane in picture.lanes if lane.node == OTHER)
+    assert lane.spans[0].state is LaneState.CUT_OFF
+
+
+def test_the_lane_of_a_node_that_is_not_polled_stays_unknown():
+    election = in_progress(plain_election())
+    (lane,) = (lane for lane in picture_of(election).lanes if lane.node == OTHER)
+    assert with_present_state(lane, election, ClusterView(ORIGIN, ()), None) == lane
 
 
 def test_a_campaign_and_its_win_in_one_column_are_both_drawn():
