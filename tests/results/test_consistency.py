@@ -72,12 +72,11 @@ def test_a_scenario(held, verification, reads_verdict, strict):
     document = json.loads(json.dumps(scenario_document(result)))
     assert_same_verdict(line, text, document)
     assert headline(result_from(document)) == line
+    causes_by_label = {"killed by the drill": "injected", "cause unknown": "unknown", "leader lost": "node gone"}
     named = Counter()
     for total, causes in re.findall(r"(\d+) elections? \((.*?)\)", line):
         for count, cause in re.findall(r"(\d*) ?([a-z][^,]*)", causes):
-            named[{"killed by the drill": "injected", "cause unknown": "unknown"}.get(cause, cause)] = int(
-                count or total
-            )
+            named[causes_by_label.get(cause, cause)] = int(count or total)
     assert named == {cause.replace("_", " "): count for cause, count in document["election_causes"].items() if count}
     longest = [f"{seconds:.2f}" for seconds in sorted(one["seconds"] for one in document["outages"])[-1:]]
     assert re.findall(r"([\d.]+) ± 0.02 s write downtime", line) == longest

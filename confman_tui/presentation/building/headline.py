@@ -185,7 +185,7 @@ def _election_cause_text(election: Election) -> str:
         return f"{PAST_TENSE[fault.kind]} {_FAULT_SOURCE_TEXTS.get(fault.by, f'by {fault.by}')}"
     if cause in (None, ElectionCause.UNKNOWN) and explanation_text(election):
         has_returned = trigger_of(election).kind is TriggerKind.RETURNING_NODE
-        return "forced by a returning node" if has_returned else "not injected"
+        return "forced by a returning node" if has_returned else "unplanned"
     return "cause unknown" if cause is None or cause is ElectionCause.UNKNOWN else election.cause_label
 
 

@@ -10,6 +10,7 @@ Polls alone would show that term 3 began and that no leader was seen in it, but 
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import Enum, auto
@@ -66,6 +67,7 @@ class ElectionDelay:
     seconds: float
     node: str | None = None
     terms: tuple[int, ...] = ()
+    """The lost terms or, of a long vote whose events were limited, those that are known to have been split."""
     count: int = 0
     """The number of waits for a silent node, or of the terms that voting took."""
 
@@ -115,7 +117,7 @@ class _DelayFinder:
     def delays(self) -> Iterator[ElectionDelay]:
         if self._election.context.events_left_out:  # the other rules also rest on what did not happen
             yield from self._detection()
-            yield from self._voting()
+            yield from (replace(voting, terms=self._proven_split_terms()) for voting in self._voting())
             yield from self._slow_leader()
             return
         silent = self._silent_waits()
@@ -209,6 +211,15 @@ class _DelayFinder:
                 if rejection.reason == RejectionReason.OLDER_LOG and rejection.peer == campaigns[0].node:
                     return DelayKind.OLDER_LOG, rejection.peer
         return DelayKind.NO_WINNER, None
+
+    def _proven_split_terms(self) -> tuple[int, ...]:
+        """Return the terms without a win in which several candidates were rejected for a vote that was already cast."""
+        won = {event.term for event in self._election.events if event.kind is ElectionEventKind.WIN}
+        too_late: defaultdict[int, set[str]] = defaultdict(set)
+        for event in self._of_kind(ElectionEventKind.REJECTION):
+            if event.reason == RejectionReason.ALREADY_VOTED and event.term is not None and event.peer is not None:
+                too_late[event.term].add(event.peer)
+        return tuple(term for term, candidates in too_late.items() if len(candidates) > 1 and term not in won)
 
     # -- the winner's term
 

@@ -8,7 +8,7 @@ from confman_tui.cluster.election_events import AgainstUsual, ElectionEventKind,
 from confman_tui.cluster.elections import Election, ElectionCause, Fault
 from confman_tui.results.elections.delays import DelayKind, ElectionDelay, delays_of
 from confman_tui.results.elections.triggers import Coincidence, TriggerKind, coincidences_of, trigger_of
-from confman_tui.results.formatting import NodeNamer, node_display_name
+from confman_tui.results.formatting import NodeNamer, counted, node_display_name
 
 _MAX_DELAYS = 2
 _MAX_LISTED_TERMS = 3
@@ -92,11 +92,12 @@ def _delay_text(delay: ElectionDelay, name_of: NodeNamer) -> str:
     length = f"{delay.seconds:.1f} s"
     node = "a member" if delay.node is None else name_of(delay.node)
     terms = _terms_text(delay.terms)
+    splits = f", with at least {counted(len(delay.terms), 'split vote')}" if delay.terms else ""
     match delay.kind:
         case DelayKind.NO_QUORUM:
             return f"for {length}, too many voters were away for a quorum"
         case DelayKind.AFTER_QUORUM:
-            return f"it took {length} from the return of a quorum to the win"
+            return f"it took {length} from the return of a quorum to the win{splits}"
         case DelayKind.TIMEOUT if delay.node is not None:
             return f"waiting for election timeouts took {length} ({node} timed out first, but failed its pre-vote)"
         case DelayKind.TIMEOUT:
@@ -117,9 +118,9 @@ def _delay_text(delay: ElectionDelay, name_of: NodeNamer) -> str:
             waits = ("one wait", "two waits", "three waits")[delay.count - 1]
             return f"{waits} for {node}, which was silent, took {length}"
         case DelayKind.VOTING if delay.count > 1:
-            return f"voting took {length} and {delay.count} terms"
+            return f"voting took {length} and {delay.count} terms{splits}"
         case DelayKind.VOTING:
-            return f"voting took {length}"
+            return f"voting took {length}{splits}"
         case DelayKind.SLOW_LEADER:
             return f"the winner, {node}, was slow to serve, which cost {length}"
 

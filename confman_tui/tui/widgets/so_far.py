@@ -77,9 +77,7 @@ def _election_parts(frame: Frame, election: Election, look: ThemeStyles) -> list
     head = headline_text(election, state.names, ongoing=is_ongoing)
     parts = [Part(f"at {when}", look.dim, 8), Part(head, look.strong, 6, head.rpartition(", ")[0], 7)]
     if election.elected_s is not None:
-        # write downtime is an estimate; beside one that is a little shorter, this time would look impossible
-        if election.without_writes_s is None or election.elected_s <= election.without_writes_s:
-            parts.append(Part(f"elected {numbers.short_seconds(election.elected_s)}", f"bold {look.good}", 3))
+        parts.append(Part(f"elected {numbers.short_seconds(election.elected_s)}", f"bold {look.good}", 3))
     elif is_ongoing and state.open_downtime is None and state.watch_summary is None:  # which count the time themselves
         parts.append(Part(f"for {numbers.short_seconds(frame.now - election.origin)}", f"bold {look.alarm}", 3))
     return parts

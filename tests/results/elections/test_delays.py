@@ -70,6 +70,20 @@ def test_two_campaigns_at_once_are_a_split_vote():
     assert seen.explanation(2.95, term=4) == "a was killed. Term 3 had a split vote, which cost 1.8 s."
 
 
+@pytest.mark.parametrize(("reason", "is_split"), [("already_voted", True), ("has_leader", False)])
+def test_a_storm_names_only_the_split_votes_that_its_remaining_events_prove(reason, is_split):
+    seen = ObservedElection()
+    for term in range(3, 60):
+        seen.log(term, B, "campaign", term)
+        seen.log(term, C, "campaign", term)
+        seen.log(term, B, "rejection", term, peer=C, reason=reason)
+        seen.log(term, C, "rejection", term, peer=B, reason="already_voted")
+    seen.log_win(60, term=60)
+    explanation = seen.explanation(60.1, term=60)
+    assert "voting took 57.0 s and 58 terms" in explanation
+    assert ("split votes" in explanation) == is_split
+
+
 def test_one_candidate_is_no_split_vote():
     assert lost_term().explanation(2.95, term=4) == "a was killed. Term 3 had no winner, which cost 1.8 s."
 
