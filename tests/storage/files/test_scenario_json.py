@@ -77,12 +77,12 @@ _KEYS = {
     "comparison": "kept_at runs_before runs_after entries_before changes",
     "comparison.changes": "measure before after change noise within_noise",
     "generator_bound": "seconds reason advice since",
-    "outages": "start seconds uncertainty_s start_uncertainty_s end_uncertainty_s fault cause lasting reason",
+    "outages": "start seconds uncertainty_s start_uncertainty_s end_uncertainty_s fault cause lasting reason parts",
     "unobserved": "start end seconds cause node asleep_s",
     "outages.fault": "kind node at by amount command peer power_cut",
     "generator": (
         "engine_cpu engine_wait worker_cpu_max worker_wait_max program_cpu machine_cpu hub_lag_ms "
-        "conductor_lag_ms screen_lag_ms in_flight oldest_in_flight_s worker_cpu node_cpu"
+        "conductor_lag_ms screen_lag_ms in_flight oldest_in_flight_s worker_cpu node_cpu others_cpu"
     ),
     "generator.hub_lag_ms": "mean max",
     "watch": "poll_ms poll_alert_ms probe polls probe_writes alert_s scrapes",
