@@ -8,7 +8,7 @@ from confman_tui.cluster.election_events import AgainstUsual, ElectionEventKind,
 from confman_tui.cluster.elections import Election, ElectionCause, Fault
 from confman_tui.results.elections.delays import DelayKind, ElectionDelay, delays_of
 from confman_tui.results.elections.triggers import Coincidence, TriggerKind, coincidences_of, trigger_of
-from confman_tui.results.formatting import NodeNamer, counted, node_display_name
+from confman_tui.results.formatting import NodeNamer, counted, name_list, node_display_name
 
 _MAX_DELAYS = 2
 _MAX_LISTED_TERMS = 3
@@ -62,7 +62,7 @@ def _start_text(election: Election, name_of: NodeNamer) -> str:
     coincidences = [_COINCIDENCE_TEXTS[found] for found in coincidences_of(election)]
     if not coincidences or trigger.kind in (TriggerKind.TRANSFER, TriggerKind.RETURNING_NODE, TriggerKind.AFTER_RETURN):
         return text
-    return f"{text}, which coincided with {_listed(coincidences)}"
+    return f"{text}, which coincided with {name_list(coincidences)}"
 
 
 def _fault_text(election: Election, fault: Fault, name_of: NodeNamer) -> str:
@@ -130,11 +130,7 @@ def _terms_text(terms: Sequence[int]) -> str:
         return f"term {terms[0]}"
     if len(terms) > _MAX_LISTED_TERMS:
         return f"{len(terms)} terms"
-    return f"terms {_listed([str(term) for term in terms])}"
-
-
-def _listed(parts: Sequence[str]) -> str:
-    return " and ".join(filter(None, (", ".join(parts[:-1]), *parts[-1:])))
+    return f"terms {name_list(map(str, terms))}"
 
 
 def old_leader_activity_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
