@@ -22,6 +22,7 @@ from confman_tui.settings.setting import PROGRAM
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
 from confman_tui.tui.experiment.runner_app import RunnerApp, run_to_end
+from confman_tui.tui.keys.border import SCROLL, BorderKeys
 
 _MAX_NOTICES = 3
 
@@ -42,8 +43,8 @@ class LiveExperiment(ExperimentDialog):
         self.notices: list[str] = []
 
     @property
-    def border_keys(self) -> str:
-        return "← → metric · ↑ ↓ scroll · s stop and keep the finished pairs"
+    def border_keys(self) -> BorderKeys:
+        return (("← →", "metric"), SCROLL, ("s", "stop and keep the finished pairs"))
 
     def shown_page(self) -> ResultPage:
         """Return the page of the pairs so far, with the progress and the latest notices."""

@@ -25,6 +25,7 @@ from confman_tui.settings.command_table import HUNT
 from confman_tui.settings.setting import PROGRAM
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.runner_app import RunnerApp, run_to_end
+from confman_tui.tui.keys.border import SCROLL, BorderKeys
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
 from confman_tui.wording import of_hunts as words
@@ -48,8 +49,8 @@ class LiveHunt(ResultDialog):
         self._announcement = announcement
 
     @property
-    def border_keys(self) -> str:
-        return "↑ ↓ scroll · s stop and show the result so far"
+    def border_keys(self) -> BorderKeys:
+        return (SCROLL, ("s", "stop and show the result so far"))
 
     def compose(self) -> ComposeResult:
         with Box(f"{PROGRAM} {HUNT}", self.border_keys, wide=True, id="hunt-text"):

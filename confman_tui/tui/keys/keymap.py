@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from textual.keys import KEY_NAME_REPLACEMENTS, KEY_TO_UNICODE_NAME, Keys
 
 from confman_tui.core.errors import UsageError
-from confman_tui.tui.keys.table import ACTIONS, ACTIONS_BY_ID, Action, KeyTable
+from confman_tui.tui.keys.table import ACTIONS, ACTIONS_BY_ID, KEY_SYMBOLS, Action, KeyTable
 from confman_tui.tui.text import clean
 
 KEY_SHARING_ACTIONS = frozenset({"retry", "revive"})
@@ -47,6 +47,14 @@ def actions_of_key(key: str, table: KeyTable, keymap: Mapping[str, str]) -> list
         for action in table.actions
         if key in map(_canonical_name, _split_key_list(keymap.get(action.id, action.key)))
     ]
+
+
+def name_of_shown_key(shown: str) -> str:
+    """Return Textual's name for a key as it is displayed: ``escape`` for ``esc``, ``f2`` for ``F2``."""
+    for name, symbol in KEY_SYMBOLS.items():
+        if symbol == shown:
+            return name
+    return _canonical_name(shown) if len(shown) == 1 else shown.lower()
 
 
 def _split_key_list(keys: str) -> list[str]:

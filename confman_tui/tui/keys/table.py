@@ -134,13 +134,15 @@ KEY_BAR_GROUPS: tuple[tuple[tuple[str, ...], str], ...] = (
 )
 """The actions that share one entry of the key bar, as (action IDs, the entry's label)."""
 
-_KEY_SYMBOLS = {
+KEY_SYMBOLS = {
     "question_mark": "?",
     "escape": "esc",
     "plus": "+",
     "minus": "−",
     "left": "←",
     "right": "→",
+    "up": "↑",
+    "down": "↓",
     "colon": ":",
     "slash": "/",
     "exclamation_mark": "!",
@@ -187,7 +189,7 @@ def format_key(key: str) -> str:
     if not key:
         return "–"
     first = key.split(",")[0].strip()
-    return _KEY_SYMBOLS.get(first, first.upper() if first[0] == "f" and first[1:].isdigit() else first)
+    return KEY_SYMBOLS.get(first, first.upper() if first[0] == "f" and first[1:].isdigit() else first)
 
 
 def shown_key(action: str, keymap: Mapping[str, str]) -> str:

@@ -21,6 +21,7 @@ from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election_bars import bars_on_common_scale
 from confman_tui.tui.election_summary import cause_label
+from confman_tui.tui.keys.border import CLOSE, SCROLL, BorderKeys
 from confman_tui.tui.node_names import address_names
 from confman_tui.tui.saved_runs.reading import ComparedRuns
 from confman_tui.tui.screens.dialog import Box
@@ -43,9 +44,9 @@ class ComparisonDialog(ResultDialog):
         self._graphs = comparison_graphs(runs.comparison, 40)
 
     @property
-    def border_keys(self) -> str:
+    def border_keys(self) -> BorderKeys:
         """The keyboard hints shown in the dialog's border."""
-        return "o report · ↑ ↓ scroll · c copy · esc close"
+        return (("o", "report"), SCROLL, ("c", "copy"), CLOSE)
 
     def compose(self) -> ComposeResult:
         with Box(self._runs.comparison.name, self.border_keys, wide=True, id="comparison-text"):

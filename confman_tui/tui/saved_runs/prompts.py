@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from textual.app import ComposeResult
 from textual.widgets import Input, Static
 
+from confman_tui.tui.keys.border import ENTER_OR_ESCAPE
 from confman_tui.tui.saved_runs.listing import RunRow
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.dialog import Box
@@ -28,7 +29,7 @@ class LabelDialog(FormDialog[str]):
         self._current_label = current_label
 
     def compose(self) -> ComposeResult:
-        with Box("label", "enter · esc"):
+        with Box("label", ENTER_OR_ESCAPE):
             yield Static(clean(self._run, 200), markup=False)
             yield Static("Runs of one label are compared together. Without a text the run has none.", markup=False)
             yield from self.compose_field("label", clean(self._current_label, MAX_LABEL_LENGTH), "")

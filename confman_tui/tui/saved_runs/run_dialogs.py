@@ -34,6 +34,7 @@ from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election_messages import BandClicked, ElectionChosen
 from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
 from confman_tui.tui.hunt.dialog import HuntDialog
+from confman_tui.tui.keys.border import CLOSE, BorderKeys
 from confman_tui.tui.node_names import address_names, display_names
 from confman_tui.tui.saved_runs.reading import GraphData, load_graph_data
 from confman_tui.tui.screens.details import DetailsDialog
@@ -68,9 +69,9 @@ class SavedRunDialog(Dialog[None]):
     run_actions: SavedRunActions
 
     @property
-    def border_keys(self) -> str:
+    def border_keys(self) -> BorderKeys:
         """The key hints shown in the dialog's border."""
-        return "p replay · o report · ↑ ↓ · c copy · esc close"
+        return (("p", "replay"), ("o", "report"), ("↑ ↓", ""), ("c", "copy"), CLOSE)
 
     def action_report(self) -> None:
         self.run_actions.write_report((self.saved_run.stored,))
@@ -218,8 +219,8 @@ class SavedExperimentDialog(ExperimentDialog, SavedRunDialog):
         self.saved_run, self.run_actions = run, actions
 
     @property
-    def border_keys(self) -> str:
-        return "← → metric · o report · ↑ ↓ · c copy · esc close"
+    def border_keys(self) -> BorderKeys:
+        return (("← →", "metric"), ("o", "report"), ("↑ ↓", ""), ("c", "copy"), CLOSE)
 
 
 class SavedHuntDialog(HuntDialog, SavedRunDialog):
@@ -229,8 +230,8 @@ class SavedHuntDialog(HuntDialog, SavedRunDialog):
         self.run_actions = actions
 
     @property
-    def border_keys(self) -> str:
-        return "o report · ↑ ↓ · c copy · esc close"
+    def border_keys(self) -> BorderKeys:
+        return (("o", "report"), ("↑ ↓", ""), ("c", "copy"), CLOSE)
 
 
 def dialog_for(run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> SavedRunDialog:

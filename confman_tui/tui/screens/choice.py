@@ -12,6 +12,7 @@ from textual.widgets.option_list import Option
 
 from confman_tui.settings.tiers import TIERS, Tier
 from confman_tui.tui import numbers
+from confman_tui.tui.keys.border import ENTER_OR_ESCAPE
 from confman_tui.tui.screens.dialog import Box, Dialog
 from confman_tui.tui.text import clean
 
@@ -33,7 +34,7 @@ class ChoiceDialog(Dialog[Choice], Generic[Choice]):
         self._initial_index = initial_index
 
     def compose(self) -> ComposeResult:
-        with Box(self._title, "↑ ↓ enter · esc"):
+        with Box(self._title, (("↑ ↓", ""), *ENTER_OR_ESCAPE)):
             if self._description:
                 yield Static(Content(clean(self._description, 400)), markup=False)
             yield OptionList(*(Option(Content(label)) for label, _ in self._choices))

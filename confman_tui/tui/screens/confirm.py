@@ -35,7 +35,7 @@ class ConfirmDialog(Dialog[bool]):
 
     def compose(self) -> ComposeResult:
         look = self.look
-        with Box(self._title, "y · n · esc"):
+        with Box(self._title, (("y", ""), ("n", ""), ("esc", ""))):
             for fact in self._message_lines:
                 yield Static(Content.assemble((clean(fact, 600), look.text)), markup=False)
             if self._warning:

@@ -11,6 +11,7 @@ from textual.screen import ModalScreen
 from textual.widgets import Static
 
 from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.keys.border import CLOSE, SCROLL, BorderKeys, border_line
 from confman_tui.tui.text import clean
 from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 
@@ -34,10 +35,10 @@ class DialogHost(Protocol):
 class Box(VerticalScroll):
     """A dialog's frame and content. Scrolls as a whole, buttons included, even while a field has the focus."""
 
-    def __init__(self, title: str = "", key_hints: str = "", *, wide: bool = False, id: str | None = None) -> None:
+    def __init__(self, title: str = "", keys: BorderKeys = (), *, wide: bool = False, id: str | None = None) -> None:
         super().__init__(id=id, classes="box wide" if wide else "box")
         self.border_title = Content(clean(title, 70))
-        self.border_subtitle = Content(key_hints)
+        self.border_subtitle = border_line(keys)
 
 
 class Dialog(ModalScreen[Result], ScreenUnderDialogs[Result]):
@@ -65,10 +66,10 @@ class Dialog(ModalScreen[Result], ScreenUnderDialogs[Result]):
         cast(DialogHost, self.app).copy(text, "1 line" if lines == 1 else f"{lines} lines")
 
     @property
-    def border_keys(self) -> str:
+    def border_keys(self) -> BorderKeys:
         """The key hints that are shown in the dialog's lower border."""
         app = cast(DialogHost, self.app)
-        return f"↑ ↓ scroll · {app.shown_key('copy')} copy · {app.shown_key('picture')} screenshot · esc close"
+        return SCROLL, (app.shown_key("copy"), "copy"), (app.shown_key("picture"), "screenshot"), CLOSE
 
     @property
     def look(self) -> ThemeStyles:

@@ -22,6 +22,7 @@ from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART
 from confman_tui.settings.options.experiment import DEFAULT_PAIRS, DEFAULT_SCENARIO
 from confman_tui.settings.options.run_parameters import EDITABLE_PARAMETERS
 from confman_tui.settings.scenarios import Scenario
+from confman_tui.tui.keys.border import ENTER_OR_ESCAPE
 from confman_tui.tui.keys.table import describe_mix
 from confman_tui.tui.screens.dialog import Box, Dialog, Result
 from confman_tui.tui.screens.fault import FAULT_DESCRIPTIONS
@@ -93,7 +94,7 @@ class DrillDialog(FormDialog[tuple[str, int]]):
         self._rounds = rounds
 
     def compose(self) -> ComposeResult:
-        with Box("drill", "↑ ↓ fault · tab rounds · enter · esc"):
+        with Box("drill", (("↑ ↓", "fault"), ("tab", "rounds"), *ENTER_OR_ESCAPE)):
             yield Static(id="about", markup=False)
             width = max(map(len, self._kinds), default=0)
             yield OptionList(*(Option(Content(f"{kind:<{width}}  {FAULT_DESCRIPTIONS[kind]}")) for kind in self._kinds))
@@ -127,7 +128,7 @@ class SweepDialog(FormDialog[tuple[int, ...]]):
         self._seeded_text = seeded_keys_note
 
     def compose(self) -> ComposeResult:
-        with Box("key-count sweep", "enter · esc"):
+        with Box("key-count sweep", ENTER_OR_ESCAPE):
             yield Static(
                 "Reads and writes are measured at each of these key counts on the cluster." + self._seeded_text,
                 markup=False,
@@ -149,7 +150,7 @@ class OverridesDialog(FormDialog[Settings]):
         self._current_config = config
 
     def compose(self) -> ComposeResult:
-        with Box("settings of the next runs", "tab · enter · esc"):
+        with Box("settings of the next runs", (("tab", ""), *ENTER_OR_ESCAPE)):
             for parameter in EDITABLE_PARAMETERS:
                 assert parameter.editable is not None
                 text = self._current_config.form_text(parameter)
@@ -183,7 +184,7 @@ class CapacityDialog(FormDialog[CapacityChoice]):
         self._flag_rate = flag_rate
 
     def compose(self) -> ComposeResult:
-        with Box("find capacity", "↑ ↓ scenario · tab · enter · esc"):
+        with Box("find capacity", (("↑ ↓", "scenario"), ("tab", ""), *ENTER_OR_ESCAPE)):
             yield Static("Raises the rate until the threshold fails. This slows other clients.", markup=False)
             width = max(len(scenario.name) for scenario in self._scenarios)
             yield OptionList(*(Option(Content(f"{one.name:<{width}}  {describe_mix(one)}")) for one in self._scenarios))
@@ -220,7 +221,7 @@ class ExperimentForm(FormDialog[ExperimentPlan]):
         self._plan_experiment, self._launch = plan_experiment, launch
 
     def compose(self) -> ComposeResult:
-        with Box("did my change help?", "tab · enter · esc"):
+        with Box("did my change help?", (("tab", ""), *ENTER_OR_ESCAPE)):
             about = "Closes the dashboard, then measures A and B in turn, on new local clusters."
             yield Static(about, id="about", markup=False)
             yield from self.compose_field("A", self._launch, "a SPEC of --launch", "the demo cluster")
@@ -249,7 +250,7 @@ class HuntForm(FormDialog[HuntPlan]):
         self._launch = launch
 
     def compose(self) -> ComposeResult:
-        with Box("does it break a rule of Raft?", "tab · enter · esc"):
+        with Box("does it break a rule of Raft?", (("tab", ""), *ENTER_OR_ESCAPE)):
             about = "Closes the dashboard, then tries faults on new local clusters."
             yield Static(about, id="about", markup=False)
             yield from self.compose_field("launch", self._launch, "a SPEC of --launch", "the demo cluster")

@@ -145,7 +145,7 @@ class HelpDialog(Dialog[None]):
         self._table = table
 
     def compose(self) -> ComposeResult:
-        with Box("help", f"d manual · {self.border_keys}", wide=True, id="help-text"), Container(id="help-columns"):
+        with Box("help", (("d", "manual"), *self.border_keys), wide=True, id="help-text"), Container(id="help-columns"):
             yield Static(id="help-keys", markup=False)
             yield Static(id="help-meanings", markup=False)
 

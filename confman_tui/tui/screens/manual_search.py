@@ -11,6 +11,7 @@ from textual.widgets import Input, OptionList
 from textual.widgets.option_list import Option
 
 from confman_tui.docs.search import ManualSection, search
+from confman_tui.tui.keys.border import ENTER_OR_ESCAPE
 from confman_tui.tui.screens.dialog import Box, Dialog
 
 _MAX_RESULTS = 30
@@ -34,7 +35,7 @@ class SearchDialog(Dialog[ManualSection]):
         self._found: list[ManualSection] = []
 
     def compose(self) -> ComposeResult:
-        with Box("search the manual", "↑ ↓ enter · esc"):
+        with Box("search the manual", (("↑ ↓", ""), *ENTER_OR_ESCAPE)):
             yield Input(placeholder="a command, flag, heading or warning", max_length=80)
             yield OptionList()
 

@@ -37,7 +37,7 @@ class MembersDialog(ResultDialog):
         self._compare_data = compare_data
 
     def compose(self) -> ComposeResult:
-        with Box("members and health", f"h compare data · {self.border_keys}", wide=True):
+        with Box("members and health", (("h", "compare data"), *self.border_keys), wide=True):
             yield Static(id="health", markup=False)
 
     def action_compare_data(self) -> None:

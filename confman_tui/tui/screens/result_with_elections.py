@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from typing import ClassVar, cast
 
 from textual.binding import Binding, BindingType
-from textual.content import Content
 
 from confman_tui.cluster.elections import Election
 from confman_tui.tui.election_messages import ElectionChosen
+from confman_tui.tui.keys.border import border_line
 from confman_tui.tui.screens.dialog import Box, DialogHost
 from confman_tui.tui.screens.result_dialog import ResultDialog
 from confman_tui.tui.state.ui_state import UiState
@@ -27,7 +27,7 @@ class ResultWithElections(ResultDialog):
         self.elections = elections
         if elections:
             key = cast(DialogHost, self.app).shown_key("election")
-            self.query_one(Box).border_subtitle = Content(f"{key} elections · {self.border_keys}")
+            self.query_one(Box).border_subtitle = border_line(((key, "elections"), *self.border_keys))
 
     def action_election(self) -> None:
         if self.elections:
