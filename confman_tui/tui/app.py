@@ -41,6 +41,7 @@ from confman_tui.tui.actions.dialogs import CommandPaletteProvider, DialogAction
 from confman_tui.tui.actions.elections import ElectionActions
 from confman_tui.tui.actions.faults import FaultActions
 from confman_tui.tui.actions.history import HistoryActions
+from confman_tui.tui.actions.nodes import NodeActions
 from confman_tui.tui.actions.quitting import QuitActions
 from confman_tui.tui.actions.runs import RunActions
 from confman_tui.tui.actions.view import ViewActions
@@ -86,6 +87,7 @@ def bindings(table: KeyTable) -> list[BindingType]:
 
 class ConfmanApp(
     RunActions,
+    NodeActions,
     FaultActions,
     ViewActions,
     DialogActions,

@@ -159,6 +159,7 @@ class BaseApp(CrashRecordingApp):
             live=self.window.live,
             quitting=self.quit_started_at is not None,
             election_selected=dashboard.log_pane.selected_election is not None,
+            selected_node=dashboard.selected_node,
             selected_row=dashboard.selected_row(self.state),
         )
 

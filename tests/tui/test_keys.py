@@ -104,7 +104,7 @@ async def test_space_holds_the_view_while_collecting_goes_on(tmp_path):
         assert "kill :6100 (you)" not in board.text()
         assert ":6100  LEADER" in board.text()
         assert len(board.app.state.log.lines) > 8
-        await board.press("tab", "tab", "down", "question_mark", "escape", "shift+tab", "shift+tab")
+        await board.press("tab", "tab", "tab", "down", "question_mark", "escape", "shift+tab", "shift+tab", "shift+tab")
         await board.pilot.resize_terminal(100, 40)
         await board.pilot.resize_terminal(120, 40)
         await board.drawn()
@@ -358,7 +358,7 @@ async def test_a_row_that_a_person_chose_stays_chosen(tmp_path):
         assert "›1 " in board.text()
         await running(board)
         assert "›2 " in board.text(), "the selection follows what runs"
-        await board.press("3", "tab", "tab", "down")
+        await board.press("3", "tab", "tab", "tab", "down")
         assert "›3 " in board.text()
         await running(board)
         assert "›3 " in board.text()
@@ -409,17 +409,17 @@ async def test_zoom_and_time_move_the_one_axis(tmp_path):
 async def test_tab_goes_through_the_panes(tmp_path):
     async with open_screen(tmp_path) as board:
         seen = []
-        for _ in range(3):
+        for _ in range(4):
             await board.press("tab")
             assert board.app.focused is not None
             seen.append(board.app.focused.id)
-        assert seen == ["timeline", "table", "log"]
+        assert seen == ["cards", "timeline", "table", "log"]
 
 
 @pytest.mark.heavy
 async def test_enter_opens_the_details_of_a_row(tmp_path):
     async with open_screen(tmp_path) as board:
-        await board.press("tab", "tab", "enter")
+        await board.press("tab", "tab", "tab", "enter")
         assert board.toasts() == ["No scenario has run yet, so there are no details."]
         await board.play(screen_story.election_run(screen_story.START))
         await board.press("enter")
@@ -441,7 +441,7 @@ async def test_the_log_is_filtered_scrolled_and_copied(tmp_path):
         copied: list[str] = []
         board.app.copy_to_clipboard = copied.append  # type: ignore[method-assign, assignment]
         await board.play(screen_story.election_run(screen_story.START))
-        await board.press("tab", "tab", "tab", "down", "down", "c")
+        await board.press("tab", "tab", "tab", "tab", "down", "down", "c")
         pane = board.app.dashboard.log_pane
         chosen = pane.selected_line
         assert chosen is not None

@@ -73,7 +73,7 @@ def test_no_cluster(tmp_path, snap_compare):
 
 
 def test_the_details_of_a_scenario(tmp_path, snap_compare):
-    app, before = staged(tmp_path, "tab", "tab", "enter")
+    app, before = staged(tmp_path, "tab", "tab", "tab", "enter")
     assert snap_compare(app, terminal_size=(120, 40), run_before=before)
 
 

@@ -32,7 +32,7 @@ async def test_back_goes_to_the_chosen_event_of_another_day(tmp_path):
         await board.emit(FactObserved(Fact(FactKind.STALE_LEADER, lost, NODES[1], 5)))
         board.clock.now = lost + 2 * 86_400
         await board.emit(ClusterChanged(screen_story.view(board.clock.now), 0.0))
-        await board.press("tab", "tab", "down", "up")
+        await board.press("tab", "tab", "tab", "down", "up")
         board.app.set_focus(board.app.dashboard.log_pane)
         day = time.strftime("%a %H:%M:%S", time.localtime(lost))
         assert day in board.text()

@@ -50,6 +50,7 @@ class KeyContext:
     """Whether the view follows the clock instead of being scrolled back or frozen."""
     quitting: bool = False
     selected_row: Row | None = None
+    selected_node: str | None = None
     election_selected: bool = False
     """Whether the event log's cursor is on an election, which enter then opens."""
 
@@ -106,7 +107,7 @@ def _why_view_unavailable(action: str, context: KeyContext) -> str | None:
             return "No cluster is connected."
         case "history":
             return why_history_unavailable(state)
-        case "details":
+        case "details" if context.selected_node is None:
             return _why_details_unavailable(context.selected_row)
         case "rounds" if not state.drill_rounds and state.drill_ended is None:
             return "No drill has been run yet."

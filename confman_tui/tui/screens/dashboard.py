@@ -21,6 +21,7 @@ from confman_tui.tui.keys import hints
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.layout import Contents, LayoutPlan, plan_layout, with_borrowed_threshold_row, with_table
+from confman_tui.tui.nodes.selection import NodeSelector
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row
@@ -174,6 +175,14 @@ class Dashboard(ScreenUnderDialogs[None]):
         if plan is None or not plan.graph_count or plan.side_column or self._read_only:
             return False
         return not plan.table or self._table_rows > plan.visible_scenarios
+
+    @property
+    def node_pane(self) -> NodeSelector:
+        return self.members if self._contents.members else self.cards
+
+    @property
+    def selected_node(self) -> str | None:
+        return self.node_pane.selected_node
 
     def selected_row(self, state: UiState) -> Row | None:
         if self.table.display and self._body.display:

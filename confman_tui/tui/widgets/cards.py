@@ -6,8 +6,9 @@ import math
 from collections.abc import Sequence
 
 from rich.cells import cell_len
-from textual.containers import Grid
 from textual.content import Content
+from textual.css.types import EdgeType
+from textual.events import Click
 
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.elections import FaultKind
@@ -22,6 +23,7 @@ from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import STATE_HELP, ThemeStyles
 from confman_tui.tui.layout import CardStyle
 from confman_tui.tui.node_names import name_of
+from confman_tui.tui.nodes.selection import SELECTION_MARK, NodeSelector
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import Part, clean, fit, fit_line, pad
 from confman_tui.tui.widgets.lines import Lines
@@ -70,17 +72,19 @@ class NodeCard(Lines):
         self._frame: Frame | None = None
         self._title: Content | None = None
         self._subtitle = ""
-        self._border_color = ""
+        self._border: tuple[EdgeType, str] | None = None
+        self._is_selected = False
 
-    def show(self, frame: Frame, style: CardStyle) -> None:
+    def show(self, frame: Frame, style: CardStyle, *, is_selected: bool = False) -> None:
+        self._is_selected = is_selected
         self._frame = frame
         if style is not self.card_style or not self.classes:
             self.card_style = style
             self.set_class(style is CardStyle.FULL, "full")
         if style is CardStyle.FULL:
             self._update_border(frame)
-        elif self._border_color:
-            self._border_color = ""
+        elif self._border is not None:
+            self._border = None
             self.styles.border = None
         self._update_tooltip(frame)
         self.redraw()
@@ -101,6 +105,8 @@ class NodeCard(Lines):
         color = look.state(view.state)
         loud = view.state not in (NodeState.FOLLOWER, NodeState.UNKNOWN)
         title = Content.assemble((f" {_heading(view, frame)} ", f"bold {color}" if loud else f"bold {look.text}"))
+        if self._is_selected:
+            title = Content.assemble(SELECTION_MARK, title[1:].stylize("reverse"))
         if self._title is None or not title.is_same(self._title):
             self._title = title
             self.border_title = title
@@ -113,10 +119,14 @@ class NodeCard(Lines):
         if subtitle != self._subtitle:
             self._subtitle = subtitle
             self.border_subtitle = Content.assemble((subtitle, look.dim))
-        edge = color if loud else ""
-        if edge != self._border_color:
-            self._border_color = edge
-            self.styles.border = ("round", edge) if edge else None
+        border: tuple[EdgeType, str] | None = None
+        if self._is_selected:
+            border = ("heavy", color if loud else look.accent)
+        elif loud:
+            border = ("round", color)
+        if border != self._border:
+            self._border = border
+            self.styles.border = border
 
     def _node_view(self, frame: Frame) -> NodeView:
         known = frame.state.view.node(self.node) if frame.state.view is not None else None
@@ -129,18 +139,21 @@ class NodeCard(Lines):
         view = self._node_view(frame)
         if self.card_style is CardStyle.FULL:
             return self._full_card_lines(frame, view, width, height, look)
-        color = f"bold {look.state(view.state)}"
-        if self.card_style is CardStyle.CHIP:
-            glyph = STATE_GLYPHS[view.state]
-            word = _state_text(view, frame)
-            if (crash := frame.state.crashed_nodes.get(self.node)) is not None and crash.word:
-                word = clean(crash.word, 40)
-            name = name_of(self.node, frame.state.names)
-            parts = [Part(f"{glyph} {name}", color), Part(word, look.state(view.state), 1)]
-            if (usage := frame.state.node_usage.get(self.node)) is not None and usage.memory_bytes is not None:
-                parts.append(Part(_steady_size_text(usage.memory_bytes), look.dim, 2))
-            return (fit_line(width, parts, gap=" "),)
-        return (self._one_line_card(frame, view, width, look),)
+        build = self._chip if self.card_style is CardStyle.CHIP else self._one_line_card
+        line = build(frame, view, width - len(SELECTION_MARK), look)
+        if not self._is_selected:
+            return (Content.assemble(" ", line),)
+        return (Content.assemble(SELECTION_MARK, line.stylize("reverse", 0, len(_glyph_and_name(view, frame)))),)
+
+    def _chip(self, frame: Frame, view: NodeView, width: int, look: ThemeStyles) -> Content:
+        word = _state_text(view, frame)
+        if (crash := frame.state.crashed_nodes.get(self.node)) is not None and crash.word:
+            word = clean(crash.word, 40)
+        color = look.state(view.state)
+        parts = [Part(_glyph_and_name(view, frame), f"bold {color}"), Part(word, color, 1)]
+        if (usage := frame.state.node_usage.get(self.node)) is not None and usage.memory_bytes is not None:
+            parts.append(Part(_steady_size_text(usage.memory_bytes), look.dim, 2))
+        return fit_line(width, parts, gap=" ")
 
     def _full_card_lines(
         self, frame: Frame, view: NodeView, width: int, height: int, look: ThemeStyles
@@ -201,9 +214,13 @@ def _state_text(view: NodeView, frame: Frame) -> str:
     return "role unknown" if _has_unknown_role(view, frame) else STATE_TEXT[view.state]
 
 
+def _glyph_and_name(view: NodeView, frame: Frame) -> str:
+    return f"{STATE_GLYPHS[view.state]} {name_of(view.node, frame.state.names)}"
+
+
 def _heading(view: NodeView, frame: Frame) -> str:
     word = _STATE_LABEL_OVERRIDES.get(view.state, _state_text(view, frame))
-    return f"{STATE_GLYPHS[view.state]} {name_of(view.node, frame.state.names)}  {word}"
+    return f"{_glyph_and_name(view, frame)}  {word}"
 
 
 def _status_parts(frame: Frame, view: NodeView, look: ThemeStyles) -> list[Part]:
@@ -295,20 +312,20 @@ def _last_fault_text(frame: Frame, node: str) -> str:
     return f"{done} by {clean(fault.by, 20)} {numbers.minutes_and_seconds(ago)} ago"
 
 
-class NodeCards(Grid):
+class NodeCards(NodeSelector):
     """The grid of node cards, which are recreated when the cluster's nodes change."""
 
-    def __init__(self, *, id: str | None = None) -> None:
-        super().__init__(id=id)
-        self._shown_nodes: tuple[str, ...] = ()
+    def on_click(self, event: Click) -> None:
+        if isinstance(event.widget, NodeCard):
+            self.select_or_open(event.widget.node)
 
     def show(self, frame: Frame, nodes: tuple[str, ...], style: CardStyle) -> None:
-        if nodes != self._shown_nodes:
-            self._shown_nodes = nodes
+        if nodes != self.listed_nodes:
+            self.list_nodes(nodes)
             self.remove_children()
             self.mount_all([NodeCard(node) for node in nodes])
         for card in self.query(NodeCard):
-            card.show(frame, style)
+            card.show(frame, style, is_selected=card.node == self.selected_node)
 
 
 def metrics_line(history: MetricsHistory, node: str, now: float, width: int, look: ThemeStyles) -> Content | None:

@@ -5,16 +5,18 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from textual.content import Content
+from textual.events import Click
 
 from confman_tui.presentation.tables.health_tables import SEVERITY_TONES, members_table
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
+from confman_tui.tui.nodes.selection import SELECTION_MARK, NodeSelector, node_of
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import fit
 from confman_tui.tui.widgets.lines import FrameLines
 
 
-class MembersPane(FrameLines):
+class MembersPane(NodeSelector, FrameLines):
     """A row per member, with the worst health problem in the lower border."""
 
     def __init__(self, *, id: str | None = None) -> None:
@@ -22,10 +24,21 @@ class MembersPane(FrameLines):
         self.border_title = "members"
         self._finding = Content("")
 
+    def show(self, frame: Frame) -> None:
+        if frame.state.health is not None:
+            self.list_nodes(tuple(map(node_of, frame.state.health.members)))
+        super().show(frame)
+
+    def on_click(self, event: Click) -> None:
+        spot = event.get_content_offset(self)
+        if spot is not None and 1 <= spot.y <= len(self.listed_nodes):
+            self.select_or_open(self.listed_nodes[spot.y - 1])
+
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         health = frame.state.health
         if health is None:
             return ()
+        width -= len(SELECTION_MARK)
         finding = Content("")
         if health.findings:
             worst, *others = health.findings
@@ -37,5 +50,11 @@ class MembersPane(FrameLines):
         if not finding.is_same(self._finding):
             self._finding = self.border_subtitle = finding
         table = members_table(health)
-        styles = (look.dim, *map(look.tone, table.tones))
-        return [Content.assemble(line) for line in zip(table.lines(width), styles, strict=True)]
+        lines = table.lines(width)
+        shown = [Content.assemble(" ", (heading, look.dim)) for heading in lines[:1]]
+        for member, line, tone in zip(health.members, lines[1:], table.tones, strict=True):
+            if node_of(member) == self.selected_node:
+                shown.append(Content.assemble(SELECTION_MARK, (line, f"reverse {look.tone(tone)}")))
+            else:
+                shown.append(Content.assemble(" ", (line, look.tone(tone))))
+        return shown

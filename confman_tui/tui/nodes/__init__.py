@@ -1,0 +1,1 @@
+"""Selecting one node on the dashboard, and the view of that node."""
