@@ -28,6 +28,7 @@ from confman_tui.session.events import (
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.tui.state.event_log import EventLog
 from confman_tui.tui.state.rows import DRILL_SCENARIO, Row, RowStatus
+from confman_tui.tui.state.steps import Steps
 
 BUSY_PHASES = frozenset(
     {
@@ -137,6 +138,8 @@ class UiState:
     """When the last run's result came."""
     thresholds: tuple[ThresholdOutcome, ...] = ()
     series: RunSeries | None = None
+    steps: Steps | None = None
+    """The rounds, trials or samples of the running or last long command."""
     leftovers: tuple[str, ...] = ()
     """The namespaces that an earlier run did not clean up."""
     log: EventLog = field(default_factory=EventLog)
@@ -221,6 +224,13 @@ class UiState:
             for row in (*self.supported_rows, self.drill_row)
             if row.start_event or row.status is not RowStatus.NOT_RUN
         )
+
+    @property
+    def table_row_count(self) -> int:
+        """The table's rows below its column titles: scenarios, steps, and the steps' own titles between the two."""
+        scenarios = len(self.shown_rows)
+        steps = 0 if self.steps is None else len(self.steps.entries)
+        return scenarios + steps + (1 if scenarios and steps else 0)
 
     @property
     def last_ended_row(self) -> Row | None:
