@@ -87,7 +87,18 @@ class ViewActions(BaseApp):
         pane.show(self.frozen_frame or self.current_frame())
 
     def action_logs(self) -> None:
-        """Open the nodes' logs below the timeline."""
+        self.show_node_logs(None)
+
+    def action_search(self) -> None:
+        """Search the nodes' logs, or the events if their pane has the focus or there are no logs."""
+        if self.state.node_usage and not self.dashboard.log_pane.has_focus:
+            self.show_node_logs(None, searching=True)
+        else:
+            self.clear_notifications()
+            self.push_screen(EventsDialog(self.current_frame, searching=True))
+
+    def show_node_logs(self, node: str | None, searching: bool = False) -> None:
+        """Open the log of this node, or the merged logs of all, below the timeline."""
         timeline = self.dashboard.timeline
 
         def on_closed(_: None) -> None:
@@ -95,7 +106,10 @@ class ViewActions(BaseApp):
                 timeline.action_drop_cursor()
 
         self.clear_notifications()
-        self.push_screen(NodeLogsDialog(lambda: self.state, self._moment_pointed_at, timeline.action_move), on_closed)
+        logs = NodeLogsDialog(
+            lambda: self.state, self._moment_pointed_at, timeline.action_move, node, searching=searching
+        )
+        self.push_screen(logs, on_closed)
 
     def _moment_pointed_at(self) -> float | None:
         """Return the time at the timeline's cursor or, if scrolled back, at its right edge; None for the present."""

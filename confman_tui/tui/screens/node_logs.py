@@ -11,17 +11,20 @@ from rich.cells import cell_len
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.content import Content
+from textual.events import Click
 
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text.log_lines import LogLevel, level_of, message_of
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.inside_nodes import mark_glyph
 from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.keys.border import CLOSE, BorderKeys, border_line
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Dialog, DialogHost
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean, fit
 from confman_tui.tui.widgets.lines import Lines
+from confman_tui.tui.widgets.search_field import SearchField
 
 REDRAW_INTERVAL_S = 0.25
 _FILTERS = (("", 0), ("without debug lines", 1), ("warnings, marks and errors", 2), ("marks and errors", 3))
@@ -41,6 +44,7 @@ class _LogLines(Lines):
         """An index in ``lines``; None shows the latest lines."""
         self.names: Mapping[str, str] = {}
         self.visible_lines: Sequence[NodeLogLine] = ()
+        self.first_visible = 0
 
     def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         if not self.lines:
@@ -52,6 +56,7 @@ class _LogLines(Lines):
         rows = max(1, height - (0 if self.chosen is None else _MAX_CHOSEN_ROWS))
         end = len(self.lines) if self.chosen is None else min(len(self.lines), max(rows, self.chosen + rows // 2 + 1))
         first = max(0, end - rows)
+        self.first_visible = first
         self.visible_lines = self.lines[first:end]
         shown = [self._row(line, at == self.chosen, width, look) for at, line in enumerate(self.visible_lines, first)]
         return [*shown, *[Content("")] * (rows - len(shown)), *full_text]
@@ -72,12 +77,15 @@ class _LogLines(Lines):
 
 class NodeLogsDialog(Dialog[None]):
     """``moment`` returns the time that the dashboard points at, or None while that is the present. ``move`` moves the
-    timeline's cursor by a number of columns."""
+    timeline's cursor by a number of columns. ``node`` is the only node whose lines are shown at first."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("q,enter", "dismiss_dialog", "Close", show=False),
         Binding("L", "dismiss_dialog", "Close", show=False, id="logs"),
         Binding("l", "next_filter", "Filter", show=False, id="filter"),
+        Binding("n", "next_node", "Node", show=False),
+        Binding("slash", "search", "Search", show=False, id="search"),
+        Binding("escape", "go_back", "Back", show=False),
         Binding("left", "move(-1)", "Earlier", show=False, id="back"),
         Binding("right", "move(1)", "Later", show=False, id="forward"),
         Binding("shift+left", "move(-10)", "Far earlier", show=False),
@@ -88,10 +96,16 @@ class NodeLogsDialog(Dialog[None]):
         ),
         Binding("end", "scroll(1000000000)", "Latest", show=False),
     ]
-    MOVE_KEYS = "← → cursor · ↑ ↓ line"
+    MOVE_KEYS: ClassVar[BorderKeys] = (("← →", "cursor"), ("↑ ↓", "line"))
 
     def __init__(
-        self, state: Callable[[], UiState], moment: Callable[[], float | None], move: Callable[[int], None]
+        self,
+        state: Callable[[], UiState],
+        moment: Callable[[], float | None],
+        move: Callable[[int], None],
+        node: str | None = None,
+        *,
+        searching: bool = False,
     ) -> None:
         super().__init__()
         self._state = state
@@ -99,17 +113,21 @@ class NodeLogsDialog(Dialog[None]):
         self._move = move
         self._pane = _LogLines()
         self._filter = 1
-        self._listed: tuple[int, int] | None = None
+        self._node = node
+        self._search = SearchField(opened=searching)
+        self._matches_at_lower_levels = 0
+        self._listed: object = None
         self._followed_moment: float | None = None
         self._chosen_line: NodeLogLine | None = None
 
     def compose(self) -> ComposeResult:
         yield self._pane
+        yield self._search
 
     def on_mount(self) -> None:
         key = cast(DialogHost, self.app).shown_key
-        hints = f"{self.MOVE_KEYS} · {key('filter')} filter · {key('copy')} copy · esc close"
-        self._pane.border_subtitle = Content(hints)
+        filters = ((key("search"), "search"), ("n", "node"), (key("filter"), "level"))
+        self._pane.border_subtitle = border_line((*filters, *self.MOVE_KEYS, (key("copy"), "copy"), CLOSE))
         self.set_interval(REDRAW_INTERVAL_S, self.follow)
         self.follow()
 
@@ -118,9 +136,10 @@ class NodeLogsDialog(Dialog[None]):
         state = self._state()
         pane = self._pane
         moment = self._moment()
-        relisted = self._listed != (state.node_log.added, self._filter)
+        wanted = (state.node_log.added, self._filter, self._node, self._search.value)
+        relisted = self._listed != wanted
         if relisted:
-            self._listed = (state.node_log.added, self._filter)
+            self._listed = wanted
             pane.lines = self._filtered_lines()
             pane.names = state.names
         if moment != self._followed_moment or (moment is not None and self._chosen_line is None):
@@ -136,7 +155,17 @@ class NodeLogsDialog(Dialog[None]):
         self._draw()
 
     def _filtered_lines(self) -> list[NodeLogLine]:
-        return self._state().node_log.lines(_FILTERS[self._filter][1])
+        lowest_rank = _FILTERS[self._filter][1]
+        lines = self._state().node_log.lines(0 if self._search.value else lowest_rank)
+        if self._node is not None:
+            lines = [line for line in lines if line.node == self._node]
+        self._matches_at_lower_levels = 0
+        if not self._search.value:
+            return lines
+        matches = [line for line in lines if self._search.matches(line.text)]
+        shown = [line for line in matches if line.rank >= lowest_rank]
+        self._matches_at_lower_levels = len(matches) - len(shown)
+        return shown
 
     def _index_at(self, moment: float) -> int:
         """Return the index of the last line up to this time, or 0."""
@@ -148,7 +177,8 @@ class NodeLogsDialog(Dialog[None]):
         self._chosen_line = None if self._pane.chosen is None else lines[self._pane.chosen]
 
     def _draw(self) -> None:
-        if (title := self._title()) != self._pane.border_title:
+        title = Content(self._title())
+        if title.markup != self._pane.border_title:
             self._pane.border_title = title
         self._pane.redraw()
 
@@ -157,7 +187,49 @@ class NodeLogsDialog(Dialog[None]):
         dropped = self._state().node_log.dropped
         where = "" if moment is None else f"at {numbers.time_of_day(moment, 2)}"
         lacking = f"{dropped:,} less important lines dropped" if dropped else ""
-        return " · ".join(filter(None, ("node logs", where, _FILTERS[self._filter][0], lacking)))
+        whose = "node logs" if self._node is None else f"log of {name_of(self._node, self._pane.names)}"
+        return " · ".join(filter(None, (whose, self._search_text(), where, _FILTERS[self._filter][0], lacking)))
+
+    def _search_text(self) -> str:
+        if not self._search.value:
+            return ""
+        text = f"{self._search.title_text}: {numbers.counted(len(self._pane.lines), 'line')}"
+        if self._matches_at_lower_levels:
+            text += f", {self._matches_at_lower_levels:,} more at lower levels"
+        return text
+
+    def action_search(self) -> None:
+        self._search.open()
+
+    def on_input_changed(self) -> None:
+        self.follow()
+
+    def action_go_back(self) -> None:
+        """End the search, which shows the chosen line among its neighbours; without a search, close."""
+        if self._search.value:
+            self._search.action_end_search()
+        else:
+            self.action_dismiss_dialog()
+
+    def action_next_node(self) -> None:
+        state = self._state()
+        logging = {line.node for line in state.node_log.lines()}
+        choices = [None, *sorted({*state.node_usage, *logging}, key=lambda node: name_of(node, state.names))]
+        place = choices.index(self._node) if self._node in choices else -1
+        self._node = choices[(place + 1) % len(choices)]
+        self.follow()
+
+    def on_click(self, event: Click) -> None:
+        row = event.screen_y - self._pane.content_region.y
+        if 0 <= row < len(self._pane.visible_lines):
+            self._choose(self._pane.first_visible + row)
+            self._draw()
+
+    def on_mouse_scroll_up(self) -> None:
+        self.action_scroll(-3)
+
+    def on_mouse_scroll_down(self) -> None:
+        self.action_scroll(3)
 
     def action_move(self, columns: int) -> None:
         self._move(columns)
@@ -185,7 +257,7 @@ class EventLineDialog(NodeLogsDialog):
     """The logs at the line of an election's event. ``quoted`` has the start of that line, which the event's node or
     its ``peer`` logged. If the logs lack the line, the quotation takes its place."""
 
-    MOVE_KEYS = "↑ ↓ line"
+    MOVE_KEYS = (("↑ ↓", "line"),)
 
     def __init__(self, state: Callable[[], UiState], quoted: NodeLogLine, peer: str | None) -> None:
         super().__init__(state, lambda: quoted.at, lambda columns: None)
@@ -217,11 +289,12 @@ class EventLineDialog(NodeLogsDialog):
             self.line = logged
             self._chosen_line = logged
         lines = super()._filtered_lines()
-        if not any(line is self.line for line in lines):
+        is_narrowed = bool(self._search.value) or self._node is not None
+        if not is_narrowed and not any(line is self.line for line in lines):
             insort(lines, self.line, key=lambda line: line.at)
         return lines
 
     def _title(self) -> str:
-        if self.line is self._stand_in:
+        if self.line is self._stand_in and self.line in self._pane.lines:
             return "node logs · this line was kept with its event; others may be missing"
         return super()._title()

@@ -16,11 +16,12 @@ from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_messages import ElectionChosen
 from confman_tui.tui.election_summary import cost_text, headline_text
+from confman_tui.tui.keys.border import BorderKeys, border_line
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.event_log import LogLine, Topic, next_topic
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import fit
+from confman_tui.tui.text import clean, fit
 from confman_tui.tui.widgets.lines import Lines
 from confman_tui.tui.widgets.log_entries import (
     MAX_ROWS,
@@ -30,6 +31,7 @@ from confman_tui.tui.widgets.log_entries import (
     opening_hint,
     said_once,
 )
+from confman_tui.tui.widgets.search_field import has_all_words
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,38 +61,40 @@ class EventLogPane(Lines, can_focus=True):
         """``in_full`` shows every entry, and each as a whole."""
         super().__init__(id=id)
         self._in_full = in_full
-        self.key_hints = ""
-        """Shown in the lower border."""
+        self.border_keys: BorderKeys = ()
+        self.searched_words = ""
         self._state: UiState | None = None
         self.topic: Topic | None = None
         """The only category of events that is shown; None shows all events."""
         self.cursor = 0
         """The selected entry's index, counted from the newest."""
         self.entries: tuple[LogLine, ...] = ()
-        self._last_revision_and_topic: tuple[int, Topic | None] = (-1, None)
+        self._last_revision_and_filters: tuple[int, Topic | None, str] = (-1, None, "")
         self._first_visible = 0
         self._selected_rows_hidden_above = 0
         self._selected_rows_hidden_below = 0
         self._entry_by_row: list[int] = []
-        self._titles = ("", "")
+        self._titles: object = None
         self._now = 0.0
         self._filter_key = ""
 
     def show(self, frame: Frame) -> None:
         self._filter_key = shown_key("filter", frame.state.keymap)
         log = frame.state.log
-        stamp = (log.revision, self.topic)
+        stamp = (log.revision, self.topic, self.searched_words)
         self._state = frame.state
         self._now = frame.now
-        if stamp == self._last_revision_and_topic:
+        if stamp == self._last_revision_and_filters:
             return
-        same_topic = stamp[1] is self._last_revision_and_topic[1]
+        same_filters = stamp[1:] == self._last_revision_and_filters[1:]
         before = self.entries
-        self._last_revision_and_topic = stamp
+        self._last_revision_and_filters = stamp
         self.entries = log.newest_first(self.topic)
         if self.topic is None and not (frame.state.verbose or self._in_full):
             self.entries = tuple(entry for entry in self.entries if not entry.is_routine)
-        if not same_topic:
+        if self.searched_words:
+            self.entries = tuple(one for one in self.entries if has_all_words(one.plain_text, self.searched_words))
+        if not same_filters:
             self.cursor = self._first_visible = self._selected_rows_hidden_above = 0
         elif before and (self.cursor > 0 or self._first_visible > 0 or self._selected_rows_hidden_above > 0):
             top = self._index_of(before[self._first_visible], self._first_visible)
@@ -182,21 +186,28 @@ class EventLogPane(Lines, can_focus=True):
 
     def _update_border_titles(self) -> None:
         title = "events" if self.topic is None else f"events · {self.topic.value} only"
+        if self.searched_words:
+            title += f" · /{clean(self.searched_words, 30)}: {numbers.counted(len(self.entries), 'event')}"
         # The chosen line stays in place while new ones come. The title says so, or the log would seem to have stopped.
         place = f"{self.cursor + 1} of {len(self.entries)} · home newest" if self.cursor else ""
         if self._selected_rows_hidden_below:
             place = f"↓ {numbers.counted(self._selected_rows_hidden_below, 'more row')}"
-        place = " · ".join(filter(None, (place, self.key_hints)))
-        if (title, place) != self._titles:
-            self._titles = (title, place)
-            self.border_title = title
-            self.border_subtitle = place
+        if (title, place, self.border_keys) != self._titles:
+            self._titles = (title, place, self.border_keys)
+            self.border_title = Content(title)
+            self.border_subtitle = Content(" · ").join(filter(None, (Content(place), border_line(self.border_keys))))
+
+    def offer_keys(self, keys: BorderKeys) -> None:
+        self.border_keys = keys
+        self._update_border_titles()
 
     def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         if not self.entries:
             self._entry_by_row = []
             hint = f"{self._filter_key} shows other lines"
             text = "nothing yet" if self.topic is None else f"nothing about {self.topic.value}; {hint}"
+            if self.searched_words:
+                text = "no event has these words"
             return (Content.assemble((fit(text, width), look.dim)),)
         shown = self._visible_rows(self._first_visible, width, height, look)
         while shown and shown[-1].entry < self.cursor:
