@@ -270,6 +270,8 @@ class SecondSample(ShownPercentiles):
     """The number of users in `stalled`, which `compacted` keeps."""
     server_replies: tuple[ServerReply, ...] = ()
     """The error responses of this second. A `ReplyCollector` adds up those of several."""
+    client_errors: tuple[ServerReply, ...] = ()
+    """The other failures of this second, as in `RunOutcome.client_errors`."""
 
     def combined(self, kinds: Collection[OperationKind]) -> OperationSample:
         """Return the sum of this second's samples of the given kinds of operation."""
@@ -446,6 +448,8 @@ class RunOutcome(AllPercentiles):
     """How long the warm-up lasted: less than planned if the run was stopped in it. None if saved before 0.7.0."""
     server_replies: tuple[ServerReply, ...] = ()
     """The error responses, in the order of their first occurrence. Empty if saved by 0.7.0 or earlier."""
+    client_errors: tuple[ServerReply, ...] = ()
+    """The failures without an error response, such as timeouts. Their ``text`` is the client's, and may be empty."""
 
     def first_request_at(self, planned_warmup_s: float) -> float:
         """Return the time at which the load began, including any warm-up."""

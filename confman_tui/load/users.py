@@ -244,6 +244,7 @@ class ConfmanUser(FastHttpUser):
         if failure is None:
             shared.stalls.on_success(self.number, ended, self.node)
         else:
+            failure.node = sender.node
             shared.stalls.on_failure(self.number, ended, failure.cause)
             if failure.cause in _CAUSES_WITH_SERVER_TEXT:
                 shared.limit_error_text(failure)

@@ -51,6 +51,7 @@ class Recorder:
         """The latencies in µs of the successful requests that their slice does not count yet."""
         self._latencies = defaultdict[_Group, Counter[int]](Counter)
         self._replies = ReplyCollector()
+        self._client_errors = ReplyCollector()
         self._reads_ok = 0
         self._reads_failed = 0
         self._last_read_mark = (started, 0, 0)
@@ -127,6 +128,9 @@ class Recorder:
         add_counts(second.failures, {(kind, failure.cause, failure.text): 1})
         if failure.reply is not None:
             self._replies.add(ServerReply(failure.cause, *failure.reply, count=1, first_at=at, last_at=at))
+        else:
+            node = failure.node or group[0]
+            self._client_errors.add(ServerReply(failure.cause, node, None, failure.detail, 1, at, at))
         if failure.local_limit is not None:
             add_counts(second.unsent, {failure.local_limit: 1})
 
@@ -179,6 +183,8 @@ class Recorder:
             second.slices = []
         second.server_replies = self._replies.replies
         self._replies = ReplyCollector()
+        second.client_errors = self._client_errors.replies
+        self._client_errors = ReplyCollector()
         second.users = users
         second.in_flight = len(context.in_flight)
         second.oldest_in_flight_s = oldest_s(context.in_flight, at)

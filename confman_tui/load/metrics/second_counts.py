@@ -141,6 +141,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     """When the requests ended. After merging, several may cover the same time."""
     server_replies: Annotated[tuple[ServerReply, ...], Meta(max_length=1024)] = ()
     """The error responses, not yet cut to length. After merging, several may be equal."""
+    client_errors: Annotated[tuple[ServerReply, ...], Meta(max_length=1024)] = ()
+    """Likewise, the failures without an error response."""
 
     @classmethod
     def merged(cls, parts: Iterable[SecondCounts]) -> SecondCounts:
@@ -165,6 +167,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
                 setattr(whole, name, max(getattr(whole, name), getattr(part, name)))
             whole.longest_failure_s = max(whole.longest_failure_s, part.longest_failure_s)
             whole.server_replies += part.server_replies
+            whole.client_errors += part.client_errors
             whole.stalled += part.stalled
             whole.worker_cpu.update(part.worker_cpu)
             whole.worker_wait.update(part.worker_wait)
@@ -184,10 +187,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
         """Convert all times to a clock that is ``offset_s`` ahead."""
         self.start += offset_s
         self.end += offset_s
-        self.server_replies = tuple(
-            replace(reply, first_at=reply.first_at + offset_s, last_at=reply.last_at + offset_s)
-            for reply in self.server_replies
-        )
+        self.server_replies = _shift_replies(self.server_replies, offset_s)
+        self.client_errors = _shift_replies(self.client_errors, offset_s)
 
     def move_start(self, start: float) -> None:
         """Change ``start``; `slices` and the intervals in `read_marks` keep their absolute times."""
@@ -215,6 +216,12 @@ def _add_operations(into: dict[_Key, OperationCounts], added: Mapping[_Key, Oper
         add_counts(whole.latencies, counts.latencies)
         whole.failed += counts.failed
         whole.untimed += counts.untimed
+
+
+def _shift_replies(replies: Iterable[ServerReply], offset_s: float) -> tuple[ServerReply, ...]:
+    return tuple(
+        replace(reply, first_at=reply.first_at + offset_s, last_at=reply.last_at + offset_s) for reply in replies
+    )
 
 
 def _shift_slices(slices: list[SliceCounts], seconds: float) -> list[SliceCounts]:

@@ -116,6 +116,7 @@ class RunTotals:
         self._redirected = 0
         self._failures: dict[FailureKey, int] = {}
         self._replies = ReplyCollector()
+        self._client_errors = ReplyCollector()
         self._schedule_lag_s = 0.0
         """Open loop: the longest time that a request was overdue."""
         self._opening_ends = started + (warmup_s or OPENING_S)
@@ -155,6 +156,7 @@ class RunTotals:
         self._redirected += second.redirected
         add_counts(self._failures, second.failures)
         self._replies.extend(second.server_replies)
+        self._client_errors.extend(second.client_errors)
         self._schedule_lag_s = max(self._schedule_lag_s, second.schedule_lag_s)
         self._stall_s = max(self._stall_s, second.client_stall_s)
         if len(self._stalled) < MAX_USERS:
@@ -164,6 +166,7 @@ class RunTotals:
         """Add the next second and return its sample. A second that begins in the warm-up belongs to the warm-up."""
         opening = self._is_in_opening(second.start)
         second.server_replies = ReplyCollector(map(safe_to_keep, second.server_replies)).replies
+        second.client_errors = ReplyCollector(map(safe_to_keep, second.client_errors)).replies
         self._add_to_totals(second, opening=opening)
         sent = second.by_operation()
         latencies = merged_latencies(counts.latencies for counts in sent.values())
@@ -215,6 +218,7 @@ class RunTotals:
             longest_failure_s=second.longest_failure_s,
             slices=slices_of(second),
             server_replies=second.server_replies,
+            client_errors=second.client_errors,
             stalled_count=len(set(second.stalled)),
         )
 
@@ -260,6 +264,7 @@ class RunTotals:
             operations=sums.by_operation(),
             named={name: self._named.operation_outcome(kind, name) for name, kind in sorted(self._named.latencies)},
             server_replies=self._replies.replies,
+            client_errors=self._client_errors.replies,
             left_out_s=round(started - self._started, 6),
         )
 

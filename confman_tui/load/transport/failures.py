@@ -18,6 +18,7 @@ from confman_tui.core.machine.local_limits import LocalLimit, local_limit_of
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.run_model import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, SAVED_CAUSE_TEXT, Cause
 from confman_tui.load.transport.http_client import ResponseTooLarge
+from confman_tui.load.transport.reply_text import MAX_MESSAGE_CHARS
 from confman_tui.systems.interface import Meaning, ResponseOutcome
 from confman_tui.systems.plugins.guard import PluginCallError
 
@@ -44,7 +45,7 @@ class ErrorReply(NamedTuple):
 class RequestFailure(Exception):
     """A failed request, as passed to Locust's statistics, which show its ``repr`` in the table of failures."""
 
-    __slots__ = ("cause", "did_not_happen", "local_limit", "rejected", "reply", "text")
+    __slots__ = ("cause", "did_not_happen", "local_limit", "node", "rejected", "reply", "text")
 
     def __init__(self, cause: Cause, detail: str = "", *, did_not_happen: bool = False, rejected: bool = False) -> None:
         super().__init__(cause, detail)
@@ -60,11 +61,18 @@ class RequestFailure(Exception):
         self.local_limit: LocalLimit | None = None
         """The resource that this machine ran out of, such as ports; None unless the cause is in `LOCAL_CAUSES`."""
         self.reply: ErrorReply | None = None
+        self.node = ""
+        """The node of the last attempt, which after a redirect is its target; empty if that is not known."""
 
     def __repr__(self) -> str:
         return self.text if self.cause in _CAUSES_WITH_DETAIL else SAVED_CAUSE_TEXT[self.cause]
 
     __str__ = __repr__
+
+    @property
+    def detail(self) -> str:
+        """What is known beyond the cause; may be empty."""
+        return str(self.args[1])[:MAX_MESSAGE_CHARS]
 
     @property
     def write_outcome(self) -> WriteOutcome:

@@ -70,6 +70,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         **copied_fields(outcome, "reads_ok", "writes_ok", "per_node", "error_texts", "error_causes", "stopped_early"),
         **copied_fields(outcome, "redirected", "redirect_p50_us", "redirect_max_us", "left_out_s"),
         "server_replies": [_reply_document(reply) for reply in outcome.server_replies],
+        "client_errors": [_reply_document(reply) for reply in outcome.client_errors],
         "payload_bytes": result.payload_bytes or None,
         **_request_breakdown_document(result),
         **_open_loop_document(result),
@@ -337,6 +338,7 @@ def _outcome_fields(document: Mapping[str, Any]) -> dict[str, Any]:
             for part in document.get("named_requests", ())
         },
         "server_replies": [_reply_fields(reply) for reply in document.get("server_replies", ())],
+        "client_errors": [_reply_fields(reply) for reply in document.get("client_errors", ())],
         "by_node": [_node_fields(node) for node in document.get("by_node", ())],
         "by_member": [
             _node_fields({**member, "node": member["member"] or ""}) for member in document.get("by_member", ())

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from statistics import fmean
 
+from confman_tui.load.metrics.failure_groups import FailureGroup, FailureTally
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome
@@ -44,6 +45,7 @@ class Row:
     failures_by_cause: Counter[Cause] = field(default_factory=Counter)
     error_texts: Counter[str] = field(default_factory=Counter)
     error_causes: dict[str, Cause] = field(default_factory=dict)
+    failures_so_far: FailureTally = field(default_factory=FailureTally)
     requests_per_node: Counter[str] = field(default_factory=Counter)
     requests_per_member: Counter[str] = field(default_factory=Counter)
     max_latency_us: int | None = None
@@ -68,6 +70,7 @@ class Row:
         self.failures_by_cause = Counter()
         self.error_texts = Counter()
         self.error_causes = {}
+        self.failures_so_far = FailureTally()
         self.requests_per_node = Counter()
         self.requests_per_member = Counter()
         self.max_latency_us = None
@@ -85,6 +88,7 @@ class Row:
         self.failures_by_cause.update(sample.failed)
         self.error_texts.update(sample.error_texts)
         self.error_causes.update(sample.error_causes)
+        self.failures_so_far = self.failures_so_far.with_sample(sample)
         self.requests_per_node.update(sample.per_node)
         self.requests_per_member.update(sample.per_member)
         self.recent_latencies.append(LatencyBuckets(sample.latencies))
@@ -126,6 +130,13 @@ class Row:
             return False
         thinking_users = rps * fmean(self.scenario.wait_s)  # Little's law
         return thinking_users > users / 2
+
+    @property
+    def failure_groups(self) -> tuple[FailureGroup, ...]:
+        """The `failures` by cause, node and reply."""
+        if self.result is not None:
+            return FailureTally.of_outcome(self.result.outcome).groups
+        return self.failures_so_far.groups
 
     @property
     def failures(self) -> int:

@@ -161,14 +161,15 @@ def _check_slices(counts: SecondCounts) -> None:
 
 
 def _check_replies(counts: SecondCounts, nodes: Collection[str]) -> None:
-    for reply in counts.server_replies:
+    replies = (*counts.server_replies, *counts.client_errors)
+    for reply in replies:
         if reply.node not in nodes:
             raise Implausible("a reply of a node that is not the run's")
         if not counts.start - MAX_CLOCK_ERROR_S <= reply.first_at <= reply.last_at <= counts.end + MAX_CLOCK_ERROR_S:
             raise Implausible("a reply of another time")
         if reply.count < 1 or len(reply.text or "") > MAX_MESSAGE_CHARS or not 0 <= (reply.status or 0) <= 999:
             raise Implausible("a reply that no worker reports")
-    if sum(reply.count for reply in counts.server_replies) > sum(counts.failures.values()):
+    if sum(reply.count for reply in replies) > sum(counts.failures.values()):
         raise Implausible("more replies than failures")
 
 
