@@ -12,6 +12,7 @@ from textual.markup import escape
 from confman_tui.settings import Settings
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.failures.dialog import FailuresDialog
 from confman_tui.tui.keys.availability import why_unavailable
 from confman_tui.tui.keys.search import match_score
 from confman_tui.tui.keys.table import RUN_ACTION_PREFIX, Action
@@ -72,6 +73,10 @@ class DialogActions(BaseApp):
             self.toast(f"{scenario} has not run yet; {row.scenario.key} starts it.")
             return
         self.push_screen(DetailsDialog(row, self.state.names, self.renderer))
+
+    def action_failures(self) -> None:
+        if (row := self.key_context().failures_row) is not None:
+            self.push_screen(FailuresDialog(row, self.state.names))
 
     def action_help(self) -> None:
         unavailable = {action.id for action in self.KEY_TABLE.actions if self.why_unavailable(action.id)}

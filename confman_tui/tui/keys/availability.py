@@ -54,6 +54,13 @@ class KeyContext:
     election_selected: bool = False
     """Whether the event log's cursor is on an election, which enter then opens."""
 
+    @property
+    def failures_row(self) -> Row | None:
+        """The run whose failed requests are listed: the selected one, or else the running or the last one."""
+        if self.selected_row is not None and self.selected_row.start_event is not None:
+            return self.selected_row
+        return self.state.running_row or self.state.last_ended_row
+
 
 def why_unavailable(action: str, context: KeyContext) -> str | None:
     state = context.state
@@ -109,6 +116,8 @@ def _why_view_unavailable(action: str, context: KeyContext) -> str | None:
             return why_history_unavailable(state)
         case "details" if context.selected_node is None:
             return _why_details_unavailable(context.selected_row)
+        case "failures" if context.failures_row is None:
+            return "No load has run, so there are no failed requests to list."
         case "rounds" if not state.drill_rounds and state.drill_ended is None:
             return "No drill has been run yet."
         case "series" if state.series is None:

@@ -37,6 +37,7 @@ SYNONYMS = {
     "retry": "reconnect connect refresh",
     "demo": "local sample example",
     "details": "results summary statistics stats metrics verdict errors histogram open",
+    "failures": "errors failed timeout refused response status",
     "history": "replay playback runs saved past previous results compare diff export html save report check",
     "hold": "pause",
     "graphs": "chart plot switch memory disk heartbeat fsync",

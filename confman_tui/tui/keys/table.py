@@ -106,6 +106,7 @@ ACTIONS: tuple[Action, ...] = (
     Action("retry", "r", "try again", "Look for the cluster again", "Cluster", 0),
     Action("demo", "d", "start the demo cluster", "Start a cluster on this machine and use it", "Cluster", 0),
     Action("details", "enter", "details", "Detailed results of the selected scenario", "View", 3),
+    Action("failures", "F", "failures", "Why requests fail: by cause and node, with the replies", "View", 12),
     Action("history", "h", "history", "Run history: open, replay, compare, label, delete, report", "View", 10),
     Action("hold", "space", "hold view", "Freeze the view, not the collection; press again to resume", "View", 7),
     Action("graphs", "t", "other graph", "Show the next graph or, on a small screen, the scenario table", "View", 6),

@@ -1,0 +1,1 @@
+"""The live list of a run's failed requests, by cause, node and reply."""
