@@ -22,7 +22,7 @@ from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election.screen import ElectionScreen
 from confman_tui.tui.keys.availability import KeyContext
 from confman_tui.tui.keys.hints import KeyHint, available_key_hints
-from confman_tui.tui.keys.keymap import check_keymap
+from confman_tui.tui.keys.keymap import check_keymap, leaving_keys_to
 from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_ACTION_PREFIX, KeyTable, with_locustfiles
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import Mailbox
@@ -62,7 +62,7 @@ class BaseApp(CrashRecordingApp):
     KEY_TABLE: KeyTable = DASHBOARD_KEYS
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
-        options = replace(options, keymap=check_keymap(options.keymap))
+        options = replace(options, keymap=leaving_keys_to(options.locustfiles, check_keymap(options.keymap)))
         capabilities.drop_misleading_variables(os.environ)
         super().__init__()
         self.session = session
@@ -160,6 +160,9 @@ class BaseApp(CrashRecordingApp):
             quitting=self.quit_started_at is not None,
             election_selected=dashboard.log_pane.selected_election is not None,
             selected_node=dashboard.selected_node,
+            focused_pane=dashboard.focused_pane,
+            next_pane=dashboard.adjacent_pane(1),
+            is_maximised=dashboard.maximised is not None,
             selected_row=dashboard.selected_row(self.state),
         )
 

@@ -27,15 +27,33 @@ MIN_LOG_ROWS, PREFERRED_LOG_ROWS = 4, 6
 """Heights of the event log, border included."""
 MIN_TABLE_ROWS, MAX_TABLE_ROWS = 5, 10
 """Heights of the scenario table. Its border, the column titles and the line of keys take four."""
+TABLE_FRAME_ROWS = 3
+"""The table's border and column titles."""
+RESULT_ROWS = 5
+"""The table has room for the results of all default scenarios."""
+LIVE_STEP_ROWS = 3
+"""The rounds or trials that a small screen lists while a long command runs."""
+READABLE_GRAPH_ROWS = 5
+MIN_FULL_CARD_ROWS = 4
+MAXIMISED_CARD_ROWS = 6
 HISTOGRAM_ROWS = 11
 PREFERRED_GRAPH_ROWS = 13
 """The rows that the graphs keep together, before the table and the log get any."""
 GOOD_GRAPH_ROWS = 18
-"""The table and the log grow beyond `PREFERRED_LOG_ROWS` only with rows that the graphs have in excess of these."""
+"""The table and the log grow beyond their usual height only with rows that the graphs have in excess of these."""
 ROWS_FOR_THIRD_GRAPH = 27
 WATCH_GRAPH_ROWS, MAX_WATCH_GRAPHS = 4, 5
 
 CARD_METRICS_MIN_WIDTH = 120
+
+
+class Pane(StrEnum):
+    """A pane that can have the focus, by its name in the key bar."""
+
+    NODES = "nodes"
+    TIMELINE = "graphs"
+    TABLE = "table"
+    EVENTS = "events"
 
 
 class CardStyle(StrEnum):
@@ -102,7 +120,7 @@ class LayoutPlan:
     @property
     def visible_scenarios(self) -> int:
         """How many scenarios the table shows at most, within its border and below the column titles."""
-        return max(self.table - 3, 0)
+        return max(self.table - TABLE_FRAME_ROWS, 0)
 
     @property
     def rows(self) -> int:
@@ -122,18 +140,17 @@ def plan_layout(width: int, height: int, contents: Contents) -> LayoutPlan:
         plan = _compact(plan, width, height, nodes, contents)
     else:
         plan = _with_table_and_log(plan, width, height, contents)
-    left = height - plan.rows
-    if left < MIN_GRAPH_ROWS or not plan.timeline:
-        return plan
-    if contents.read_only:
-        return replace(
-            plan,
-            graphs=left,
-            graph_count=min(
-                left // (MIN_GRAPH_ROWS if left < 4 * WATCH_GRAPH_ROWS else WATCH_GRAPH_ROWS), MAX_WATCH_GRAPHS
-            ),
-        )
-    return replace(plan, graphs=left, graph_count=3 if left >= ROWS_FOR_THIRD_GRAPH else min(left // MIN_GRAPH_ROWS, 2))
+    return _with_graphs(plan, height - plan.rows, read_only=contents.read_only)
+
+
+def _with_graphs(plan: LayoutPlan, rows: int, *, read_only: bool = False) -> LayoutPlan:
+    """Return the layout with as many graphs as these rows can hold."""
+    if rows < MIN_GRAPH_ROWS or not plan.timeline:
+        return replace(plan, graphs=0, graph_count=0)
+    if read_only:
+        rows_per_graph = MIN_GRAPH_ROWS if rows < 4 * WATCH_GRAPH_ROWS else WATCH_GRAPH_ROWS
+        return replace(plan, graphs=rows, graph_count=min(rows // rows_per_graph, MAX_WATCH_GRAPHS))
+    return replace(plan, graphs=rows, graph_count=3 if rows >= ROWS_FOR_THIRD_GRAPH else min(rows // MIN_GRAPH_ROWS, 2))
 
 
 def _fixed_panes(width: int, height: int, nodes: int, contents: Contents) -> LayoutPlan:
@@ -167,7 +184,7 @@ def _with_table_and_log(plan: LayoutPlan, width: int, height: int, contents: Con
         return replace(plan, table=table, histogram=histogram, log=rows - table - histogram, side_column=column)
     if contents.read_only:
         return replace(plan, log=min(max(MIN_LOG_ROWS, left // 5), MAX_TABLE_ROWS))
-    spare = max(min(PREFERRED_LOG_ROWS, left - PREFERRED_GRAPH_ROWS), left - GOOD_GRAPH_ROWS)
+    spare = max(min(RESULT_ROWS + TABLE_FRAME_ROWS, left - PREFERRED_GRAPH_ROWS), left - GOOD_GRAPH_ROWS)
     if width >= SIDE_BY_SIDE_WIDTH:
         rows = max(MIN_TABLE_ROWS, min(MAX_TABLE_ROWS, spare))
         return replace(plan, table=rows, log=rows, table_width=_width_by_share(width, TABLE_SHARE))
@@ -209,6 +226,46 @@ def with_borrowed_threshold_row(base: LayoutPlan) -> LayoutPlan:
     if base.side_column or not base.table:
         return replace(plan, graphs=base.graphs - 1)
     return replace(plan, table=base.table - 1, log=base.log - 1 if base.table_width else base.log)
+
+
+def with_room_for_results(base: LayoutPlan, results: int, height: int) -> LayoutPlan:
+    """Return the layout whose table shows this many results, as far as the graphs have rows to give."""
+    if results <= base.visible_scenarios or base.side_column:
+        return base
+    plan = replace(base, running_row=0, graphs=0)
+    free = height - plan.rows + base.table
+    table = results + TABLE_FRAME_ROWS
+    if free - table < READABLE_GRAPH_ROWS:
+        free += plan.last_event
+        plan = replace(plan, last_event=0)
+    if free < MIN_TABLE_ROWS:
+        return base
+    if free - table < MIN_GRAPH_ROWS:
+        table = free
+    plan = replace(plan, table=table, log=table if base.table_width else base.log)
+    return _with_graphs(plan, free - table)
+
+
+def with_maximised_pane(base: LayoutPlan, pane: Pane, width: int, height: int, contents: Contents) -> LayoutPlan:
+    """Return the layout that has only this pane, the header, the verdict line and the key bar."""
+    plan = LayoutPlan(base.header, base.key_bar, timeline=0, verdict=base.verdict)
+    rows = height - plan.rows
+    match pane:
+        case Pane.TABLE:
+            return replace(plan, table=rows)
+        case Pane.EVENTS:
+            return replace(plan, log=rows)
+        case Pane.TIMELINE:
+            plan = replace(plan, timeline=base.timeline, framed=base.framed, term_lane=base.term_lane)
+            return _with_graphs(plan, rows - base.timeline, read_only=contents.read_only)
+        case Pane.NODES:
+            nodes = max(1, contents.nodes)
+            columns = max(1, _balanced_columns(nodes, width // _card_width(FULL_CARD_WIDTH, contents)))
+            columns = min(columns, ceil(nodes / max(rows // MAXIMISED_CARD_ROWS, 1)))
+            lines = min(MAXIMISED_CARD_ROWS, rows // ceil(nodes / columns))
+            if lines < MIN_FULL_CARD_ROWS:
+                return replace(plan, cards=rows, card_style=CardStyle.LINE, card_lines=1)
+            return replace(plan, cards=rows, card_style=CardStyle.FULL, card_columns=columns, card_lines=lines)
 
 
 def with_table(base: LayoutPlan) -> LayoutPlan:

@@ -6,6 +6,7 @@ from dataclasses import replace
 from datetime import datetime
 
 from confman_tui.tui.base_app import BaseApp, Panes
+from confman_tui.tui.layout import Pane
 from confman_tui.tui.screens.event_list import EventsDialog
 from confman_tui.tui.screens.node_logs import NodeLogsDialog
 
@@ -32,6 +33,14 @@ class ViewActions(BaseApp):
     def action_graphs(self) -> None:
         """Show the next page of graphs."""
         self.dashboard.switch_graph()
+
+    def action_maximise(self) -> None:
+        dashboard = self.dashboard
+        if dashboard.maximised is None:
+            self.clear_notifications()
+            dashboard.maximise(dashboard.focused_pane or Pane.EVENTS)
+        else:
+            dashboard.action_restore_panes()
 
     def action_percentiles(self) -> None:
         """Show or hide p95 and the maximum in the latency graph."""
@@ -87,12 +96,12 @@ class ViewActions(BaseApp):
         pane.show(self.frozen_frame or self.current_frame())
 
     def action_logs(self) -> None:
-        self.show_node_logs(None)
+        self.show_node_logs(self.dashboard.selected_node)
 
     def action_search(self) -> None:
         """Search the nodes' logs, or the events if their pane has the focus or there are no logs."""
         if self.state.node_usage and not self.dashboard.log_pane.has_focus:
-            self.show_node_logs(None, searching=True)
+            self.show_node_logs(self.dashboard.selected_node, searching=True)
         else:
             self.clear_notifications()
             self.push_screen(EventsDialog(self.current_frame, searching=True))

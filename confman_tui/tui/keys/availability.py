@@ -10,6 +10,7 @@ from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Phase
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
+from confman_tui.tui.layout import Pane
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.ui_state import UiState
@@ -24,7 +25,9 @@ FAULTS_NOT_ALLOWED_TEXT = (
 )
 
 
-_TIME_ACTIONS = frozenset(("hold", "graphs", "percentiles", "zoom_in", "zoom_out", "back", "forward", "copy"))
+_TIME_ACTIONS = frozenset(
+    ("hold", "graphs", "percentiles", "zoom_in", "zoom_out", "back", "forward", "copy", "search", "maximise")
+)
 """The actions on the timeline and the log, which are hidden without a cluster."""
 LOAD_AND_FAULT_ACTIONS = frozenset(action.id for action in ACTIONS if action.changes_cluster)
 _ACTIONS_BESIDE_A_COMMAND = LOAD_AND_FAULT_ACTIONS | {"demo", "retry"}
@@ -51,6 +54,10 @@ class KeyContext:
     quitting: bool = False
     selected_row: Row | None = None
     selected_node: str | None = None
+    focused_pane: Pane | None = None
+    next_pane: Pane | None = None
+    """The pane that tab reaches."""
+    is_maximised: bool = False
     election_selected: bool = False
     """Whether the event log's cursor is on an election, which enter then opens."""
 

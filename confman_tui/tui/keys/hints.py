@@ -9,13 +9,40 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.session.events import Phase
 from confman_tui.settings.faults.kinds import UNDONE_BY
 from confman_tui.tui.keys.availability import KeyContext, why_unavailable
-from confman_tui.tui.keys.table import ACTIONS, DASHBOARD_KEYS, RUN_ACTION_PREFIX, Action, KeyTable, shown_key
+from confman_tui.tui.keys.border import BorderKeys
+from confman_tui.tui.keys.table import (
+    ACTIONS,
+    DASHBOARD_KEYS,
+    RARE_RANK,
+    RUN_ACTION_PREFIX,
+    Action,
+    KeyTable,
+    shown_key,
+)
+from confman_tui.tui.layout import Pane
 from confman_tui.tui.node_names import name_of
+from confman_tui.tui.state.ui_state import UiState
 
 AvailabilityCheck = Callable[[str, KeyContext], str | None]
 """Takes an action's ID and the context; returns why the action is unavailable, or None if it is available."""
 CHOOSE_RUN = "choose_run"
 """The ID of the action that lists the scenarios to run; triggered by a click on the key bar's "run" entry."""
+
+_RANKS_WITH_FOCUS = {
+    Pane.NODES: {"details": 0, "fault": 0, "search": 2, "logs": 4, "members": 6, "maximise": 5},
+    Pane.TIMELINE: {"maximise": 1, "zoom_in": 2, "graphs": 2, "logs": 4, "hold": 5, "percentiles": 6, "election": 3},
+    Pane.TABLE: {"details": 0, "maximise": 1, "failures": 2, "rounds": 3, "series": 3, "history": 4},
+    Pane.EVENTS: {"maximise": 1, "search": 1, "filter": 2, "copy": 4, "election": 5},
+}
+"""The actions that the key bar offers while a pane has the focus, with their ranks. All others still work."""
+_RANKS_WITH_ANY_FOCUS = {"stop": 0, "revive": 1, "replay.pause": 1, "palette": 8, "help": 2, "quit": 2}
+_ARROWS = {
+    Pane.NODES: ("← →", "node", "right"),
+    Pane.TIMELINE: ("← →", "cursor", "left"),
+    Pane.TABLE: ("↑ ↓", "select", "down"),
+    Pane.EVENTS: ("↑ ↓", "select", "down"),
+}
+"""By pane: its arrows, their label, and the one that a click presses."""
 
 
 def key_bar_label(action: Action, context: KeyContext) -> str:
@@ -34,6 +61,11 @@ def key_bar_label(action: Action, context: KeyContext) -> str:
         return "runs, report, compare" if not context.table_is_a_page else action.label
     if action.id == "graphs" and context.table_is_a_page:
         return "graph/table"
+    if action.id == "maximise":
+        return "all panes" if context.is_maximised else f"maximise {context.focused_pane or Pane.EVENTS}"
+    if context.selected_node is not None:
+        name = name_of(context.selected_node, context.state.names)
+        return {"details": "open", "fault": f"fault on {name}", "logs": "log"}.get(action.id, action.label)
     if action.id == "hold":
         return "resume" if context.frozen else action.label
     return action.label
@@ -47,10 +79,18 @@ class KeyHint:
     """When the key bar is too narrow, the entry with the highest rank is dropped first."""
     action: str
     tooltip: str
+    presses: str = ""
+    """Textual's name of the key that a click presses, for a key that belongs to a pane and has no ``action``."""
 
 
 def _rank_now(action: Action, context: KeyContext) -> int:
     """Return the action's rank in the key bar, which is higher if the user is likely to need it next."""
+    if action.id == "hold" and context.frozen:
+        return 0
+    if context.focused_pane is not None:
+        return {**_RANKS_WITH_ANY_FOCUS, **_RANKS_WITH_FOCUS[context.focused_pane]}.get(action.id, RARE_RANK)
+    if context.state.watch_summary is not None and action.id in ("zoom_in", "back"):
+        return RARE_RANK - 1
     has_result = context.state.last_result is not None
     if action.id == "filter" and not context.log_shown:
         return 5
@@ -85,14 +125,14 @@ def available_key_hints(
     done: set[tuple[str, ...]] = set()
     offered = []
     for action in table.actions:
-        if action.rank >= 99 or keymap.get(action.id) == "" or why_not(action.id, context) is not None:
+        rank = _rank_now(action, context)
+        if rank >= RARE_RANK or keymap.get(action.id) == "" or why_not(action.id, context) is not None:
             continue
         if not _is_worth_offering(action, context):
             continue
         ids = grouped.get(action.id)
         if ids is None:
             key = table.shown_key(action.id, keymap)
-            rank = _rank_now(action, context)
             offered.append(KeyHint(key, key_bar_label(action, context), rank, action.id, action.help))
         elif ids not in done:
             done.add(ids)
@@ -108,8 +148,37 @@ def available_key_hints(
                 if why_not(ids[0], context) is None
                 else ids[1]
             )
-            offered.append(KeyHint(_join_keys(keys), caption[ids], action.rank, click, action.help))
-    return tuple(offered)
+            offered.append(KeyHint(_join_keys(keys), caption[ids], rank, click, action.help))
+    return _with_pane_keys(offered, context)
+
+
+def _with_pane_keys(offered: list[KeyHint], context: KeyContext) -> tuple[KeyHint, ...]:
+    """Add the arrows, tab and escape: what acts on the selection comes first, and the program's keys last."""
+    if context.quitting or context.next_pane is None:
+        return tuple(offered)
+    last = [hint for hint in offered if hint.action in ("palette", "help", "quit")]
+    others = [hint for hint in offered if hint not in last]
+    tab = KeyHint("tab", context.next_pane, 1, "", "Go to this pane", "tab")
+    pane = context.focused_pane
+    if pane is None:
+        return (*others, tab, *last)
+    arrows, label, arrow = _ARROWS[pane]
+    first = [KeyHint(arrows, label, 1, "", "Move the selection", arrow)]
+    if context.election_selected:
+        first.append(KeyHint("enter", "open", 0, "", "Open the selected election", "enter"))
+    order = [*_RANKS_WITH_FOCUS[pane], *(hint.action for hint in others)]
+    others.sort(key=lambda hint: order.index(hint.action))
+    return (*first, *others, tab, KeyHint("esc", "back", 0, "", "Go back", "escape"), *last)
+
+
+def event_pane_keys(state: UiState, focused_pane: Pane | None) -> BorderKeys:
+    """Return the keys for the border of the event log, which the key bar has no room for until a pane has the focus."""
+    if focused_pane is not None:
+        return ()
+    keys = [(shown_key("maximise", state.keymap), "maximise"), (shown_key("search", state.keymap), "search")]
+    if state.node_usage:
+        keys.append((shown_key("logs", state.keymap), "node logs"))
+    return tuple(keys)
 
 
 def scenario_keys_text(keymap: Mapping[str, str], unsupported: Sequence[str] = ()) -> str:

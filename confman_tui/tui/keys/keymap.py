@@ -3,16 +3,20 @@
 from __future__ import annotations
 
 import unicodedata
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from textual.keys import KEY_NAME_REPLACEMENTS, KEY_TO_UNICODE_NAME, Keys
 
 from confman_tui.core.errors import UsageError
+from confman_tui.settings.scenarios import Scenario
 from confman_tui.tui.keys.table import ACTIONS, ACTIONS_BY_ID, KEY_SYMBOLS, Action, KeyTable
 from confman_tui.tui.text import clean
 
 KEY_SHARING_ACTIONS = frozenset({"retry", "revive"})
 """Actions that share a key by design: which one is meant depends on whether there is a cluster."""
+
+_KEYS_BESIDE_LOCUSTFILES = {"failures": "f3", "maximise": "f4", "election": "f5"}
+"""The keys that these actions get if their letter starts a locustfile."""
 
 _KEY_NAMES = {key.value for key in Keys} | set(KEY_NAME_REPLACEMENTS.values()) | set(KEY_TO_UNICODE_NAME)
 
@@ -38,6 +42,17 @@ def check_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
                 raise UsageError(f"keys: {other} and {own} share the key {clean(key, 40)!r}; each needs its own")
     free = [one.id for one in ACTIONS if one.key not in taken or {taken[one.key], one.id} == KEY_SHARING_ACTIONS]
     return {**{one.id: "" for one in ACTIONS if one.id not in free}, **keymap}
+
+
+def leaving_keys_to(locustfiles: Iterable[Scenario], keymap: Mapping[str, str]) -> dict[str, str]:
+    """Return the keymap with other keys for the views whose letter starts one of the locustfiles."""
+    letters = {file.key for file in locustfiles}
+    taken = {key for keys in keymap.values() for key in _split_key_list(keys)}
+    moved = {}
+    for action in ACTIONS:
+        if action.key in letters and (other := _KEYS_BESIDE_LOCUSTFILES.get(action.id)):
+            moved[action.id] = "" if other in taken else other
+    return {**moved, **keymap}
 
 
 def actions_of_key(key: str, table: KeyTable, keymap: Mapping[str, str]) -> list[Action]:

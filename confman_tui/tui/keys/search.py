@@ -47,6 +47,7 @@ SYNONYMS = {
     "back": "scroll earlier rewind",
     "forward": "scroll later live",
     "filter": "log logs messages warnings",
+    "maximise": "maximize enlarge expand fullscreen bigger",
     "search": "find grep text line",
     "logs": "output stdout stderr",
     "copy": "yank",

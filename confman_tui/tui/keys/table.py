@@ -11,6 +11,7 @@ from confman_tui.settings.scenarios import CATALOGUE, WORKLOAD_HOTKEY, Scenario
 from confman_tui.settings.workload import OperationKind
 
 RUN_ACTION_PREFIX = "run."
+RARE_RANK = 12
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,7 +25,7 @@ class Action:
     help: str
     section: str
     rank: int
-    """A narrow key bar drops the action with the highest rank first; rank 99 is never shown there."""
+    """A narrow key bar drops the action with the highest rank first. From `RARE_RANK` on, it is not shown there."""
     textual_action: str = ""
     """Textual's action string, with its argument if any, where it differs from the id."""
     changes_cluster: bool = False
@@ -118,10 +119,11 @@ ACTIONS: tuple[Action, ...] = (
     Action("filter", "l", "filter events", "Filter the events by topic (small screens: all)", "View", 16),
     Action("logs", "L", "node logs", "The merged logs of demo or launched nodes, at the cursor", "View", 12),
     Action("search", "slash", "search", "Search the nodes' logs, or the events", "View", 4),
+    Action("maximise", "M", "maximise", "Maximise the focused pane, else the events; again: all panes", "View", 7),
     Action("copy", "c", "copy line", "Copy the chosen line of the event log to the clipboard", "View", 17),
     Action("picture", "f2", "screenshot", "Save a screenshot (SVG) in the output folder", "View", 18),
     Action("theme", "w", "theme", "Choose a theme, dark or light; it is remembered", "View", 19, "change_theme"),
-    Action("palette", "o", "commands", "All commands, by name", "Program", 15, "command_palette"),
+    Action("palette", "o", "commands", "All commands, by name", "Program", 6, "command_palette"),
     Action("help", "question_mark", "help", "Keys, glyphs and what the metrics mean", "Program", 0),
     Action("quit", "q", "quit", "Stop, clean up and quit; twice: quit at once", "Program", 0),
 )

@@ -10,7 +10,7 @@ from confman_tui.tui.keys.table import ACTIONS_BY_ID, Action, KeyTable
 SEEK_STEP_S = 5.0
 _VIEW_ACTIONS = (
     *("details", "rounds", "series", "graphs", "zoom_in", "zoom_out", "filter", "copy", "picture", "theme"),
-    *("percentiles", "election", "members", "failures", "logs", "search", "palette", "help"),
+    *("percentiles", "election", "members", "failures", "logs", "search", "maximise", "palette", "help"),
 )
 
 _PLAYBACK_ACTIONS = (

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from itertools import compress
 from typing import ClassVar
 
 from rich.cells import cell_len
@@ -11,16 +10,25 @@ from textual.binding import Binding, BindingType
 from textual.containers import Container
 from textual.events import Resize
 from textual.message import Message
+from textual.widget import Widget
 
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
-from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot, stream_plots
-from confman_tui.tui.charts.health import HEALTH_METRICS, HealthMetricPlot, HealthPlot, HeartbeatPlot
-from confman_tui.tui.charts.inside_nodes import usage_plots
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys import hints
 from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import shown_key
-from confman_tui.tui.layout import Contents, LayoutPlan, plan_layout, with_borrowed_threshold_row, with_table
+from confman_tui.tui.layout import (
+    LIVE_STEP_ROWS,
+    RESULT_ROWS,
+    Contents,
+    LayoutPlan,
+    Pane,
+    plan_layout,
+    with_borrowed_threshold_row,
+    with_maximised_pane,
+    with_room_for_results,
+    with_table,
+)
 from confman_tui.tui.nodes.selection import NodeSelector
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
@@ -30,6 +38,7 @@ from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 from confman_tui.tui.widgets import offline
 from confman_tui.tui.widgets.cards import NodeCards
 from confman_tui.tui.widgets.graphs.graph import LiveHistogram
+from confman_tui.tui.widgets.graphs.pages import GraphPages
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 from confman_tui.tui.widgets.header import Header
 from confman_tui.tui.widgets.keybar import KeyBar
@@ -49,13 +58,16 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     AUTO_FOCUS = ""
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("escape", "app.present", "Back to live", show=False),
+        Binding("escape", "restore_panes", "All panes", show=False, priority=True),
+        Binding("escape", "go_back", "Back to live", show=False),
+        Binding("tab", "next_pane(1)", "Next pane", show=False),
+        Binding("shift+tab", "next_pane(-1)", "Previous pane", show=False),
         Binding("up", "move(-1)", "Row up", show=False),
         Binding("down", "move(1)", "Row down", show=False),
     ]
 
     class LayoutChanged(Message):
-        """Posted when the layout changed or a dialog closed, so that the app redraws all panes."""
+        """Posted when the layout or the focus changed or a dialog closed, so that the app redraws all panes."""
 
     def __init__(self, window: TimeWindow, renderer: ChartRenderer, state: UiState, options: UiOptions) -> None:
         super().__init__()
@@ -67,19 +79,13 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.timeline = ClusterTimeline(window, renderer, show_writes=not self._read_only, id="timeline")
         self.members = MembersPane(id="members")
         self.threshold_row = ThresholdRow(id="thresholds")
-        self._ping = HealthPlot()
-        self.throughput = ThroughputPlot()
-        self.latency = LatencyPlot(self._ping)
-        self.heartbeats = HeartbeatPlot()
+        self.graphs = GraphPages(read_only=self._read_only)
+        self.throughput = self.graphs.throughput
+        self.latency = self.graphs.latency
+        self.heartbeats = self.graphs.heartbeats
         if not (state.is_replay or state.command):
             self.throughput.placeholders = menus(state, scenario_keys)
         self.latency.percentiles_key = shown_key("percentiles", state.keymap)
-        self._stream_plots = stream_plots()
-        self._usage_plots = usage_plots()
-        self._has_node_usage = False
-        self._has_watchers_and_leases = (False, False)
-        self._health_plots = tuple(map(HealthMetricPlot, HEALTH_METRICS))
-        self._reported_health_plots: tuple[HealthMetricPlot, ...] = ()
         self.table = ScenarioTable(id="table")
         self.log_pane = EventLogPane(id="log")
         self.running_row = RunningRow(scenario_keys, id="running")
@@ -99,8 +105,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         self._table_rows = 0
         self._borrows_threshold_row = False
         self._is_offline = False
-        self._chosen_page: tuple[TimePlot, ...] | None = None
-        """The page of graphs that the user chose; None for the first page."""
+        self._results_to_show = 0
+        self.maximised: Pane | None = None
         self._layout_inputs: object = None
 
     def compose(self) -> ComposeResult:
@@ -114,65 +120,33 @@ class Dashboard(ScreenUnderDialogs[None]):
         yield self.key_bar
 
     def on_mount(self) -> None:
+        self.watch(self, "focused", self._ask_for_redraw, init=False)
         self.update_layout(force=True)
 
     def on_resize(self, event: Resize) -> None:
         self.update_layout(event.size.width, event.size.height)
 
     def on_screen_resume(self) -> None:
+        self._ask_for_redraw()
+
+    def _ask_for_redraw(self) -> None:
         if self.plan is not None:
             self.post_message(self.LayoutChanged())
 
     @property
     def has_hidden_graph(self) -> bool:
         """Whether graphs are shown and `switch_graph` has another page to switch to."""
-        return self.graphs_shown and len(self._graph_pages) > 1
+        return self.graphs_shown and len(self.graphs.pages) > 1
 
     @property
     def graphs_shown(self) -> bool:
         return self.plan is not None and self.plan.graph_count > 0 and not self._is_offline
 
     @property
-    def _plots(self) -> tuple[TimePlot, ...]:
-        """All graphs that have something to show, the most important first."""
-        usage = self._usage_plots if self._has_node_usage else ()
-        others = (*([self.heartbeats] if self._contents.node_metrics else []), *usage)
-        if self._read_only:
-            reported = self._reported_health_plots
-            first = [plot for plot in reported if plot.metric.precedes_ping]
-            return (*first, self._ping, *(plot for plot in reported if plot not in first), *others)
-        return (self.throughput, *self._active_stream_plots, self.latency, *others)
-
-    @property
-    def _active_stream_plots(self) -> tuple[TimePlot, ...]:
-        return tuple(compress(self._stream_plots, self._has_watchers_and_leases))
-
-    @property
-    def _graph_pages(self) -> tuple[tuple[TimePlot, ...], ...]:
-        """The groups of graphs that the user cycles through; the throughput is in each if there is room for two. An
-        empty group stands for the scenario table."""
-        count = max(self.plan.graph_count if self.plan is not None else 0, 1)
-        plots = self._plots
-        count = min(count, len(plots) - len(self._active_stream_plots))  # a run adds pages, but no pane
-        pinned = plots[:1] if count > 1 and not self._read_only else ()
-        size = count - len(pinned)
-        pages = [(*pinned, *plots[first : first + size]) for first in range(len(pinned), len(plots), size)]
-        return (*pages, ()) if self.table_is_a_page else tuple(pages)
-
-    @property
-    def _current_page(self) -> tuple[TimePlot, ...]:
-        """The graphs to show: the group that contains the last graph of the user's chosen group, else the first."""
-        pages = self._graph_pages
-        wanted = self._chosen_page
-        if wanted is None:
-            return pages[0]
-        return next((page for page in pages if (wanted[-1] in page if wanted else not page)), pages[0])
-
-    @property
     def table_is_a_page(self) -> bool:
         """Whether the scenario table can take the graphs' place: it is hidden, or too low for its rows."""
         plan = self.plan
-        if plan is None or not plan.graph_count or plan.side_column or self._read_only:
+        if plan is None or not plan.graph_count or plan.side_column or self._read_only or self.maximised:
             return False
         return not plan.table or self._table_rows > plan.visible_scenarios
 
@@ -189,9 +163,61 @@ class Dashboard(ScreenUnderDialogs[None]):
             return self.table.selected_row
         return running_or_last_row(state) if self.running_row.display else None
 
+    @property
+    def _panes(self) -> dict[Pane, Widget]:
+        return {
+            Pane.NODES: self.node_pane,
+            Pane.TIMELINE: self.timeline,
+            Pane.TABLE: self.table,
+            Pane.EVENTS: self.log_pane,
+        }
+
+    @property
+    def focused_pane(self) -> Pane | None:
+        return next((pane for pane, widget in self._panes.items() if widget is self.focused), self.maximised)
+
+    def adjacent_pane(self, step: int) -> Pane | None:
+        """Return the pane that tab reaches, or with a ``step`` of -1 shift+tab."""
+        if self._is_offline:
+            return None
+        # A screen without room for the nodes shows them maximised.
+        reachable = [
+            pane for pane, widget in self._panes.items() if widget.display or self.maximised or pane is Pane.NODES
+        ][::step]
+        if self._read_only and Pane.TABLE in reachable:
+            reachable.remove(Pane.TABLE)
+        current = self.focused_pane
+        if current is None or current not in reachable:
+            return reachable[0]
+        return reachable[(reachable.index(current) + 1) % len(reachable)]
+
+    def action_next_pane(self, step: int) -> None:
+        pane = self.adjacent_pane(step)
+        if pane is None:
+            return
+        if self._panes[pane].display:
+            self.set_focus(self._panes[pane], scroll_visible=False)
+        else:
+            self.maximise(pane)
+
+    def maximise(self, pane: Pane) -> None:
+        self.maximised = pane
+        self.update_layout(force=True)
+        self.set_focus(self._panes[pane], scroll_visible=False)
+
+    def action_restore_panes(self) -> None:
+        self.maximised = None
+        self.update_layout(force=True)
+
+    async def action_go_back(self) -> None:
+        self.set_focus(None)
+        await self.app.run_action("present")
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        return action != "restore_panes" or self.maximised is not None
+
     def switch_graph(self) -> None:
-        pages = self._graph_pages
-        self._chosen_page = pages[(pages.index(self._current_page) + 1) % len(pages)]
+        self.graphs.turn()
         self.update_layout(force=True)
 
     def action_move(self, rows: int) -> None:
@@ -201,19 +227,26 @@ class Dashboard(ScreenUnderDialogs[None]):
     def toggle_percentiles(self) -> None:
         self.latency.all_percentiles ^= True
         self.timeline.reset_scales()
-        self._chosen_page = (self.latency,)
+        self.graphs.chosen = (self.latency,)
         self.update_layout(force=True)
 
     def update_layout(self, width: int | None = None, height: int | None = None, *, force: bool = False) -> None:
-        size = self.app.size
-        wanted = plan_layout(width or size.width, height or size.height, self._contents)
+        width = width or self.app.size.width
+        height = height or self.app.size.height
+        wanted = plan_layout(width, height, self._contents)
         if self._borrows_threshold_row:
             wanted = with_borrowed_threshold_row(wanted)
+        if self.maximised is None:
+            wanted = with_room_for_results(wanted, self._results_to_show, height)
+        else:
+            wanted = with_maximised_pane(wanted, self.maximised, width, height, self._contents)
         if wanted == self.plan and not force:
             return
         self.plan = wanted
+        self.graphs.graphs_per_page = max(wanted.graph_count, 1)
+        self.graphs.has_table_page = self.table_is_a_page
         with self.app.batch_update():
-            self._apply_plan(wanted if self._current_page else with_table(wanted))
+            self._apply_plan(wanted if self.graphs.current else with_table(wanted))
         self.post_message(self.LayoutChanged())
 
     def _apply_plan(self, layout: LayoutPlan) -> None:
@@ -235,13 +268,15 @@ class Dashboard(ScreenUnderDialogs[None]):
         if self._is_offline:
             rows = dict.fromkeys(rows, 0)
         for pane, height in {**rows, self.header: layout.header, self.key_bar: layout.key_bar}.items():
+            if pane is self.focused and not height:
+                self.set_focus(None)  # or Textual would select something else
             pane.display = height > 0
             pane.styles.height = height
         self.offline.display = self._is_offline
         self.cards.styles.grid_size_columns = layout.card_columns
         self.cards.styles.grid_rows = f"{layout.card_lines}" if layout.card_lines else None
         self.timeline.set_class(layout.framed, "framed")
-        self.timeline.plots = self._current_page if layout.graph_count else ()
+        self.timeline.plots = self.graphs.current if layout.graph_count else ()
         self.timeline.lanes.terms = layout.term_lane
         self.timeline.lanes.reads = layout.graph_count > 0
         self._body.set_class(layout.side_column > 0, "beside")
@@ -266,6 +301,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         assert self.plan is not None
         self.header.show(live)
         self.key_bar.show(key_hints)
+        self.log_pane.offer_keys(hints.event_pane_keys(frame.state, self.focused_pane))
         if self.cards.display:
             self.cards.show(frame, live.history.nodes, self.plan.card_style)
         lines = (self.verdict, self.threshold_row, self.running_row, self.last_event)
@@ -284,21 +320,15 @@ class Dashboard(ScreenUnderDialogs[None]):
         members = self._contents.members
         if self._read_only and (health := state.health) is not None:
             members = len(health.members)
-            known = self._reported_health_plots
-            self._reported_health_plots = tuple(
-                plot for plot in self._health_plots if plot in known or plot.metric.is_reported(health)
-            )
         if state.unsupported != self._unsupported and not (state.is_replay or state.command):
             self._unsupported = state.unsupported
             keys = self.running_row.scenario_keys = hints.scenario_keys_text(state.keymap, self._unsupported)
             self.throughput.placeholders = menus(state, keys)
-        if (streams := frame.history.has_watchers_and_leases) != self._has_watchers_and_leases:
-            self._has_watchers_and_leases = streams
-            self._chosen_page = None  # show their graph without a key press
+        self.graphs.find_data(frame, live)
         self._is_offline = offline.is_offline(state)
-        self._has_node_usage = history.inside_nodes.has_readings
         self.timeline.lanes.expects_reads |= state.is_replay and history.reads.has_reads
-        self._table_rows = len(state.shown_rows)
+        self._table_rows = state.table_row_count
+        self._results_to_show = _results_to_show(state)
         self._contents = Contents(
             nodes=len(history.nodes),
             name_width=max(map(cell_len, state.names.values()), default=0),
@@ -309,7 +339,14 @@ class Dashboard(ScreenUnderDialogs[None]):
             members=members,
         )
         self._borrows_threshold_row = bool(state.thresholds) or state.searching_capacity
-        inputs = self._contents, self._is_offline, self._plots, self.table_is_a_page, self._borrows_threshold_row
+        inputs = (
+            self._contents,
+            self._is_offline,
+            self.graphs.plots,
+            self._results_to_show,
+            self.table_is_a_page,
+            self._borrows_threshold_row,
+        )
         if inputs != self._layout_inputs:
             self._layout_inputs = inputs
             self.update_layout(force=True)
@@ -321,3 +358,13 @@ class Dashboard(ScreenUnderDialogs[None]):
     def show_histogram(self, frame: Frame) -> None:
         if self.histogram.display:
             self.histogram.show_latest_run(frame.state)
+
+
+def _results_to_show(state: UiState) -> int:
+    """Return the table's rows that matter more than the graphs' height. During a run the graphs matter most, and a
+    single result fits in one line."""
+    if state.steps is not None and not state.steps.has_ended:
+        return LIVE_STEP_ROWS
+    if state.busy or state.table_row_count < 2:
+        return 0
+    return min(state.table_row_count, RESULT_ROWS)

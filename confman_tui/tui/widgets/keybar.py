@@ -60,7 +60,9 @@ class KeyBar(Lines):
 
     def on_click(self, event: Click) -> None:
         hint = self._hint_under(event)
-        if hint is not None:
+        if hint is not None and hint.presses:
+            self.app.simulate_key(hint.presses)
+        elif hint is not None:
             self.post_message(self.Pressed(hint.action))
 
     def on_mouse_move(self, event: MouseMove) -> None:

@@ -57,6 +57,9 @@ class EventLogPane(Lines, can_focus=True):
         Binding("escape", "leave", "Follow the newest line", show=False),
     ]
 
+    FOCUS_ON_CLICK = False
+    """The focus changes the keys in the border, so it must not come before a click on one of them."""
+
     def __init__(self, *, in_full: bool = False, id: str | None = None) -> None:
         """``in_full`` shows every entry, and each as a whole."""
         super().__init__(id=id)
@@ -169,8 +172,14 @@ class EventLogPane(Lines, can_focus=True):
 
     def on_click(self, event: Click) -> None:
         spot = event.get_content_offset(self)
-        if spot is not None and 0 <= spot.y < len(self._entry_by_row) and self._entry_by_row[spot.y] != self.cursor:
-            self._select_entry(self._entry_by_row[spot.y])
+        if spot is None:
+            return
+        if spot.y < len(self._entry_by_row):
+            if self._entry_by_row[spot.y] == self.cursor:
+                self.action_open_election()
+            else:
+                self._select_entry(self._entry_by_row[spot.y])
+        self.focus()
 
     def watch_has_focus(self, focused: bool) -> None:
         """Show or hide the cursor. (A handler of the focus event would run before ``has_focus`` is set.)"""

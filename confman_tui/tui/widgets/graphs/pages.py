@@ -1,0 +1,84 @@
+"""The dashboard's graphs over time, grouped into the pages that the user cycles through."""
+
+from __future__ import annotations
+
+from itertools import compress
+
+from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot, stream_plots
+from confman_tui.tui.charts.health import HEALTH_METRICS, HealthMetricPlot, HealthPlot, HeartbeatPlot
+from confman_tui.tui.charts.inside_nodes import usage_plots
+from confman_tui.tui.state.frame import Frame
+
+GraphPage = tuple[TimePlot, ...]
+"""The graphs that are shown together. An empty page stands for the scenario table."""
+
+
+class GraphPages:
+    def __init__(self, *, read_only: bool) -> None:
+        self._read_only = read_only
+        self._ping = HealthPlot()
+        self.throughput = ThroughputPlot()
+        self.latency = LatencyPlot(self._ping)
+        self.heartbeats = HeartbeatPlot()
+        self._stream_plots = stream_plots()
+        self._usage_plots = usage_plots()
+        self._health_plots = tuple(map(HealthMetricPlot, HEALTH_METRICS))
+        self._reported_health_plots: tuple[HealthMetricPlot, ...] = ()
+        self._has_node_metrics = False
+        self._has_node_usage = False
+        self._has_watchers_and_leases = (False, False)
+        self.graphs_per_page = 1
+        self.has_table_page = False
+        self.chosen: GraphPage | None = None
+        """The page that the user chose; None for the first page."""
+
+    def find_data(self, frame: Frame, live: Frame) -> None:
+        """Find out which graphs have something to show."""
+        if self._read_only and (health := frame.state.health) is not None:
+            known = self._reported_health_plots
+            self._reported_health_plots = tuple(
+                plot for plot in self._health_plots if plot in known or plot.metric.is_reported(health)
+            )
+        if (streams := frame.history.has_watchers_and_leases) != self._has_watchers_and_leases:
+            self._has_watchers_and_leases = streams
+            self.chosen = None  # show their graph without a key press
+        self._has_node_usage = live.history.inside_nodes.has_readings
+        self._has_node_metrics = live.history.metrics.has_metrics
+
+    @property
+    def plots(self) -> tuple[TimePlot, ...]:
+        """All graphs that have something to show, the most important first."""
+        usage = self._usage_plots if self._has_node_usage else ()
+        others = (*([self.heartbeats] if self._has_node_metrics else []), *usage)
+        if self._read_only:
+            reported = self._reported_health_plots
+            first = [plot for plot in reported if plot.metric.precedes_ping]
+            return (*first, self._ping, *(plot for plot in reported if plot not in first), *others)
+        return (self.throughput, *self._active_stream_plots, self.latency, *others)
+
+    @property
+    def _active_stream_plots(self) -> tuple[TimePlot, ...]:
+        return tuple(compress(self._stream_plots, self._has_watchers_and_leases))
+
+    @property
+    def pages(self) -> tuple[GraphPage, ...]:
+        """All pages; the throughput is on each if there is room for two graphs."""
+        plots = self.plots
+        count = min(self.graphs_per_page, len(plots) - len(self._active_stream_plots))  # a run adds pages, but no pane
+        pinned = plots[:1] if count > 1 and not self._read_only else ()
+        size = count - len(pinned)
+        pages = [(*pinned, *plots[first : first + size]) for first in range(len(pinned), len(plots), size)]
+        return (*pages, ()) if self.has_table_page else tuple(pages)
+
+    @property
+    def current(self) -> GraphPage:
+        """The page that contains the last graph of the user's chosen page, else the first."""
+        pages = self.pages
+        wanted = self.chosen
+        if wanted is None:
+            return pages[0]
+        return next((page for page in pages if (wanted[-1] in page if wanted else not page)), pages[0])
+
+    def turn(self) -> None:
+        pages = self.pages
+        self.chosen = pages[(pages.index(self.current) + 1) % len(pages)]
