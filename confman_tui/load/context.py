@@ -104,6 +104,8 @@ class RunContext:
         """Whether the run is ending: users begin no request and stop waiting for a leader. Set by `stop`."""
         self.in_flight: dict[int, float] = {}
         """When each request in flight started, by user number. The first item is the oldest request."""
+        self.node_getters: dict[int, Callable[[], str]] = {}
+        """By user number, what returns the node of its request. Called once a second, so that no request pays."""
         self._next_user_number = 0
         self._error_texts: set[str] = set()
         self._short_names: dict[str, str] = {}
@@ -193,6 +195,10 @@ class RunContext:
         if self.schedule is None or self._pool is None:
             self._pool = self.make_client(options)
         return self._pool
+
+    def node_in_flight(self, user: int) -> str | None:
+        getter = self.node_getters.get(user)
+        return None if getter is None else getter()
 
     def allocate_user_number(self) -> int:
         number = self._next_user_number

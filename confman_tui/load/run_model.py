@@ -208,6 +208,24 @@ class Slice(ShownPercentiles):
 
 
 @dataclass(frozen=True, slots=True)
+class NodeSample(MedianAndTail):
+    """One second's requests to one node. A redirected request counts for the node that it was sent to first."""
+
+    ok: int
+    failed: int
+    waiting_s: float = 0.0
+    """The age of the oldest open request at the second's end; 0 below `MIN_WAITING_S`."""
+
+    @property
+    def is_hanging(self) -> bool:
+        """Whether a request has been open for much longer than the p99 suggests."""
+        return self.waiting_s > 2 * (self.p99_us or 0) / 1e6
+
+
+MIN_WAITING_S = 0.25
+
+
+@dataclass(frozen=True, slots=True)
 class SecondSample(ShownPercentiles):
     """The exact metrics of the requests that ended within one second of a run, [start, end).
     ``per_node`` counts the requests by node."""
@@ -272,6 +290,19 @@ class SecondSample(ShownPercentiles):
     """The error responses of this second. A `ReplyCollector` adds up those of several."""
     client_errors: tuple[ServerReply, ...] = ()
     """The other failures of this second, as in `RunOutcome.client_errors`."""
+    by_node: Mapping[str, NodeSample] | None = None
+    """The nodes that had requests. None if saved by 0.7.0 or earlier."""
+
+    def of_node(self, node: str) -> NodeSample | None:
+        """Return a node's requests; None if they are unknown. That a node had none is only known if the load has
+        reported, and no request went to a load balancer or to an unknown destination."""
+        if self.by_node is None:
+            return None
+        if node in self.by_node:
+            return self.by_node[node]
+        if not self.users or self.per_member or sum(self.per_node.values()) < self.ok + self.failures:
+            return None
+        return NodeSample(0, 0, p50_us=None, p99_us=None)
 
     def combined(self, kinds: Collection[OperationKind]) -> OperationSample:
         """Return the sum of this second's samples of the given kinds of operation."""

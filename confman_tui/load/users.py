@@ -86,6 +86,7 @@ class ConfmanUser(FastHttpUser):
         super().__init__(environment)
         self.shared: RunContext = shared
         self.number = shared.allocate_user_number()
+        shared.node_getters[self.number] = lambda: self.node
         options = client_options(self, shared)
         self._sender = UserRequestSender(shared, options, self.is_answered_by, shared.client_for_user(options))
         # For subclasses: the current request, or the latest one.
@@ -140,6 +141,7 @@ class ConfmanUser(FastHttpUser):
     def on_stop(self) -> None:
         """Close the connections: Locust leaves them to the garbage collector."""
         self.shared.stalls.end_wait(self.number, now())
+        self.shared.node_getters.pop(self.number, None)
         self._sender.close()
         self.client.client.close()
 

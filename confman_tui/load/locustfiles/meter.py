@@ -56,6 +56,8 @@ class Meter:
         self.stalls = StallMeter()
         self.in_flight: dict[int, float] = {}
         """The start time of each request in flight, by user number."""
+        self._destinations: dict[int, tuple[object, object]] = {}
+        """By user number, the client's base URL and the URL or path of its latest request."""
         self.user_numbers: dict[Any, int] = {}
         """Each user's number, by its greenlet."""
         self.outage_text = ""
@@ -78,17 +80,27 @@ class Meter:
         self._node_by_address = targets.others | {node: node for node in targets.nodes}
 
     def forget_user(self, greenlet: Any) -> None:
-        self.stalls.end_wait(self.user_numbers.pop(greenlet), now())
+        number = self.user_numbers.pop(greenlet)
+        self._destinations.pop(number, None)
+        self.stalls.end_wait(number, now())
+
+    def node_in_flight(self, user: int) -> str | None:
+        base_url, url = map(str, self._destinations.get(user, ("", "")))
+        absolute = url if url.startswith(("http://", "https://")) else base_url
+        return self._node_by_address.get("/".join(absolute.split("/")[:3]))
 
     def sanitize(self, text: object, max_length: int = 200) -> str:
         """Return text from the locustfile as one printable line of limited length, with secrets hidden."""
         return sanitize_text(str(text), max_length)
 
-    def track_in_flight(self, request: Callable[..., Any], user_number: int) -> Callable[..., Any]:
+    def track_in_flight(self, session: Any, user_number: int) -> Callable[..., Any]:
         """Wrap an HTTP client's ``request`` to notice hanging requests: Locust has no event for a request's start."""
+        request = session.request
 
         @wraps(request)
         def timed_request(*arguments: Any, **keywords: Any) -> Any:
+            url = arguments[1] if len(arguments) > 1 else keywords.get("url")
+            self._destinations[user_number] = (session.base_url, url)
             self.in_flight[user_number] = at = now()
             self.stalls.on_request_sent(user_number, at)
             try:

@@ -139,7 +139,7 @@ class UserPlacement:
 
     def _prepare_session(self, session: Any, user_class: type, number: int) -> None:
         tls = self._tls_of(user_class)
-        session.request = self._meter.track_in_flight(session.request, number)
+        session.request = self._meter.track_in_flight(session, number)
         if tls != DEFAULT_TLS_OPTIONS and isinstance(session, HttpSession):
             session.verify = False if tls.insecure else tls.ca_file or True
             session.cert = (tls.cert_file, tls.key_file) if tls.key_file else tls.cert_file  # type: ignore[assignment]

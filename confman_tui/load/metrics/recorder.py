@@ -14,6 +14,7 @@ from confman_tui.load.metrics.stalls import StallMeter, oldest_s
 from confman_tui.load.run_model import (
     LOCAL_CAUSES,
     LOCUST_ROWS,
+    MIN_WAITING_S,
     NOT_THE_CLUSTERS_CAUSES,
     SLICES_PER_S,
     Cause,
@@ -37,6 +38,19 @@ class UsersState(Protocol):
     in_flight: dict[int, float]
     stalls: StallMeter
     schedule: Schedule | None
+
+    def node_in_flight(self, user: int) -> str | None:
+        """Return the node that the user's open request was sent to; None if that is unknown."""
+
+
+def _waiting_by_node(users: UsersState, at: float) -> dict[str, float]:
+    waiting: dict[str, float] = {}
+    for user, started in users.in_flight.items():  # the oldest first
+        if at - started < MIN_WAITING_S:
+            break
+        if node := users.node_in_flight(user):
+            waiting.setdefault(node, at - started)
+    return waiting
 
 
 class Recorder:
@@ -188,6 +202,7 @@ class Recorder:
         second.users = users
         second.in_flight = len(context.in_flight)
         second.oldest_in_flight_s = oldest_s(context.in_flight, at)
+        second.waiting_by_node = _waiting_by_node(context, at)
         second.client_stall_s, second.stalled, second.still_stalled = context.stalls.close_interval(at)
         second.engine_cpu = engine_cpu
         second.hub_lag_s = hub_lag_s

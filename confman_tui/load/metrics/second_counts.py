@@ -143,6 +143,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     """The error responses, not yet cut to length. After merging, several may be equal."""
     client_errors: Annotated[tuple[ServerReply, ...], Meta(max_length=1024)] = ()
     """Likewise, the failures without an error response."""
+    waiting_by_node: Annotated[dict[Text, Seconds], Meta(max_length=MAX_NODES)] = {}
+    """The age of each node's oldest open request, from `MIN_WAITING_S` on."""
 
     @classmethod
     def merged(cls, parts: Iterable[SecondCounts]) -> SecondCounts:
@@ -154,6 +156,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
                 _add_operations(whole.by_node.setdefault(node, {}), sent)
             for member, sent in part.by_member.items():
                 _add_operations(whole.by_member.setdefault(member, {}), sent)
+            for node, waiting_s in part.waiting_by_node.items():
+                whole.waiting_by_node[node] = max(waiting_s, whole.waiting_by_node.get(node, 0.0))
             _add_operations(whole.named, part.named)
             add_counts(whole.uncorrected, part.uncorrected)
             add_counts(whole.redirects, part.redirects)

@@ -21,6 +21,7 @@ from confman_tui.load.metrics.slices import slices_of
 from confman_tui.load.run_model import (
     Cause,
     NodeOutcome,
+    NodeSample,
     OpeningSeconds,
     OperationOutcome,
     OperationSample,
@@ -219,6 +220,7 @@ class RunTotals:
             slices=slices_of(second),
             server_replies=second.server_replies,
             client_errors=second.client_errors,
+            by_node=_node_samples(second, percentiles),
             stalled_count=len(set(second.stalled)),
         )
 
@@ -294,6 +296,20 @@ def _operation_sample(counts: OperationCounts, known: PercentileFields | None) -
     """Return one operation's sample. Pass its percentiles if they are ``known``, to save sorting on the load thread."""
     percentiles = known or OperationSample.percentiles_of(counts.latencies)
     return OperationSample(counts.ok, counts.failed, counts.latencies, **percentiles)
+
+
+def _node_samples(second: SecondCounts, of_all_nodes: PercentileFields) -> dict[str, NodeSample]:
+    samples = {}
+    for node in sorted({*second.by_node, *second.waiting_by_node} - {NO_NODE}):
+        sent = second.by_node.get(node, {}).values()
+        if second.by_node.keys() == {node}:  # saves sorting on the load thread
+            percentiles = NodeSample.percentiles_named(of_all_nodes.get)
+        else:
+            percentiles = NodeSample.percentiles_of(merged_latencies(counts.latencies for counts in sent))
+        ok = sum(counts.ok for counts in sent)
+        failed = sum(counts.failed for counts in sent)
+        samples[node] = NodeSample(ok, failed, round(second.waiting_by_node.get(node, 0.0), 3), **percentiles)
+    return samples
 
 
 def _failures_by_cause_and_text(failures: Mapping[FailureKey, int]) -> tuple[dict[Cause, int], dict[str, int]]:

@@ -127,5 +127,6 @@ def _keep_latest_gauges(reports: list[tuple[int, str, SecondCounts]]) -> None:
         latest[worker] = max(latest.get(worker, 0), number)
     for number, worker, second in reports:
         if number < latest[worker]:
+            second.waiting_by_node = {}
             for gauge in _GAUGES:
                 setattr(second, gauge, 0)

@@ -71,7 +71,7 @@ class WorkerReportChecker:
             raise Implausible("a second out of turn")
         if not run_started_at - MAX_CLOCK_ERROR_S <= counts.start <= counts.end <= received_at + MAX_CLOCK_ERROR_S:
             raise Implausible("a second of another time")
-        if not counts.by_node.keys() <= {"", *nodes}:
+        if not counts.by_node.keys() | counts.waiting_by_node.keys() <= {"", *nodes}:
             raise Implausible("requests to a node that is not the run's")
         if not counts.worker_cpu.keys() | counts.worker_wait.keys() <= {self._share.name}:
             raise Implausible("metrics of another worker")
