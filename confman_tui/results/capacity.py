@@ -4,8 +4,12 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from enum import StrEnum
-from math import inf
+from math import ceil, inf, log, log2
 
+RESOLUTION = 1.05
+"""The search ends when the lowest failing rate is at most this many times the highest passing rate."""
+MAX_TRIALS, MAX_TRIALS_WITH_ELECTION = 40, 3
+"""The search ends after this many trials in total, or after this many trials that an election disturbed."""
 MAX_SHARE_OF_ELECTION_RATE = 0.8
 """Once a rate has caused an election, only rates up to this share of it are tried or counted."""
 
@@ -130,3 +134,18 @@ class Capacity:
         else:
             parts.append(f"{failing.rate:,} does not" if rps else f"at {failing.rate:,} {self.unit}, {failing.reason}")
         return "; ".join(filter(None, (*parts, self.cut_short)))
+
+
+def expected_trial_count(capacity: Capacity) -> int | None:
+    """Estimate the trials of the whole search; return None until one rate has passed and a higher one has failed.
+
+    Each trial halves the logarithm of the ratio between these two rates, down to `RESOLUTION`. Then both are repeated.
+    Example: between 400 and 800, four trials leave a ratio of 1.044, and two more confirm the result.
+    """
+    passing = capacity.rps
+    failing = capacity.lowest_failed_trial
+    if passing is None or failing is None:
+        return None
+    halvings = max(0, ceil(log2(log(failing.rate / passing, RESOLUTION))))
+    confirmations = 1 if capacity.confirmed else 2
+    return min(len(capacity.trials) + halvings + confirmations, MAX_TRIALS)

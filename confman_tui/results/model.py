@@ -26,7 +26,7 @@ from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.disruptions import NodeTime, Outage, RunFault
 from confman_tui.settings.options.run_parameters import UsedParameters
-from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
+from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, shown_run_name
 
 Measure = str
 """The name of a row of `confman_tui.results.metrics`."""
@@ -286,6 +286,10 @@ class ScenarioResult(UsedParameters):
     @property
     def catalogue_name(self) -> str:
         return self.scenario or self.name
+
+    @property
+    def shown_name(self) -> str:
+        return shown_run_name(self.name, self.users, self.rate)
 
     @property
     def aborted(self) -> bool:

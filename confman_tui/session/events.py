@@ -19,7 +19,7 @@ from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import SecondSample
 from confman_tui.results.model import DrillEnded as DrillEnded
 from confman_tui.results.model import DrillRound as DrillRound
-from confman_tui.results.model import RunSeries, ScenarioResult, ThresholdOutcome
+from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
 from confman_tui.results.timeline.cluster_events import ClusterChanged as ClusterChanged
 from confman_tui.results.timeline.cluster_events import ElectionEventsAdded as ElectionEventsAdded
 from confman_tui.results.timeline.cluster_events import ElectionMeasured as ElectionMeasured
@@ -38,7 +38,7 @@ from confman_tui.session.monitor_events import NoticeGiven as NoticeGiven
 from confman_tui.session.monitor_events import WatchModeChanged as WatchModeChanged
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.options.run_parameters import NextRuns
-from confman_tui.settings.scenarios import ReadRouting
+from confman_tui.settings.scenarios import ReadRouting, shown_run_name
 from confman_tui.settings.volume import SeedVolume
 
 
@@ -112,6 +112,13 @@ class ScenarioStarted:
     """Which nodes get the reads; None if the scenario only writes."""
     ends_with: Literal["", "schedule", "shape", "rounds"] = ""
     """What ends a run without ``duration_s``: its fault schedule, its load shape, or a drill's rounds."""
+    series_kind: SeriesKind | None = None
+    planned_steps: int | None = None
+    """The rounds of this drill, or the runs of this run's series without their repeats; None if unknown."""
+
+    @property
+    def shown_name(self) -> str:
+        return shown_run_name(self.name, self.users, self.rate)
 
 
 @dataclass(frozen=True, slots=True)

@@ -170,6 +170,15 @@ def name_with_users(name: str, users: int) -> str:
     return re.sub(r"-[0-9]+u$", f"-{users}u", name)
 
 
+def shown_run_name(name: str, users: int, rate: float | None) -> str:
+    """Return a name that claims no other users than the run's: ``write-30u`` for ``write-10u`` with 30 users, and
+    ``write`` at a fixed rate, where the number of users only follows from the rate. 0 users are unknown."""
+    with_users = name_with_users(name, users)
+    if not users or with_users == name:
+        return name
+    return with_users if rate is None else name.rpartition("-")[0]
+
+
 GROUPS: dict[str, tuple[str, ...]] = {
     "all": tuple(scenario.name for scenario in CATALOGUE if scenario.in_suite),
     "suite6": ("write-1u", "write-10u", "write-stress-10u", "read-1u", "read-10u", "mixed-10u"),

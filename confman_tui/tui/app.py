@@ -29,6 +29,7 @@ from confman_tui.session.events import (
     Level,
     NoticeGiven,
     Phase,
+    PhaseChanged,
     RunDeferred,
     SampleRecorded,
     SeriesEnded,
@@ -111,6 +112,7 @@ class ConfmanApp(
             if action.key and action.id.startswith(RUN_ACTION_PREFIX) and action.id not in DASHBOARD_KEYS.by_id:
                 self.bind(action.key, action.command, description=action.label, show=False)
         self._ticks = 0
+        self._has_unseen_series = False
         self.window_fitter = WindowFitter(self.window)
         """Fits the graphs' time range to the current or last run."""
 
@@ -223,8 +225,12 @@ class ConfmanApp(
             self.confirm_seeding(event.volume)
         elif isinstance(event, DrillEnded) and not self.state.command:
             self.action_rounds()
-        elif isinstance(event, SeriesEnded) or (isinstance(event, SeriesStepEnded) and not event.series.points):
-            self.action_series()
+        elif isinstance(event, SeriesEnded | SeriesStepEnded):
+            self._has_unseen_series = True
+        elif isinstance(event, PhaseChanged) and event.phase is Phase.IDLE and self._has_unseen_series:
+            self._has_unseen_series = False
+            if not (self.state.command or self.state.pending_scenarios):
+                self.action_series()
 
     def _sweep_refusal_text(self, event: SweepRefused) -> str:
         again = self.shown_key("sweep")
@@ -311,8 +317,11 @@ class ConfmanApp(
         """Do what the event filter's key does when the line with the latest event is clicked."""
         await self.run_action(self.KEY_TABLE.by_id["filter"].command)
 
-    def on_scenario_table_row_opened(self, message: ScenarioTable.RowOpened) -> None:
-        self.show_details(message.scenario)
+    async def on_scenario_table_row_opened(self) -> None:
+        await self.run_action(self.KEY_TABLE.by_id["details"].command)
+
+    def on_scenario_table_selection_changed(self) -> None:
+        self.draw(Panes.ALL)
 
     def get_system_commands(self, screen: Screen[object]) -> Iterable[SystemCommand]:
         return ()

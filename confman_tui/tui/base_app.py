@@ -196,6 +196,8 @@ class BaseApp(CrashRecordingApp):
             return
         live = self.current_frame()
         shown = self.frozen_frame or live
+        if (selected := dashboard.selection.update(shown.state)) is not None:
+            shown = replace(shown, selected=selected)
         self.window.data_start = shown.history.earliest_time
         axis = self.window.axis(shown.now)
         with self.batch_update():

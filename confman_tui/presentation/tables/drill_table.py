@@ -111,8 +111,8 @@ def _election_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
         (
             _round_label(round_),
             round_.fault.name if round_.fault else UNKNOWN_TEXT,
-            _faulted_node_name(round_, name_of),
-            _winner_name(round_, name_of),
+            faulted_node_name(round_, name_of),
+            winner_name(round_, name_of),
             *(two_decimals(column[index]) for column in columns.values()),
             _term_change(round_),
         )
@@ -131,7 +131,7 @@ def _checked_values(column: Sequence[float | None], rounds: Sequence[DrillRound]
     return [value for value, round_ in zip(column, rounds, strict=True) if round_.judged and value is not None]
 
 
-def _winner_name(round_: DrillRound, name_of: NodeNames) -> str:
+def winner_name(round_: DrillRound, name_of: NodeNames) -> str:
     election = round_.election
     return UNKNOWN_TEXT if election is None or election.stalled else name_of(election.new_leader)
 
@@ -156,10 +156,10 @@ def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> 
         rows.append(
             (
                 _round_label(round_),
-                _faulted_node_name(round_, name_of),
+                faulted_node_name(round_, name_of),
                 role,
                 change,
-                _winner_name(round_, name_of),
+                winner_name(round_, name_of),
                 *_metric_cells(round_, _CLIENT_IMPACT_COLUMNS.values()),
                 two_decimals(round_.votes_s),
             )
@@ -182,7 +182,7 @@ def _round_label(round_: DrillRound) -> str:
     return f"{round_.number}{' ?' if not round_.judged else ''}"
 
 
-def _faulted_node_name(round_: DrillRound, name_of: NodeNames, *, recovering: bool = False) -> str:
+def faulted_node_name(round_: DrillRound, name_of: NodeNames, *, recovering: bool = False) -> str:
     if round_.fault and round_.fault.power_cut and not recovering:
         return "all"
     return name_of(round_.fault.node) if round_.fault else UNKNOWN_TEXT
@@ -203,7 +203,7 @@ def _round_problems(round_: DrillRound, name_of: NodeNames) -> Iterator[str]:
     if not round_.judged:
         yield f"{head} inconclusive: {name_of.resolve(round_.reason)}"
     if round_.no_return:
-        yield f"{head}: {_faulted_node_name(round_, name_of)} {name_of.resolve(round_.no_return)}"
+        yield f"{head}: {faulted_node_name(round_, name_of)} {name_of.resolve(round_.no_return)}"
     if round_.back is not None and round_.back.election_s is not None:
         yield f"{head}: the leader was lost again {round_.back.election_s:.2f} s after the node was brought back"
 
@@ -243,7 +243,7 @@ def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES, 
             rows.append(
                 (
                     str(round_.number),
-                    _faulted_node_name(round_, name_of, recovering=True),
+                    faulted_node_name(round_, name_of, recovering=True),
                     *steps,
                     dip,
                     count(back.writes_failed) if back else UNKNOWN_TEXT,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from confman_tui.presentation.tables.run_tables import confidence_margin_text
 from confman_tui.presentation.tables.table import Table
-from confman_tui.results.capacity import Capacity, TrialOutcome
+from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.formatting import milliseconds, rate
 from confman_tui.results.model import RunSeries, SeriesKind
 from confman_tui.results.series_text import step_value_text
@@ -57,11 +57,15 @@ def metrics_by_step_table(series: RunSeries, scenario: str) -> Table:
     )
 
 
+def trial_outcome_text(trial: Trial) -> str:
+    return _OUTCOMES.get(trial.outcome) or f"{'-' if trial.outcome is TrialOutcome.VOID else '✖'} {trial.reason}"
+
+
 def capacity_trials_table(series: RunSeries, capacity: Capacity) -> Table:
     rows = []
     for number, (point, trial) in enumerate(zip(series.points, capacity.trials, strict=False), start=1):
         outcome = point.results[0].outcome
-        text = _OUTCOMES.get(trial.outcome) or f"{'-' if trial.outcome is TrialOutcome.VOID else '✖'} {trial.reason}"
+        text = trial_outcome_text(trial)
         latencies = map(milliseconds, (outcome.p50_us, outcome.p99_us, outcome.max_us))
         rows.append((str(number), text, f"{trial.rate:,}", rate(outcome.rps), *latencies, f"{outcome.failures:,}"))
     heading = ("#", "result", "offered", "achieved", "p50 ms", "p99 ms", "max ms", "failed")

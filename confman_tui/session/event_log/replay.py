@@ -25,6 +25,7 @@ from confman_tui.session.events import (
     Level,
     NoticeGiven,
     ScenarioEnded,
+    ScenarioStarted,
     Sink,
 )
 from confman_tui.storage.files.output_folder import ResultsError
@@ -60,6 +61,11 @@ class RecordedEvents:
         self.start = min(max(self._times[0], self._reader.started), self.end)
         """When the run began; earlier events describe the state at that moment."""
         self._skipped_indexes: set[int] = set()
+
+    @property
+    def is_of_series(self) -> bool:
+        """Whether this is the recording of a whole series or search, and not that of one of its steps."""
+        return sum(line.name == ScenarioStarted.__name__ for line in self._lines) > 1
 
     def __len__(self) -> int:
         return len(self._lines)

@@ -13,7 +13,7 @@ from statistics import median
 from confman_tui.clients.errors import RETRYABLE, ThrottledError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_WORKER_FAILED, ConfmanTuiError
-from confman_tui.results.capacity import Capacity, TrialOutcome
+from confman_tui.results.capacity import MAX_TRIALS, MAX_TRIALS_WITH_ELECTION, RESOLUTION, Capacity, TrialOutcome
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint, ThresholdState
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.thresholds.objective import CapacityObjective
@@ -35,10 +35,6 @@ from confman_tui.workloads.data.space import stored_bytes
 
 START_RATE = 100
 """The first trial's default rate, in requests per second."""
-RESOLUTION = 1.05
-"""The search ends when the lowest failing rate is at most this many times the highest passing rate."""
-MAX_TRIALS, MAX_TRIALS_WITH_ELECTION = 40, 3
-"""The search ends after this many trials in total, or after this many trials that an election disturbed."""
 MAX_FREE_QUOTA_SHARE = 0.5
 """The search may fill at most this share of the cluster's storage quota that was free when the search began."""
 MIN_WARMUP_S = 1.0
@@ -190,6 +186,7 @@ class _CapacitySearch:
             rate=rate,
             warmup_s=max(settings.warmup_s, MIN_WARMUP_S),
             objective=self._objective.thresholds,
+            kind=SeriesKind.CAPACITY,
         )
         needed = max(
             scenario.users, ceil(rate * max(MIN_SUSTAINABLE_LATENCY_S, 4 * self._objective.latency_limit_s)) + 1

@@ -61,7 +61,7 @@ async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillEnded | Non
     if run is not None and await run.streams.start(session.stop_requested):
         rounds = f"{plan.rounds} round{'s' if plan.rounds != 1 else ''} of {POWER_CUT if plan.power_cut else plan.kind}"
         session.report_phase(Phase.DRILL, f"rolling restart of {plan.rounds} members" if plan.members else rounds)
-        announce_run(session, run)
+        announce_run(session, run, rounds=plan.rounds)
         cluster = SessionDrillHost(session, run)
         with as_current_run(session, run):
             ended = await _drill_under_load(cluster, plan, session.stop_requested, run.plan.warmup_s)

@@ -15,7 +15,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.history.operation import Operation
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.schedule import default_open_loop_users
-from confman_tui.results.model import ScenarioResult
+from confman_tui.results.model import ScenarioResult, SeriesKind
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.thresholds.selection import configured_thresholds, thresholds_for_run
 from confman_tui.results.tree import runs_in
@@ -75,6 +75,9 @@ class SeriesStep:
     warmup_s: float | None = None
     objective: tuple[Threshold, ...] = ()
     """For a capacity search's trial, which is never repeated: the thresholds that replace the configured ones."""
+    kind: SeriesKind | None = None
+    planned_steps: int | None = None
+    """The runs of the whole series, without their repeats; None in a capacity search."""
 
 
 def effective_settings(session: Session) -> Settings:
@@ -209,9 +212,7 @@ async def _prepare_run(
     session.report_phase(Phase.RUNNING, scenario.name)
     if run.faults.schedule:
         session.notice(schedule_text(session.settings, run.faults.schedule))
-    announce_run(
-        session, run, number=repeat, runs=_repeat_count(session, step), step=step.label if step is not None else ""
-    )
+    announce_run(session, run, number=repeat, runs=_repeat_count(session, step), step=step)
     return run
 
 
@@ -299,8 +300,16 @@ def planned_writes(plan: RunPlan) -> float:
     return max_write_rate(plan) * seconds
 
 
-def announce_run(session: Session, run: ScenarioRun, *, number: int = 1, runs: int = 1, step: str = "") -> None:
-    """Create the run's folder and emit `ScenarioStarted` for repeat ``number`` of ``runs``; ``step`` is a label."""
+def announce_run(
+    session: Session,
+    run: ScenarioRun,
+    *,
+    number: int = 1,
+    runs: int = 1,
+    step: SeriesStep | None = None,
+    rounds: int | None = None,
+) -> None:
+    """Create the run's folder and emit `ScenarioStarted` for repeat ``number`` of ``runs``."""
     plan = run.plan
     session.saver.begin_run(run, number=number, runs=runs)
     session.emit(
@@ -315,9 +324,11 @@ def announce_run(session: Session, run: ScenarioRun, *, number: int = 1, runs: i
             warmup_s=plan.warmup_s,
             run=number,
             runs=runs,
-            step=step,
+            step="" if step is None else step.label,
             reads=plan.reads if plan.target is Target.ANY else None,
             ends_with=_what_ends(run),
+            series_kind=None if step is None else step.kind,
+            planned_steps=rounds if step is None else step.planned_steps,
         )
     )
 

@@ -161,6 +161,8 @@ def _steps_by_value(session: Session, scenario: Scenario) -> dict[int, SeriesSte
             rate=value if kind is SeriesKind.RATE else None,
             payload_bytes=value if of_payloads else None,
             prepare=_make_reseed_callback(session, scenario, value) if of_payloads else reset,
+            kind=kind,
+            planned_steps=len(wanted),
         )
         for number, value in enumerate(wanted, start=1)
     }
@@ -233,7 +235,7 @@ async def _run_sweep_steps(session: Session) -> None:
                 if left_out:
                     session.notice(f"{name_list(left_out)} {too_many}", Level.WARNING)
                     left_out.clear()
-                results = await _measure_sweep_step(session, _step_label(number, len(sizes)), size, length)
+                results = await _measure_sweep_step(session, _step_label(number, len(sizes)), size, saver.series)
                 saver.add_step(size, results)
                 if any(result.aborted for result in results):
                     break
@@ -275,7 +277,7 @@ def _with_key_count_note(result: ScenarioResult, wanted_keys: int) -> ScenarioRe
 
 
 async def _measure_sweep_step(
-    session: Session, label: str, key_count: int, duration_s: float
+    session: Session, label: str, key_count: int, sweep: RunSeries
 ) -> tuple[ScenarioResult, ...]:
     results: list[ScenarioResult] = []
     for name in SWEEP_SCENARIOS:
@@ -287,9 +289,9 @@ async def _measure_sweep_step(
             await (session.cluster.dataset.reset() if writes else session.cluster.dataset.remove_spent_probe_keys())
 
         stem = step_file_stem(SeriesKind.ENTRIES, name, key_count)
-        result = await run_scenario(
-            session, scenario, SeriesStep(label, stem, duration_s, prepare=prepare, faults=False)
-        )
+        runs = len(sweep.wanted) * len(sweep.scenarios)
+        step = SeriesStep(label, stem, sweep.step_s, prepare=prepare, faults=False, kind=sweep.kind, planned_steps=runs)
+        result = await run_scenario(session, scenario, step)
         if result is None:
             return tuple(results)
         results.append(_with_key_count_note(result, key_count))

@@ -9,13 +9,14 @@ from textual.command import CommandPalette, DiscoveryHit, Hit, Hits, Provider
 from textual.content import Content
 from textual.markup import escape
 
+from confman_tui.results.model import DrillRound, ScenarioResult
 from confman_tui.settings import Settings
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.failures.dialog import FailuresDialog
 from confman_tui.tui.keys.availability import why_unavailable
 from confman_tui.tui.keys.search import match_score
 from confman_tui.tui.keys.table import RUN_ACTION_PREFIX, Action
+from confman_tui.tui.run_details.round_details import RoundDetailsDialog
 from confman_tui.tui.screens.choice import TierDialog
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.forms import OverridesDialog
@@ -23,6 +24,8 @@ from confman_tui.tui.screens.help import HelpDialog, first_steps_of
 from confman_tui.tui.screens.members import MembersDialog
 from confman_tui.tui.screens.rounds import RoundsDialog
 from confman_tui.tui.screens.series_curves import SeriesDialog
+from confman_tui.tui.state.rows import Row, row_of_result
+from confman_tui.tui.state.steps import Step
 
 
 class DialogActions(BaseApp):
@@ -62,21 +65,25 @@ class DialogActions(BaseApp):
 
     def action_details(self) -> None:
         row = self.dashboard.selected_row(self.state)
-        if row is not None:
-            self.show_details(row.scenario.name)
+        if isinstance(row, Step):
+            self.open_step(row)
+        elif row is not None:
+            self._open_row(row)
+
+    def open_step(self, step: Step) -> None:
+        if isinstance(step.result, DrillRound):
+            self.push_screen(RoundDetailsDialog(step, step.result, self.state.names, self.renderer))
+        elif isinstance(step.result, ScenarioResult):
+            self._open_row(row_of_result(step.result), step.name)
+        elif step.is_running and (row := self.state.running_row) is not None:
+            self._open_row(row, step.name if row is self.state.step_row else "")
 
     def show_details(self, scenario: str) -> None:
-        row = self.state.row(scenario)
-        if row is None:
-            return
-        if row.start_event is None:
-            self.toast(f"{scenario} has not run yet; {row.scenario.key} starts it.")
-            return
-        self.push_screen(DetailsDialog(row, self.state.names, self.renderer))
+        if (row := self.state.row(scenario)) is not None:
+            self._open_row(row)
 
-    def action_failures(self) -> None:
-        if (row := self.key_context().failures_row) is not None:
-            self.push_screen(FailuresDialog(row, self.state.names))
+    def _open_row(self, row: Row, step_name: str = "") -> None:
+        self.push_screen(DetailsDialog(row, self.state.names, self.renderer, step_name))
 
     def action_help(self) -> None:
         unavailable = {action.id for action in self.KEY_TABLE.actions if self.why_unavailable(action.id)}

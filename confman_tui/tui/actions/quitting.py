@@ -76,7 +76,7 @@ class QuitActions(BaseApp):
             self.quit_now()
         elif self.state.busy:
             what = (
-                f"{self.state.running_scenario} is running"
+                f"{self.state.running_name} is running"
                 if self.state.running_scenario
                 else f"{self.state.phase.value} goes on"
             )

@@ -14,6 +14,7 @@ _AXIS_STEP_S_BY_SPAN = {15.0: 0.5, 30.0: 1.0, 60.0: 2.0, 120.0: 4.0, 300.0: 10.0
 
 MARGIN_FRACTION = 0.02
 """Share of a run's length that is shown before and after it."""
+MIN_SELECTED_SPAN_S = 0.5
 MAX_FIXED_AXIS_RUN_S = 60.0
 """A run up to this long gets its full axis from the start; a longer or open-ended run's axis grows."""
 AXIS_GROWTH_FACTOR = 1.25
@@ -88,6 +89,7 @@ class TimeWindow:
         self.fitted_run: tuple[str, float, float] | None = None
         """The (name, start, end) of the finished run that the window is sized to show, if any."""
         self._go_live_on_unfreeze = False
+        self._selected_span: tuple[float, float] | None = None
         self.current_run: CurrentRun | None = None
         """The run that the axis follows, unless the user has zoomed or scrolled."""
         self._frozen_run: CurrentRun | None = None
@@ -117,6 +119,24 @@ class TimeWindow:
         return self._end is None and self._frozen_at is None and self.fitted_run is None
 
     @property
+    def shows_selection(self) -> bool:
+        """Whether the run that the user has selected is in view, if only in part after zooming or scrolling."""
+        if self._selected_span is None:
+            return False
+        start, end = self._selected_span
+        if self.fitted_run is not None:
+            return True
+        return self._end is not None and start < self._end < end + self.span
+
+    def show_selection(self, name: str, start: float, end: float) -> None:
+        """Size the window to show a run until `go_live`, even if the view is scrolled or frozen."""
+        end = max(end, start + MIN_SELECTED_SPAN_S)
+        self.fitted_run = (name, start, end)
+        self._selected_span = (start, end)
+        self._end = None
+        self._go_live_on_unfreeze = False
+
+    @property
     def title(self) -> str:
         if (run := self._followed_run) is not None:
             return f"{run.name}, started {format_clock(run.start)}{' (held)' if self.frozen else ''}"
@@ -126,7 +146,10 @@ class TimeWindow:
             return f"last {format_span(self.span)}{' (esc fits the run)' if self.current_run else ''}"
         if self.fitted_run is not None:
             name, start, stop = self.fitted_run
-            return f"{name}, {format_clock(start)} to {format_clock(stop)}{' (held)' if self.frozen else ''}"
+            title = f"{name}, {format_clock(start)} to {format_clock(stop)}"
+            if self.shows_selection:
+                return f"{title} (esc returns)"
+            return f"{title} (held)" if self.frozen else title
         end = self._end if self._end is not None else self._frozen_at
         assert end is not None
         how = "held" if self.frozen and self._end is None else "scrolled back, esc returns"
@@ -213,15 +236,16 @@ class TimeWindow:
 
     def go_live(self) -> None:
         """Follow the clock, or the current run, again. A frozen view stays frozen."""
-        if self._frozen_at is None:
-            self.fitted_run = None
+        if self._frozen_at is None or self._selected_span is not None:
+            self.fitted_run = self._selected_span = None
         else:
             self._go_live_on_unfreeze = True
         self._end, self.zoomed = None, False
 
     def fit(self, name: str, start: float, end: float) -> None:
-        """Size the window to show the named run from ``start`` to ``end``, unless the view is scrolled or frozen."""
-        if self._frozen_at is None and self._end is None and end > start:
+        """Size the window to show the named run from ``start`` to ``end``, unless the user chose the view."""
+        if self._frozen_at is None and self._end is None and end > start and not self.shows_selection:
+            self._selected_span = None
             self.fitted_run, self._go_live_on_unfreeze = (name, start, end), False
 
     def freeze(self, now: float) -> None:

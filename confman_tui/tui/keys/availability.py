@@ -6,13 +6,15 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeState
+from confman_tui.results.model import ScenarioResult
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Phase
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
 from confman_tui.tui.layout import Pane
 from confman_tui.tui.node_names import name_of
-from confman_tui.tui.state.rows import Row
+from confman_tui.tui.state.rows import Row, row_of_result
+from confman_tui.tui.state.steps import Step
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean
 
@@ -52,7 +54,7 @@ class KeyContext:
     live: bool = True
     """Whether the view follows the clock instead of being scrolled back or frozen."""
     quitting: bool = False
-    selected_row: Row | None = None
+    selected_row: Row | Step | None = None
     selected_node: str | None = None
     focused_pane: Pane | None = None
     next_pane: Pane | None = None
@@ -64,7 +66,9 @@ class KeyContext:
     @property
     def failures_row(self) -> Row | None:
         """The run whose failed requests are listed: the selected one, or else the running or the last one."""
-        if self.selected_row is not None and self.selected_row.start_event is not None:
+        if isinstance(self.selected_row, Step) and isinstance(self.selected_row.result, ScenarioResult):
+            return row_of_result(self.selected_row.result)
+        if isinstance(self.selected_row, Row) and self.selected_row.start_event is not None:
             return self.selected_row
         return self.state.running_row or self.state.last_ended_row
 
@@ -122,7 +126,7 @@ def _why_view_unavailable(action: str, context: KeyContext) -> str | None:
         case "history":
             return why_history_unavailable(state)
         case "details" if context.selected_node is None:
-            return _why_details_unavailable(context.selected_row)
+            return _why_details_unavailable(context.selected_row, state)
         case "failures" if context.failures_row is None:
             return "No load has run, so there are no failed requests to list."
         case "rounds" if not state.drill_rounds and state.drill_ended is None:
@@ -153,7 +157,7 @@ def why_history_unavailable(state: UiState) -> str | None:
     """Return why saved runs can't be read now (it would take CPU from load in this process), or None."""
     if not state.loads_in_process:
         return None
-    what = clean(state.running_scenario, 40) if state.running_scenario else "the load"
+    what = state.running_name or "the load"
     return f"Not during {what}: reading saved runs would slow the load; {shown_key('stop', state.keymap)} stops it."
 
 
@@ -162,9 +166,12 @@ def _all_connections_refused(state: UiState) -> bool:
     return view is not None and all(node.state is NodeState.REFUSED for node in view.nodes)
 
 
-def _why_details_unavailable(row: Row | None) -> str | None:
+def _why_details_unavailable(row: Row | Step | None, state: UiState) -> str | None:
     if row is None:
         return "No scenario has run yet, so there are no details."
+    if isinstance(row, Step):
+        has_details = row.result is not None or (row.is_running and state.running_row is not None)
+        return None if has_details else f"There are no details of {row.name} yet."
     return (
         None if row.start_event is not None else f"{row.scenario.name} has not run yet; {row.scenario.key} starts it."
     )
@@ -190,7 +197,7 @@ def _why_load_action_unavailable(action: str, state: UiState) -> str | None:
     if action == "overrides" and state.config is not None:
         return None
     if state.phase is not Phase.IDLE:
-        what = clean(state.running_scenario, 40) if state.running_scenario else str(state.phase)
+        what = state.running_name or str(state.phase)
         return f"Not while this is running: {what}; {shown_key('stop', state.keymap)} stops it."
     return _why_drill_unavailable(state) if action == "drill" else None
 

@@ -75,6 +75,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
     def initial_state(self) -> UiState:
         state = super().initial_state()
         state.is_replay = True
+        state.lists_steps = self.recording.is_of_series
         return state
 
     # -- time -------------------------------------------------------------------------------------------------------
@@ -150,7 +151,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
                 return "No round of a drill has ended yet."
             case "series" if self.state.series is None:
                 return "No step of a series has ended yet."
-            case "details" if context.selected_row is None or context.selected_row.start_event is None:
+            case "details" if context.selected_row is None:
                 return "It has not run yet."
             case _ if action.startswith("replay."):
                 return None

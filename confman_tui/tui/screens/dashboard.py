@@ -32,8 +32,9 @@ from confman_tui.tui.layout import (
 from confman_tui.tui.nodes.selection import NodeSelector
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
-from confman_tui.tui.state.rows import Row
+from confman_tui.tui.state.steps import Step
 from confman_tui.tui.state.ui_state import UiState
+from confman_tui.tui.table.selection import TableEntry, TableSelection
 from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 from confman_tui.tui.widgets import offline
 from confman_tui.tui.widgets.cards import NodeCards
@@ -44,7 +45,7 @@ from confman_tui.tui.widgets.header import Header
 from confman_tui.tui.widgets.keybar import KeyBar
 from confman_tui.tui.widgets.log_pane import EventLogPane, LastEvent
 from confman_tui.tui.widgets.members_pane import MembersPane
-from confman_tui.tui.widgets.running_row import RunningRow, running_or_last_row
+from confman_tui.tui.widgets.running_row import RunningRow
 from confman_tui.tui.widgets.scenario_menu import menus
 from confman_tui.tui.widgets.scenario_table import ScenarioTable
 from confman_tui.tui.widgets.threshold_row import ThresholdRow
@@ -86,7 +87,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         if not (state.is_replay or state.command):
             self.throughput.placeholders = menus(state, scenario_keys)
         self.latency.percentiles_key = shown_key("percentiles", state.keymap)
-        self.table = ScenarioTable(id="table")
+        self.selection = TableSelection(window)
+        self.table = ScenarioTable(self.selection, id="table")
         self.log_pane = EventLogPane(id="log")
         self.running_row = RunningRow(scenario_keys, id="running")
         self.last_event = LastEvent(id="last-event")
@@ -158,10 +160,8 @@ class Dashboard(ScreenUnderDialogs[None]):
     def selected_node(self) -> str | None:
         return self.node_pane.selected_node
 
-    def selected_row(self, state: UiState) -> Row | None:
-        if self.table.display and self._body.display:
-            return self.table.selected_row
-        return running_or_last_row(state) if self.running_row.display else None
+    def selected_row(self, state: UiState) -> TableEntry | None:
+        return None if self._is_offline else self.selection.at_cursor(state)
 
     @property
     def _panes(self) -> dict[Pane, Widget]:
@@ -221,7 +221,7 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.update_layout(force=True)
 
     def action_move(self, rows: int) -> None:
-        if self.table.display:
+        if not self._is_offline:
             self.table.action_move(rows)
 
     def toggle_percentiles(self) -> None:
@@ -305,7 +305,8 @@ class Dashboard(ScreenUnderDialogs[None]):
         if self.cards.display:
             self.cards.show(frame, live.history.nodes, self.plan.card_style)
         lines = (self.verdict, self.threshold_row, self.running_row, self.last_event)
-        for pane in (self.members, self.table, self.log_pane, *lines):
+        self.table.show(frame)
+        for pane in (self.members, self.log_pane, *lines):
             if pane.display:
                 pane.show(frame)
         if self.offline.display:
@@ -353,11 +354,12 @@ class Dashboard(ScreenUnderDialogs[None]):
 
     def show_timeline(self, frame: Frame, axis: TimeAxis) -> None:
         if self.timeline.display:
-            self.timeline.show(axis, frame.history)
+            own_history = frame.selected.history if isinstance(frame.selected, Step) else None
+            self.timeline.show(axis, own_history or frame.history)
 
     def show_histogram(self, frame: Frame) -> None:
         if self.histogram.display:
-            self.histogram.show_latest_run(frame.state)
+            self.histogram.show_run(frame)
 
 
 def _results_to_show(state: UiState) -> int:

@@ -36,13 +36,14 @@ from confman_tui.tui.state.rows import Row
 class DetailsDialog(ResultWithElections):
     """Shows a scenario's metrics: of the current run so far, or of the last finished run."""
 
-    def __init__(self, row: Row, names: Mapping[str, str], renderer: ChartRenderer) -> None:
+    def __init__(self, row: Row, names: Mapping[str, str], renderer: ChartRenderer, step_name: str = "") -> None:
         super().__init__(renderer)
         self._row = row
         self._names = names
+        self._title = " · ".join(filter(None, (step_name, row.name)))
 
     def compose(self) -> ComposeResult:
-        with Box(self._row.scenario.name, self.border_keys, wide=True, id="details-text"):
+        with Box(self._title, self.border_keys, wide=True, id="details-text"):
             yield Static(id="verdict", markup=False)
             yield from self.compose_above_metrics()
             with Container(id="columns"):
@@ -62,7 +63,9 @@ class DetailsDialog(ResultWithElections):
         if result is None:
             self._show_run_so_far()
             return
-        self.show_page(scenarios_page([replace(result, node_names=result.node_names or self._names)]))
+        self.show_page(
+            scenarios_page([replace(result, node_names=result.node_names or self._names)], labels=[result.shown_name])
+        )
 
     def show_page(self, page: ResultPage) -> None:
         """Show the head and the wide tables across the dialog, and the others in two columns."""

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from confman_tui.results.model import ScenarioResult
+from confman_tui.tui.state.rows import Row
+from confman_tui.tui.state.steps import Step
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.time_series.store import History
 
@@ -30,3 +33,10 @@ class Frame:
     """The worst recent lag of the TUI's own event loop."""
     quit_started_at: float | None = None
     replay: ReplayPosition | None = None
+    selected: Row | Step | None = None
+    """The finished run or step that the graphs show because the user has selected it."""
+
+    @property
+    def selected_result(self) -> ScenarioResult | None:
+        result = None if self.selected is None else self.selected.result
+        return result if isinstance(result, ScenarioResult) else None

@@ -11,6 +11,7 @@ from confman_tui.load.metrics.failure_groups import FailureGroup, FailureTally
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome
+from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.session.events import ScenarioStarted
 from confman_tui.settings.scenarios import PRESETS, Scenario, Target, scenario_from_workload
@@ -116,6 +117,22 @@ class Row:
         )
 
     @property
+    def name(self) -> str:
+        """The name of the row's run, or of its scenario until that runs."""
+        run = self.result or self.start_event
+        return self.scenario.name if run is None or self.status is RowStatus.QUEUED else clean(run.shown_name, 60)
+
+    @property
+    def span(self) -> tuple[float, float] | None:
+        """The finished run's (start, end) times, warm-up included."""
+        if self.result is None or self.status is RowStatus.QUEUED:
+            return None
+        began = first_request_at(self.result)
+        if self.start_event is not None:
+            began = max(began, self.start_event.at)  # a replayed run may lack `left_out_s`
+        return began, self.result.outcome.ended
+
+    @property
     def is_paced_by_think_time(self) -> bool:
         """Whether the users spend most of their time in think time, so that throughput is not the cluster's limit."""
         if self.rate is not None or self.generator_bound is not None:
@@ -146,6 +163,13 @@ class Row:
 def has_a_rate(sample: SecondSample) -> bool:
     """Return whether a sample is long enough to be shown per second; a run's last may last only milliseconds."""
     return sample.end - sample.start >= 0.5
+
+
+def row_of_result(result: ScenarioResult) -> Row:
+    """Return a row for a finished run that has none in the table, such as a trial."""
+    row = Row(replace(DRILL_SCENARIO, key="", name=result.catalogue_name), rate=result.rate)
+    row.end(result)
+    return row
 
 
 def workload_row(started: ScenarioStarted, key: str) -> Row:

@@ -48,6 +48,10 @@ class Step:
     def is_running(self) -> bool:
         return self.end is None
 
+    @property
+    def span(self) -> tuple[float, float] | None:
+        return None if self.end is None else (self.start, self.end)
+
 
 @dataclass(frozen=True)
 class Steps:
@@ -72,6 +76,10 @@ class Steps:
     deadline: float | None = None
     """The time after which no step begins."""
     has_ended: bool = False
+    answer_index: int | None = None
+    """The step whose numbers are the command's answer, if that is not the last."""
+    are_of_session: bool = False
+    """Whether they follow from one session's events, and not from a command that opens a session for each step."""
 
     @property
     def running(self) -> Step | None:

@@ -71,6 +71,10 @@ class UiState:
     rows: dict[str, Row]
     """The rows of the results table, by scenario name."""
     drill_row: Row = field(default_factory=lambda: Row(DRILL_SCENARIO))
+    step_row: Row | None = None
+    """The running or last run if it is a step of a series, which leaves its scenario's row as it is."""
+    lists_steps: bool = True
+    """False in the replay of a single step, which is shown like a scenario."""
     keymap: Mapping[str, str] = field(default_factory=dict)
     are_checks_stopped: bool = False
     """Whether the program ends without its open checks: the user has skipped them, or a signal has arrived."""
@@ -176,6 +180,10 @@ class UiState:
         return found is not None and found.next_rate is not None
 
     @property
+    def has_open_steps(self) -> bool:
+        return self.steps is not None and not self.steps.has_ended
+
+    @property
     def busy(self) -> bool:
         """Whether quitting now would lose something that is running."""
         return self.phase in BUSY_PHASES
@@ -202,7 +210,16 @@ class UiState:
     def running_row(self) -> Row | None:
         return self.row(self.running_scenario) if self.running_scenario is not None else None
 
+    @property
+    def running_name(self) -> str:
+        """The name by which the running scenario is shown; empty if none runs."""
+        row = self.running_row
+        return "" if row is None else row.name
+
     def row(self, name: str) -> Row | None:
+        """Return the row of the scenario's current or last run."""
+        if self.step_row is not None and self.step_row.scenario.name == name:
+            return self.step_row
         return self.drill_row if name == DRILL_SCENARIO.name else self.rows.get(name)
 
     @property
@@ -234,7 +251,7 @@ class UiState:
 
     @property
     def last_ended_row(self) -> Row | None:
-        done = [row for row in self.shown_rows if row.result is not None]
+        done = [row for row in (*self.shown_rows, self.step_row) if row is not None and row.result is not None]
         return max(done, key=lambda row: row.result.outcome.ended if row.result else 0.0, default=None)
 
     @property
@@ -299,6 +316,7 @@ class UiState:
             self,
             rows={name: row.copy() for name, row in self.rows.items()},
             drill_row=self.drill_row.copy(),
+            step_row=self.step_row and self.step_row.copy(),
             names=dict(self.names),
             queued_scenarios=list(self.queued_scenarios),
             last_fault_by_node=dict(self.last_fault_by_node),

@@ -48,7 +48,8 @@ from confman_tui.session.events import (
 from confman_tui.settings.scenarios import WORKLOAD_HOTKEY
 from confman_tui.tui.node_names import display_names
 from confman_tui.tui.state.event_log import election_line, log_line_for
-from confman_tui.tui.state.rows import RowStatus, has_a_rate, workload_row
+from confman_tui.tui.state.rows import Row, RowStatus, has_a_rate, workload_row
+from confman_tui.tui.state.session_steps import steps_after
 from confman_tui.tui.state.ui_state import Batch, UiState
 
 MAX_ELECTIONS = 500
@@ -109,6 +110,7 @@ def apply(state: UiState, event: Event, now: float) -> bool:
     if isinstance(event, ScenarioEnded):
         state.verdict_at = max(now, event.result.outcome.ended)
     _apply_event(state, event)
+    state.steps = steps_after(event, state, now)
     return not isinstance(event, SampleRecorded)
 
 
@@ -161,7 +163,7 @@ def _end_series(state: UiState, series: RunSeries) -> None:
     if series.capacity is not None and (at := series.capacity.best_trial_index) is not None:
         best = series.points[at].results[0]
         state.thresholds = best.thresholds
-        if (row := state.row(best.catalogue_name)) is not None:
+        if (row := state.step_row) is not None:
             row.rate = best.rate
             row.end(best)
 
@@ -226,7 +228,7 @@ def _apply_result_event(state: UiState, event: Event) -> None:
 def _replace_run(state: UiState, run: ScenarioResult) -> None:
     """Show the run's new result wherever its old one is shown, by itself or as a part."""
     state.batch = replace(state.batch, results=tuple(with_run(result, run) for result in state.batch.results))
-    for row in (*state.rows.values(), state.drill_row):
+    for row in filter(None, (*state.rows.values(), state.drill_row, state.step_row)):
         if row.result is not None and (amended := with_run(row.result, run)) is not row.result:
             row.end(amended)
     if state.last_result is not None:
@@ -245,8 +247,12 @@ def _start_run(state: UiState, event: ScenarioStarted) -> None:
     state.thresholds = ()
     if name in state.queued_scenarios:
         state.queued_scenarios.remove(name)
+    state.step_row = None
     if (row := state.row(name)) is None:
         row = state.rows[name] = workload_row(event, state.keymap.get("workload", WORKLOAD_HOTKEY).split(",")[0])
+    if event.step and state.lists_steps:
+        _unmark_queued_rows(state, [name])
+        row = state.step_row = Row(row.scenario)
     row.start(event)
 
 

@@ -27,16 +27,21 @@ class WindowFitter:
 
     def apply(self, event: Event, state: UiState) -> None:
         """Adjust the window for an event already applied to ``state``. A window that shows a finished run returns to
-        the present when a run starts, a fault is injected or the leader is lost."""
+        the present when a run starts, a fault is injected or the leader is lost. A selected run stays in view
+        while a long command or a queue of scenarios goes on by itself."""
         if isinstance(event, ScenarioStarted):
             planned_s = event.duration_s and event.warmup_s + event.duration_s
-            self._window.current_run = CurrentRun(event.name, event.at, planned_s)
+            self._window.current_run = CurrentRun(event.shown_name, event.at, planned_s)
             self._awaits_first_sample = True
         elif isinstance(event, SampleRecorded):
             self._count_from_first_request(event.sample.start)
         elif isinstance(event, PhaseChanged) and event.phase in (Phase.IDLE, Phase.OFFLINE, Phase.SEEDING):
             self._window.current_run = None
         match event:
+            case ScenarioStarted() if self._window.shows_selection:
+                pass
+            case FaultCaused() | FactObserved() if self._window.shows_selection and state.has_open_steps:
+                pass
             case ScenarioStarted() | FaultCaused() | FactObserved(fact=Fact(kind=FactKind.LEADER_LOST)):
                 if self._window.fitted_run is not None:
                     self._window.go_live()
@@ -44,8 +49,15 @@ class WindowFitter:
                 last := state.last_result
             ) is not None and last is not self.last_fitted_result:
                 self.last_fitted_result = last
-                if (span := state.last_run_span) is not None:
-                    self._window.fit(last.name, *span)
+                self._fit_last_run(state, last)
+
+    def _fit_last_run(self, state: UiState, last: ScenarioResult) -> None:
+        """Show what the verdict is about: a run, or all trials of a search."""
+        steps = state.steps
+        if last.is_trial and steps is not None and steps.are_of_session:
+            self._window.fit(steps.title, steps.started_at, last.outcome.ended)
+        elif (span := state.last_run_span) is not None:
+            self._window.fit(last.shown_name, *span)
 
     def _count_from_first_request(self, sample_start: float) -> None:
         """Move the axis' zero to that of the result's times: a run is announced before its users have started."""

@@ -204,7 +204,7 @@ def activity_parts(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     state = frame.state
     if frame.quit_started_at is not None:
         return _quitting_parts(frame, frame.now - frame.quit_started_at, look, width)
-    row = state.rows.get(state.running_scenario or "")
+    row = None if state.running_row is state.drill_row else state.running_row
     if row is not None and row.start_event is not None and state.phase in (Phase.RUNNING, Phase.STOPPING):
         return _run_progress_parts(frame, row, look, width)
     word = _PHASE_LABELS[state.phase]
@@ -252,7 +252,7 @@ def _run_progress_parts(frame: Frame, row: Row, look: ThemeStyles, width: int) -
     assert row.start_event is not None
     elapsed = max(0.0, frame.now - (row.started_at or row.start_event.at))
     planned = row.start_event.duration_s
-    parts = [Part(f"▸ {row.scenario.name}", f"bold {look.accent}", 1)]
+    parts = [Part(f"▸ {row.name}", f"bold {look.accent}", 1)]
     if position := state.batch.position(row.scenario.name):
         parts.append(Part(position, look.accent, 2))
     if elapsed < row.start_event.warmup_s:

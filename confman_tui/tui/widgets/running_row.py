@@ -12,12 +12,15 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.numbers import counted
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
+from confman_tui.tui.state.steps import Step, Steps
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import Part, fit_line, wrap_pieces
+from confman_tui.tui.table.step_lines import cell_parts, progress_parts
+from confman_tui.tui.text import Part, clean, fit_line, wrap_pieces
 from confman_tui.tui.verdict import verdict_style
 from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.row_fields import change_style, pace_text, row_fields, shown_users, throughput_change_of
 from confman_tui.tui.widgets.scenario_menu import other_run_menu_entries
+from confman_tui.tui.widgets.scenario_table import ScenarioTable
 from confman_tui.tui.widgets.verdict_line import is_verdict_of_last_run
 
 
@@ -26,7 +29,7 @@ def running_or_last_row(state: UiState) -> Row | None:
 
 
 class RunningRow(FrameLines):
-    """One line with the current or last run's metrics; before the first run, how to start one."""
+    """One line with the selected, current or last run's metrics; before the first run, how to start one."""
 
     def __init__(self, scenario_keys: str, *, id: str | None = None) -> None:
         super().__init__(id=id)
@@ -36,7 +39,10 @@ class RunningRow(FrameLines):
         """Whether the hotkeys shown before the first run are the scenarios', or those of the other kinds of run."""
 
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
-        row = running_or_last_row(frame.state)
+        steps = frame.state.steps
+        if steps is not None and (parts := _step_parts(frame, steps, look)):
+            return (fit_line(width, parts),)
+        row = frame.selected if isinstance(frame.selected, Row) else running_or_last_row(frame.state)
         if row is None and (frame.state.is_replay or frame.state.command):
             return (fit_line(width, [Part("no scenario has run yet", look.dim)]),)
         if row is None:
@@ -47,6 +53,16 @@ class RunningRow(FrameLines):
         else:
             metrics = _metric_parts(frame.state, row, fields, look)
         return (fit_line(width, [*_head_parts(frame, row, fields, look), *metrics], _count_parts(row, fields, look)),)
+
+    def on_click(self) -> None:
+        if self._frame is not None and self._frame.state.table_row_count:
+            self.post_message(ScenarioTable.RowOpened())
+
+    async def on_mouse_scroll_up(self) -> None:
+        await self.run_action("screen.move(-1)")
+
+    async def on_mouse_scroll_down(self) -> None:
+        await self.run_action("screen.move(1)")
 
     def _start_hotkey_lines(self, state: UiState, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         scenarios = [(row.scenario.key, row.scenario.name) for row in state.supported_rows]
@@ -60,12 +76,25 @@ class RunningRow(FrameLines):
         return lines
 
 
+def _step_parts(frame: Frame, steps: Steps, look: ThemeStyles) -> list[Part]:
+    """Return the selected step, or the progress while no load runs; nothing if the line is about a row."""
+    if isinstance(step := frame.selected, Step):
+        return [Part(clean(step.name), look.tone(step.tone)), *cell_parts(steps, step, look)]
+    if steps.has_ended or frame.selected is not None or frame.state.running_row is not None:
+        return []
+    return progress_parts(steps, frame.now, look.accent)
+
+
 def _head_parts(frame: Frame, row: Row, fields: Mapping[str, str], look: ThemeStyles) -> list[Part]:
     """Return what ran. The header names a running scenario, and the verdict line usually the last one."""
     parts = []
-    if row.verdict is not None and not is_verdict_of_last_run(frame):
+    if frame.selected is not None:
+        parts.append(Part(row.name, look.text))
+    elif (steps := frame.state.steps) is not None and not steps.has_ended:
+        parts += progress_parts(steps, frame.now, look.accent)
+    elif row.verdict is not None and not is_verdict_of_last_run(frame):
         badge = badge_of(row.verdict)
-        name = f"{badge.glyph} {row.scenario.name}"
+        name = f"{badge.glyph} {row.name}"
         parts.append(Part(f"{name} {badge.state}", verdict_style(badge, look), 0, name, 2))
     if users := shown_users(row):
         parts.append(Part(counted(users, "user"), look.dim, 5))

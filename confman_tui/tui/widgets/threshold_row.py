@@ -25,6 +25,11 @@ class ThresholdRow(FrameLines):
 
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         thresholds = frame.state.thresholds
+        if (selected := frame.selected) is not None:
+            result = frame.selected_result
+            if result is None or not result.thresholds:
+                return (Content.assemble((f"{clean(selected.name)} has no thresholds of its own", look.dim)),)
+            thresholds = result.thresholds
         if not thresholds:
             return (Content.assemble(("no threshold checked yet", look.dim)),)
         pieces = [(_threshold_text(one), _threshold_style(one, look)) for one in thresholds]

@@ -15,14 +15,17 @@ from confman_tui.presentation.page import Headline, HeadlineTopic
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.rows import Row
+from confman_tui.tui.state.steps import Step
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import Part, clean, fit_line
+from confman_tui.tui.text import Part, clean, fit, fit_line
 from confman_tui.tui.verdict import LOST_TILE, LOST_WRITES_RANK, verdict_parts
 from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.so_far import drill_progress_parts, incident_parts, incidents_since
 
 _TILES_OF_THE_ROW = ("throughput", "p99", "failed")
 """The tiles whose numbers are in the run's row, right below the verdict."""
+_SUMMARY_WIDTHS = (116, 96, 76, 56, 36)
 _last_built: list[tuple[Sequence[object], Headline]] = []
 
 
@@ -71,10 +74,14 @@ def result_parts(state: UiState, result: ScenarioResult, look: ThemeStyles) -> l
     """Return the text parts with the verdict and metrics of a run, or of the drill whose load it was."""
     if (drill := state.last_drill) is not None:
         return _drill_parts(drill, result.name, look)
+    return _run_parts(result, result.shown_name, look)
+
+
+def _run_parts(result: ScenarioResult, name: str, look: ThemeStyles) -> list[Part]:
     head = _headline(lambda: headline_of(result), result)
     if len(result.repeats) < 2:  # the row has only the last repeat
         head = _without_numbers_of_the_row(head)
-    return _parts_with_lost_writes(head, result.name, look)
+    return _parts_with_lost_writes(head, name, look)
 
 
 def _drill_parts(drill: DrillEnded, name: str, look: ThemeStyles) -> list[Part]:
@@ -107,7 +114,22 @@ def is_verdict_of_last_run(frame: Frame) -> bool:
     return state.last_result is not None and not is_of_several and not incidents_since(frame)
 
 
+def _selected_parts(frame: Frame, selected: Row | Step, look: ThemeStyles) -> list[Part]:
+    result = frame.selected_result
+    if selected is frame.state.drill_row:  # its load may have passed although the drill has not
+        drill = frame.state.drill_ended
+        return drill_progress_parts(frame.state, look) if drill is None else _drill_parts(drill, selected.name, look)
+    parts = [] if result is None else _run_parts(result, selected.name, look)
+    if isinstance(selected, Step) and (selected.summary or not parts):
+        text = clean(": ".join(filter(None, (selected.name, selected.summary))))
+        shorter = tuple(fit(text, width) for width in _SUMMARY_WIDTHS)
+        return [Part(text, look.tone(selected.tone), terse=shorter), *parts[1:]]
+    return parts
+
+
 def verdict_line_parts(frame: Frame, look: ThemeStyles) -> list[Part]:
+    if frame.selected is not None:
+        return _selected_parts(frame, frame.selected, look)
     state = frame.state
     incidents = incident_parts(frame, look)
     if state.watch_summary is not None:
@@ -115,7 +137,7 @@ def verdict_line_parts(frame: Frame, look: ThemeStyles) -> list[Part]:
     if state.drill_is_running:
         return [*drill_progress_parts(state, look), *incidents, _unchecked_writes_part("not checked yet", look)]
     if state.running_scenario is not None:
-        waiting = Part(f"{clean(state.running_scenario, 40)}: no verdict yet", look.dim, 1, "no verdict yet")
+        waiting = Part(f"{state.running_name}: no verdict yet", look.dim, 1, "no verdict yet")
         return [*(incidents or [waiting]), _unchecked_writes_part("not checked yet", look)]
     if incidents or state.last_result is None:
         return [*(incidents or [Part("no verdict yet", look.dim)]), _unchecked_writes_part("not checked", look)]
@@ -129,7 +151,13 @@ class VerdictLine(FrameLines):
 
     def show(self, frame: Frame) -> None:
         state = frame.state
-        stamp = (state.event_count, state.open_downtime, state.ongoing_election, tuple(state.names.values()))
+        stamp = (
+            state.event_count,
+            state.open_downtime,
+            state.ongoing_election,
+            tuple(state.names.values()),
+            frame.selected,
+        )
         is_counting = state.open_downtime is not None or state.ongoing_election is not None
         if is_counting or stamp != self._last_drawn_inputs:
             self._last_drawn_inputs = stamp

@@ -12,9 +12,9 @@ from confman_tui.tui.charts.plot_rows import placeholder_rows
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.charts.rendering.spec import GraphSpec
 from confman_tui.tui.charts.sizing import legend_of, picture_of
+from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.latency_buckets import sum_buckets
 from confman_tui.tui.state.rows import LIVE_HISTOGRAM_WINDOW_S
-from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.widgets.graphs.base import ChartWidget
 
 
@@ -58,17 +58,22 @@ class LiveHistogram(ResultGraph):
     TITLE = "latency histogram"
     _last_drawn_inputs: object = None
 
-    def show_latest_run(self, state: UiState) -> None:
-        """Show the current or last run; redraw only after a new one-second sample or the end of a run."""
-        row = state.running_row
-        ended = state.last_ended_row
+    def show_run(self, frame: Frame) -> None:
+        """Show the selected, current or last run; redraw only after a new one-second sample or for another run."""
+        row = frame.state.running_row
+        ended = frame.state.last_ended_row
         last = ended.result if ended else None
-        stamp = (row and row.last_sample and row.last_sample.end, last and last.outcome.ended)
+        self._empty_text = "no request yet"
+        if frame.selected is not None:
+            row = None
+            last = frame.selected_result
+            self._empty_text = f"none for {frame.selected.name}"
+        stamp = (row and row.last_sample and row.last_sample.end, last and last.outcome.ended, self._empty_text)
         if not self.is_drawable or stamp == self._last_drawn_inputs:
             return
         self._last_drawn_inputs = stamp
         if row and row.last_sample:
             runs = [Latencies(dict(sum_buckets(row.recent_latencies)), "bar", f"last {LIVE_HISTOGRAM_WINDOW_S} s")]
         else:
-            runs = [Latencies.decode(last.outcome.histogram, "bar", last.name)] if last else []
+            runs = [Latencies.decode(last.outcome.histogram, "bar", last.shown_name)] if last else []
         self.show_graph(histogram_graph(runs))

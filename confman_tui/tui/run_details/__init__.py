@@ -1,0 +1,1 @@
+"""The dialogs that the dashboard's table opens for the runs and rounds of this session."""

@@ -1,0 +1,47 @@
+"""The details of one round of a drill."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import partial
+
+from textual.app import ComposeResult
+from textual.containers import Container
+from textual.widgets import Static
+
+from confman_tui.presentation.graphs.of_rounds import round_graphs
+from confman_tui.presentation.tables.drill_table import recovery_table, rounds_table
+from confman_tui.results.model import DrillRound
+from confman_tui.results.shown_names import NodeNames
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.election_bars import bars_on_common_scale
+from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.result_dialog import text_block
+from confman_tui.tui.screens.result_with_elections import ResultWithElections
+from confman_tui.tui.state.steps import Step
+
+
+class RoundDetailsDialog(ResultWithElections):
+    def __init__(self, step: Step, round_: DrillRound, names: Mapping[str, str], renderer: ChartRenderer) -> None:
+        super().__init__(renderer)
+        self._step = step
+        self._round = round_
+        self._names = NodeNames(names)
+
+    def compose(self) -> ComposeResult:
+        with Box(f"drill · {self._step.name} of {self._round.total}", self.border_keys, wide=True, id="rounds-text"):
+            yield Static(id="verdict", markup=False)
+            yield Static(id="rounds", markup=False)
+            yield Container(id="graphs")
+
+    def update_content(self) -> None:
+        round_ = self._round
+        elections = [] if round_.election is None else [round_.election]
+        self.offer_elections(elections)
+        bars = [(str(round_.number), election) for election in elections if round_.judged]
+        table = rounds_table([round_], self._names)
+        without_total = replace(table, title="", rows=table.rows[:1], tones=table.tones[:1])
+        self.write("verdict", text_block((self._step.summary, self._step.tone)))
+        self.write("rounds", without_total, recovery_table([round_], self._names), partial(bars_on_common_scale, bars))
+        self.draw(round_graphs([round_]))

@@ -1,0 +1,135 @@
+"""The columns and cells of a drill's rounds, a search's trials and a series' runs in the dashboard's table."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from confman_tui.cluster.downtime.measured import unproven_downtime
+from confman_tui.presentation.building.headline import badge_of
+from confman_tui.presentation.page import Tone
+from confman_tui.presentation.tables.drill_table import faulted_node_name, winner_name
+from confman_tui.presentation.tables.series_table import trial_outcome_text
+from confman_tui.results.capacity import Trial, TrialOutcome
+from confman_tui.results.formatting import two_decimals
+from confman_tui.results.model import DrillRound, ScenarioResult, SeriesKind
+from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.statistics.drill_rounds import round_downtime, round_metrics
+from confman_tui.results.verdict import verdict_of
+from confman_tui.session.events import ScenarioStarted
+from confman_tui.tui import numbers
+from confman_tui.tui.state.rows import Row
+from confman_tui.tui.state.steps import Step, StepColumn
+
+_RESULT = StepColumn("result", 0, left_aligned=True)
+ROUND_COLUMNS = (
+    StepColumn("fault", 4, left_aligned=True),
+    StepColumn("node", 2, left_aligned=True),
+    StepColumn("winner", 3, left_aligned=True),
+    StepColumn("downtime"),
+    StepColumn("stall", 1),
+    _RESULT,
+)
+_VARIED_TITLES: dict[SeriesKind | None, str] = {
+    SeriesKind.USERS: "users",
+    SeriesKind.PAYLOAD: "payload",
+    SeriesKind.ENTRIES: "keys",
+    SeriesKind.RATE: "rate",
+    SeriesKind.CAPACITY: "rate",
+}
+_SHOWN_BEFORE_FAULT_S = 2.0
+
+
+def run_columns(kind: SeriesKind | None) -> tuple[StepColumn, ...]:
+    """Return the columns of a series. Recordings up to 0.7.0 do not say at its start what it varies."""
+    varied = [StepColumn(title, 4) for title in dict.fromkeys(_VARIED_TITLES.values())]
+    if kind is not None:
+        varied = [StepColumn(_VARIED_TITLES[kind])]
+    scenario = StepColumn("scenario", 6 if kind is SeriesKind.CAPACITY else 2, left_aligned=True)
+    metrics = (StepColumn("req/s"), StepColumn("p50 ms", 5), StepColumn("p99 ms", 1), StepColumn("failed", 3))
+    return (scenario, *varied, *metrics, _RESULT)
+
+
+def setting_cells(started: ScenarioStarted) -> dict[str, str]:
+    return {
+        "scenario": started.shown_name,
+        "users": numbers.count(started.users),
+        "payload": numbers.size(started.payload_bytes),
+        "keys": numbers.count(started.entries_before),
+        "rate": "" if started.rate is None else numbers.format_target_rate(started.rate),
+    }
+
+
+def live_cells(row: Row) -> dict[str, str]:
+    sample = row.last_sample
+    if sample is None:
+        return {}
+    rps = sample.ok / max(sample.end - sample.start, 1e-3)
+    cells = _metric_cells(rps, sample.p50_us, sample.p99_us, row.failures)
+    return cells | {_RESULT.title: "warming up" if sample.warmup else "running"}
+
+
+def _metric_cells(rps: float, p50_us: int | None, p99_us: int | None, failures: int) -> dict[str, str]:
+    return {
+        "req/s": numbers.rate(rps),
+        "p50 ms": numbers.milliseconds(p50_us),
+        "p99 ms": numbers.milliseconds(p99_us),
+        "failed": numbers.count(failures),
+    }
+
+
+def with_result(step: Step, result: ScenarioResult, trial: Trial | None = None) -> Step:
+    """Fill a step with its run's result. A failed check, such as a lost write, outranks the ``trial``'s outcome."""
+    verdict = verdict_of(result)
+    badge = badge_of(verdict)
+    text = f"{badge.glyph} {badge.short_text or badge.text}"
+    tone = badge.tone
+    summary = ""
+    if trial is not None and not verdict.exit_code:
+        text = summary = trial_outcome_text(trial)
+        tone = "good" if trial.outcome is TrialOutcome.SUSTAINED else "warn"
+    outcome = result.outcome
+    metrics = _metric_cells(outcome.rps, outcome.p50_us, outcome.p99_us, outcome.failures)
+    cells = {**step.cells, **metrics, _RESULT.title: text}
+    return replace(step, cells=cells, tone=tone, summary=summary, result=result)
+
+
+def with_round(step: Step, round_: DrillRound, names: Mapping[str, str], limit_s: float | None) -> Step:
+    name_of = NodeNames(names)
+    outcome, tone = _round_outcome(round_, limit_s)
+    stall_s = round_metrics(round_)["client_stall_s"]
+    cells = {
+        "fault": numbers.UNKNOWN_TEXT if round_.fault is None else round_.fault.name,
+        "node": faulted_node_name(round_, name_of),
+        "winner": winner_name(round_, name_of),
+        "downtime": _downtime_text(round_),
+        "stall": numbers.UNKNOWN_TEXT if stall_s is None else f"{two_decimals(stall_s)} s",
+        _RESULT.title: outcome,
+    }
+    facts = [outcome, f"write downtime {cells['downtime']}" if round_.judged else name_of.resolve(round_.reason)]
+    if stall_s is not None:
+        facts.append(f"client stall {cells['stall']}")
+    start = max(step.start, (round_.began or step.start) - _SHOWN_BEFORE_FAULT_S)
+    return replace(step, cells=cells, start=start, tone=tone, summary=" · ".join(facts), result=round_)
+
+
+def _downtime_text(round_: DrillRound) -> str:
+    downtime = round_downtime(round_)
+    if not round_.judged or (not downtime.seconds and unproven_downtime(round_.election).seconds):
+        return "unknown"
+    margin = f" ± {two_decimals(downtime.margin)}" if downtime.is_imprecise else ""
+    return f"{two_decimals(downtime.seconds)}{margin} s"
+
+
+def _round_outcome(round_: DrillRound, limit_s: float | None) -> tuple[str, Tone]:
+    """Say how a round ended. None has passed: the writes are only read back after the last."""
+    if round_.no_return:
+        return "✗ no recovery", "bad"
+    if not round_.judged:
+        return "▲ inconclusive", "warn"
+    downtime = max(round_downtime(round_), unproven_downtime(round_.election))
+    if limit_s is not None and downtime.exceeds(limit_s):
+        return "✗ over the limit", "bad"
+    if limit_s is not None and not downtime.is_within(limit_s):
+        return "▲ limit not checked", "warn"
+    return ("ended" if round_.return_s is None else "recovered"), "plain"

@@ -1,0 +1,1 @@
+"""The parts of the dashboard's table: its selection, its columns, and the lines of a long command's steps."""

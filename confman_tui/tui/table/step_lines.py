@@ -1,0 +1,33 @@
+"""Lays out a long command's steps and its progress, in the table and in the line that replaces it."""
+
+from __future__ import annotations
+
+from textual.content import Content
+
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.state.steps import Step, Steps, progress_text, time_left_text
+from confman_tui.tui.table.columns import CURSOR, RUNNING_MARKER, ScenarioColumn, table_line
+from confman_tui.tui.text import Part, clean, fit
+
+
+def progress_parts(steps: Steps, now: float, style: str = "") -> list[Part]:
+    return [Part(progress_text(steps), style), Part(time_left_text(steps, now), style)]
+
+
+def step_line(
+    step: Step, columns: tuple[ScenarioColumn, ...], width: int, look: ThemeStyles, *, at_cursor: bool
+) -> Content:
+    accent = f"bold {look.accent}"
+    marker = RUNNING_MARKER if step.is_running else "  "
+    cells = (fit(clean(step.cells.get(column.title, "")), column.width) for column in columns[1:])
+    values = (CURSOR if at_cursor else "", marker + clean(step.name), *cells)
+    return table_line(values, columns, accent, accent if step.is_running else look.tone(step.tone), width)
+
+
+def cell_parts(steps: Steps, step: Step, look: ThemeStyles) -> list[Part]:
+    """Return a step's cells for a line without column titles."""
+    return [
+        Part(f"{column.title} {clean(value)}", look.text, column.rank + 1)
+        for column in steps.columns
+        if (value := step.cells.get(column.title))
+    ]
