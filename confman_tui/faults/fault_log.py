@@ -49,7 +49,7 @@ class FaultLog:
         self.requests: list[Fault] = []
         """Every fault and undo that was requested."""
         self.limits = limits or FaultTimeLimits()
-        self._links_in_process = link_faults_end_with_process
+        self.link_faults_end_with_process = link_faults_end_with_process
         self._tracked_cycles: list[FaultCycle] = []
         self._changes: deque[tuple[FaultCycle, FaultTransition]] = deque()
         self._log_positions = LogPositions()
@@ -63,7 +63,7 @@ class FaultLog:
         for cycle in self.awaiting_undo(request.node):
             kind = cycle.fault.kind
             new_process = request.kind is FaultKind.RESTART or (request.kind is FaultKind.KILL and not request.command)
-            superseded = new_process and (self._links_in_process or not kind.affects_links)
+            superseded = new_process and (self.link_faults_end_with_process or not kind.affects_links)
             if superseded or UNDONE_BY[kind] is request.kind:
                 self._changes.extend((cycle, change) for change in cycle.record_undo_request(request, undo_error))
         if request.kind in UNDONE_BY:

@@ -223,6 +223,8 @@ class NodeSample(MedianAndTail):
 
 
 MIN_WAITING_S = 0.25
+UNKNOWN_NODE = "elsewhere"
+"""The node of a request whose URL has none of the cluster's addresses."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -300,7 +302,8 @@ class SecondSample(ShownPercentiles):
             return None
         if node in self.by_node:
             return self.by_node[node]
-        if not self.users or self.per_member or sum(self.per_node.values()) < self.ok + self.failures:
+        placed = sum(self.per_node.values()) - self.per_node.get(UNKNOWN_NODE, 0)
+        if not self.users or self.per_member or placed < self.ok + self.failures:
             return None
         return NodeSample(0, 0, p50_us=None, p99_us=None)
 

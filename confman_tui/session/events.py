@@ -356,6 +356,8 @@ class ConfigurationChanged(NextRuns):
     """The built-in scenarios and presets for which this system's API lacks an operation."""
     launch: str = ""
     """The short name of ``--launch``, which also sets ``demo``; empty on any other cluster."""
+    link_faults_end_with_process: bool = True
+    """Whether a node that is restarted has all its links again."""
 
 
 Event = (

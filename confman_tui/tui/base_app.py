@@ -26,6 +26,7 @@ from confman_tui.tui.keys.keymap import check_keymap, leaving_keys_to
 from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_ACTION_PREFIX, KeyTable, with_locustfiles
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import Mailbox
+from confman_tui.tui.nodes.screen import NodeScreen
 from confman_tui.tui.screens.dashboard import Dashboard
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
@@ -122,6 +123,19 @@ class BaseApp(CrashRecordingApp):
         """The election view while it is open, even below a dialog."""
         return next((screen for screen in self.screen_stack if isinstance(screen, ElectionScreen)), None)
 
+    @property
+    def node_view(self) -> NodeScreen | None:
+        """The node view while it is open, even below a dialog."""
+        return next((screen for screen in self.screen_stack if isinstance(screen, NodeScreen)), None)
+
+    @property
+    def selected_node(self) -> str | None:
+        """The node that keys act on. The election view hides the selection, so it has none."""
+        if self.election_view is not None:
+            return None
+        view = self.node_view
+        return self.dashboard.selected_node if view is None else view.node
+
     def shown_key(self, action: str) -> str:
         """Return an action's key as it is displayed; empty if this app lacks the action."""
         return self.KEY_TABLE.shown_key(action, self.options.keymap)
@@ -159,7 +173,7 @@ class BaseApp(CrashRecordingApp):
             live=self.window.live,
             quitting=self.quit_started_at is not None,
             election_selected=dashboard.log_pane.selected_election is not None,
-            selected_node=dashboard.selected_node,
+            selected_node=self.selected_node,
             focused_pane=dashboard.focused_pane,
             next_pane=dashboard.adjacent_pane(1),
             is_maximised=dashboard.maximised is not None,
@@ -200,6 +214,14 @@ class BaseApp(CrashRecordingApp):
             shown = replace(shown, selected=selected)
         self.window.data_start = shown.history.earliest_time
         axis = self.window.axis(shown.now)
+        if (node_view := self.node_view) is not None:  # it covers the dashboard too
+            if Panes.TEXT in panes:
+                self._text_drawn_at = self.event_loop_time()
+                dashboard.list_nodes(shown, live)
+                node_view.show(shown, live)
+            if Panes.LANES in panes:
+                node_view.show_timeline(shown, axis)
+            return
         with self.batch_update():
             if Panes.TEXT in panes:
                 self._text_drawn_at = self.event_loop_time()

@@ -21,6 +21,7 @@ from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import MAX_TEXT_LENGTH, NO_NODE, SecondCounts
 from confman_tui.load.metrics.stalls import StallMeter
 from confman_tui.load.run_model import REFUSAL_CAUSES, Cause
+from confman_tui.load.run_model import UNKNOWN_NODE as UNKNOWN_NODE
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import Targets
 from confman_tui.load.transport.failures import ErrorReply, RequestFailure, failure_from_error
@@ -34,8 +35,6 @@ MAX_NAMES, MAX_ERROR_TEXTS = 50, 40
 """Limits on distinct request names and error texts."""
 OTHER = "(other)"
 """Replaces the request names and error texts beyond the limits above."""
-UNKNOWN_NODE = "elsewhere"
-"""The node of a request whose URL has none of the cluster's addresses."""
 _MAX_LATENCY_MS = 1e9
 _MAX_TYPE_LENGTH = 20
 _MAX_NAME_LENGTH = MAX_TEXT_LENGTH - _MAX_TYPE_LENGTH - 1

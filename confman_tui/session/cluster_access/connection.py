@@ -287,6 +287,7 @@ class ClusterConnection(MonitoredCluster):
             nodes=self.nodes,
             demo=ours,
             faults=self._possible_faults(),
+            link_faults_end_with_process=self.incidents.injector.log.link_faults_end_with_process,
             fsync=ours and settings.demo_fsync,
             rtt_ms=settings.demo_rtt_ms if ours else 0,
             election_timeout_ms=settings.demo_election_timeout_ms if ours and settings.sets_raft_timing else None,

@@ -16,6 +16,7 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.availability import why_unavailable
 from confman_tui.tui.keys.search import match_score
 from confman_tui.tui.keys.table import RUN_ACTION_PREFIX, Action
+from confman_tui.tui.nodes.screen import NodeScreen
 from confman_tui.tui.run_details.round_details import RoundDetailsDialog
 from confman_tui.tui.screens.choice import TierDialog
 from confman_tui.tui.screens.details import DetailsDialog
@@ -64,6 +65,9 @@ class DialogActions(BaseApp):
         self.push_screen(MembersDialog(self.state, self.renderer, self.session.compare_data))
 
     def action_details(self) -> None:
+        if (node := self.selected_node) is not None:
+            self.push_screen(NodeScreen(node, self.window, self.renderer))
+            return
         row = self.dashboard.selected_row(self.state)
         if isinstance(row, Step):
             self.open_step(row)

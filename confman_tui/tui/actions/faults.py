@@ -14,6 +14,7 @@ from confman_tui.settings.faults.schedule import ALL
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import applicable_faults, followers
 from confman_tui.tui.node_names import name_of
+from confman_tui.tui.nodes.faults import NodeFaultDialog, fault_offers
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.fault import FaultDialog, PartitionDialog
 from confman_tui.tui.screens.forms import DrillDialog
@@ -36,7 +37,21 @@ class FaultActions(BaseApp):
             self._inject_on_leader(FaultKind.PAUSE)
 
     def action_fault(self) -> None:
-        """Let the user choose a follower and a fault to inject on that follower."""
+        if (node := self.selected_node) is None:
+            self._choose_follower_and_fault()
+        else:
+            self._choose_fault_on(node)
+
+    def _choose_fault_on(self, node: str) -> None:
+        name = name_of(node, self.state.names)
+        offers = fault_offers(self.current_frame(), node)
+        if not offers:
+            self.toast(f"No fault can be injected on {name} now, and none of ours is left to undo.", "warning")
+            return
+        dialog = NodeFaultDialog(name, offers)
+        self.push_screen(dialog, lambda offer: self._inject_fault(offer.kind, *offer.nodes) if offer else None)
+
+    def _choose_follower_and_fault(self) -> None:
         offers = [(node, kind) for node in followers(self.state) for kind in applicable_faults(self.state, node)]
 
         def on_chosen(offer: tuple[str, FaultKind] | None) -> None:

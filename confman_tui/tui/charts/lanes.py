@@ -60,6 +60,8 @@ class Lanes:
     reads_borrow_lane: bool = False
     """Whether unexpected reads, as in a drill, take the lane of the terms while they are in view, so that no graph
     moves. Without that lane they take the one of the writes, but only while a stale read is in view."""
+    only_node: str | None = None
+    """If set, the other nodes have no lane."""
     shows_probe_writes: bool = field(default=False, init=False)
     """Whether the latest drawing has cells in which only the probe wrote."""
     labelled_outages: list[Outage] = field(default_factory=list, init=False)
@@ -88,6 +90,7 @@ class Lanes:
                 _node_lane(grid, history, node, leader),
             )
             for node in history.nodes
+            if self.only_node in (None, node)
         ]
         if self.writes:
             lanes.append(("writes", "dim", self._writes_lane(view)))

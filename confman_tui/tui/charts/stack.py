@@ -88,6 +88,8 @@ class TimeStack:
             spec.layers += [structs.replace(layer, left=margin, bottom=height - len(rows)) for layer in layers]
         self.gap_reasons = {reason for gaps in gaps_by_row.values() for reason in gaps}
         marks = _Marks(view, margin, range(len(lanes), len(rows)), gaps_by_row, cursor)
+        if self.lanes.only_node is not None:
+            marks.stalls.clear()  # the users may be waiting for another node
         return Picture([*rows, _time_axis_row(axis, grid, margin)] if room >= 0 else rows, spec, marks.draw)
 
     def _graph(
@@ -125,7 +127,7 @@ class _Marks:
         self._gaps_by_row = gaps_by_row
         self._downtimes = [columns(*period) for period in downtimes(grid, history, view.axis.now)]
         stalls = history.timeline.waits.stalls_between(grid.start, min(grid.end, view.axis.now))
-        self._stalls = [(stall, columns(stall.start, min(stall.end, view.axis.now))) for stall in stalls]
+        self.stalls = [(stall, columns(stall.start, min(stall.end, view.axis.now))) for stall in stalls]
         lines = _vertical_lines(grid, history, cursor)
         self._lines = [(margin + column, glyph, role) for column, glyph, role in lines if 0 <= column < grid.cells]
         spans = history.scenarios(grid.start, grid.end)
@@ -142,7 +144,7 @@ class _Marks:
                 graphs[1][columns.start : columns.start + len(label)] = label
         for columns in self._downtimes:
             shade(rows, columns, GAP_CELLS[GapReason.DOWNTIME])
-        for stall, columns in self._stalls:
+        for stall, columns in self.stalls:
             draw_stall(graphs, stall, columns)
         for row, gaps in self._gaps_by_row.items():
             mark_gaps(rows[row], gaps, self._margin)

@@ -86,7 +86,7 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
     if action.startswith(RUN_ACTION_PREFIX) or action in _LOAD_ACTIONS:
         return _why_load_action_unavailable(action, state)
     if action in FAULT_ACTIONS:
-        return _why_fault_action_unavailable(action, state)
+        return _why_fault_action_unavailable(action, state, context.selected_node)
     return _why_control_unavailable(action, state) or _why_view_unavailable(action, context)
 
 
@@ -229,7 +229,7 @@ def _why_rate_change_unavailable(state: UiState) -> str | None:
     return None
 
 
-def _why_fault_action_unavailable(action: str, state: UiState) -> str | None:
+def _why_fault_action_unavailable(action: str, state: UiState, selected_node: str | None) -> str | None:
     if state.view is None or state.config is None or state.is_offline:
         return "No cluster is connected."
     if not state.config.faults:
@@ -249,6 +249,9 @@ def _why_fault_action_unavailable(action: str, state: UiState) -> str | None:
         return f"No command to {action} these nodes: give --{action}-cmd."
     if action == "pause" and state.nodes_with_fault(FaultKind.PAUSE):
         return None
+    if action == "fault" and selected_node is not None:
+        is_endpoint = any(node.node == selected_node for node in state.view.nodes)
+        return None if is_endpoint else "This node is no longer one of the cluster's."
     return _why_no_target(action, state, state.view)
 
 

@@ -151,6 +151,8 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
                 return "No round of a drill has ended yet."
             case "series" if self.state.series is None:
                 return "No step of a series has ended yet."
+            case "details" if context.selected_node is not None:
+                return None
             case "details" if context.selected_row is None:
                 return "It has not run yet."
             case _ if action.startswith("replay."):

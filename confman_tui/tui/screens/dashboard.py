@@ -29,7 +29,7 @@ from confman_tui.tui.layout import (
     with_room_for_results,
     with_table,
 )
-from confman_tui.tui.nodes.selection import NodeSelector
+from confman_tui.tui.nodes.selection import NodeSelector, node_of
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.steps import Step
@@ -299,11 +299,12 @@ class Dashboard(ScreenUnderDialogs[None]):
         """Update the text panes from ``frame``, which may be frozen. The header and offline panel show ``live``."""
         self._update_contents(frame, live)
         assert self.plan is not None
+        self.list_nodes(frame, live)
         self.header.show(live)
         self.key_bar.show(key_hints)
         self.log_pane.offer_keys(hints.event_pane_keys(frame.state, self.focused_pane))
         if self.cards.display:
-            self.cards.show(frame, live.history.nodes, self.plan.card_style)
+            self.cards.show(frame, self.plan.card_style)
         lines = (self.verdict, self.threshold_row, self.running_row, self.last_event)
         self.table.show(frame)
         for pane in (self.members, self.log_pane, *lines):
@@ -313,6 +314,12 @@ class Dashboard(ScreenUnderDialogs[None]):
             offered = (hint for hint in key_hints if hint.action in _OFFLINE_ACTIONS)
             self.offline.keys_and_labels = tuple((hint.key, hint.label) for hint in offered)
             self.offline.show(live)
+
+    def list_nodes(self, frame: Frame, live: Frame) -> None:
+        """Update the nodes that can be selected, even while their pane is hidden."""
+        self.cards.list_nodes(live.history.nodes)
+        if self._contents.members and frame.state.health is not None:
+            self.members.list_nodes(tuple(map(node_of, frame.state.health.members)))
 
     def _update_contents(self, frame: Frame, live: Frame) -> None:
         """Find out what there is to show, and arrange the panes anew if that has changed."""

@@ -96,6 +96,7 @@ class History:
                 self._update_earliest_time(sample.start)
                 self._samples.add(SecondsBucket.from_sample(sample, WARMUP if sample.warmup else scenario))
                 self.timeline.waits.add(sample)
+                self.inside_nodes.add_requests(sample, self.nodes)
                 self.load_reported_until = self.load_reported_until and sample.end
             case events.WritesAcknowledged(counts):
                 for start, count in counts:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from dataclasses import replace
 
 from rich.cells import cell_len
 from textual.content import Content
@@ -23,6 +24,7 @@ from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import STATE_HELP, ThemeStyles
 from confman_tui.tui.layout import CardStyle
 from confman_tui.tui.node_names import name_of
+from confman_tui.tui.nodes.load_text import load_parts
 from confman_tui.tui.nodes.selection import SELECTION_MARK, NodeSelector
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import Part, clean, fit, fit_line, pad
@@ -81,6 +83,7 @@ class NodeCard(Lines):
         if style is not self.card_style or not self.classes:
             self.card_style = style
             self.set_class(style is CardStyle.FULL, "full")
+            self.set_class(style is CardStyle.CHIP, "chip")
         if style is CardStyle.FULL:
             self._update_border(frame)
         elif self._border is not None:
@@ -94,7 +97,7 @@ class NodeCard(Lines):
         tooltip = f"{clean(self.node, 80)}: {STATE_TEXT[view.state]} ({STATE_HELP[view.state]})"
         if _has_unknown_role(view, frame):
             tooltip = f"{clean(self.node, 80)}: it names a leader that matches no member, and may be that leader itself"
-        if why := _failure_text(frame, view):
+        if why := failure_text(frame, view):
             tooltip += f". {why}"
         if str(self.tooltip) != tooltip:
             self.tooltip = Content(tooltip)
@@ -112,7 +115,7 @@ class NodeCard(Lines):
             self.border_title = title
         address = node_display_name(self.node)
         named = name_of(self.node, frame.state.names) not in address
-        parts = [*_usage_parts(frame, self.node, look, 0), Part(clean(address, 60) if named else "", look.dim, 2)]
+        parts = [*usage_parts(frame, self.node, look, 0), Part(clean(address, 60) if named else "", look.dim, 2)]
         subtitle = " · ".join(part.text for part in parts if part.text)
         if cell_len(subtitle) > self.outer_size.width - _BORDER_LABEL_MARGIN and len(parts) > 1:
             subtitle = " · ".join(part.text for part in parts[:-1])  # the tooltip has the address
@@ -146,27 +149,30 @@ class NodeCard(Lines):
         return (Content.assemble(SELECTION_MARK, line.stylize("reverse", 0, len(_glyph_and_name(view, frame)))),)
 
     def _chip(self, frame: Frame, view: NodeView, width: int, look: ThemeStyles) -> Content:
-        word = _state_text(view, frame)
+        word = state_text(view, frame)
         if (crash := frame.state.crashed_nodes.get(self.node)) is not None and crash.word:
             word = clean(crash.word, 40)
         color = look.state(view.state)
-        parts = [Part(_glyph_and_name(view, frame), f"bold {color}"), Part(word, color, 1)]
+        load = _load_parts(frame, view, look)
+        # The glyph tells a leader from a follower, so those words give way to the load.
+        is_usual = view.state in (NodeState.LEADER, NodeState.FOLLOWER) and word == STATE_TEXT[view.state]
+        parts = [Part(_glyph_and_name(view, frame), f"bold {color}"), Part(word, color, 2 if is_usual else 0), *load]
         if (usage := frame.state.node_usage.get(self.node)) is not None and usage.memory_bytes is not None:
-            parts.append(Part(_steady_size_text(usage.memory_bytes), look.dim, 2))
+            parts.append(Part(_steady_size_text(usage.memory_bytes), look.dim, 3))
         return fit_line(width, parts, gap=" ")
 
     def _full_card_lines(
         self, frame: Frame, view: NodeView, width: int, height: int, look: ThemeStyles
     ) -> Sequence[Content]:
         first = fit_line(width, _status_parts(frame, view, look), gap=" · ")
-        latency = _ping_text(view)
-        cpu = _cpu_text(frame, self.node)
+        latency = ping_text(view)
+        cpu = cpu_text(frame, self.node)
         if cpu and width - len(latency) - len(cpu) - 5 >= MIN_SPARKLINE_WIDTH:
             latency = f"{latency} · {cpu}"
         spark = sparkline(frame.history.last_minute_polls(self.node), max(0, width - len(latency) - 2))
         second = Content.assemble((f"{latency}  ", look.text), (spark, look.state(view.state)))
         done = _last_fault_text(frame, self.node)
-        error = _failure_text(frame, view)
+        error = failure_text(frame, view)
         third = Content.assemble((fit(error, width), look.dim)) if error else second
         mark = Content.assemble((fit(f"⚑ {done}", width), f"bold {look.warn}")) if done else None
         metrics = None if error else metrics_line(frame.history.metrics, self.node, frame.now, width, look)
@@ -183,7 +189,7 @@ class NodeCard(Lines):
         if width >= ALIGNED_WIDTH:
             head = pad(head, HEADING_WIDTH)
         parts = [Part(head, f"bold {look.state(view.state)}", 0)]
-        parts += [Part(part.text, part.style, part.rank + 1, part.short) for part in _status_parts(frame, view, look)]
+        parts += [replace(part, rank=part.rank + 1) for part in _status_parts(frame, view, look)]
         if (notice := frame.state.crashed_nodes.get(view.node)) is not None:
             parts.append(Part(clean(notice.word), look.text, 2))
         if done:
@@ -192,13 +198,13 @@ class NodeCard(Lines):
             parts.append(Part(f"⚑ {done}", f"bold {look.warn}", 3, f"⚑ {short}"))
         right = []
         if view.state not in FAILED_STATES:
-            right = [*_usage_parts(frame, self.node, look, 3), Part(_cpu_text(frame, self.node), look.dim, 5)]
-            right.append(Part(_ping_text(view), look.text, 4))
+            right = [*usage_parts(frame, self.node, look, 3), Part(cpu_text(frame, self.node), look.dim, 5)]
+            right.append(Part(ping_text(view), look.text, 4))
             right.append(Part(sparkline(frame.history.last_minute_polls(self.node), 10), look.state(view.state), 6))
         return fit_line(width, parts, right)
 
 
-def _failure_text(frame: Frame, view: NodeView) -> str:
+def failure_text(frame: Frame, view: NodeView) -> str:
     if view.state not in FAILED_STATES | REFUSAL_STATES:
         return ""
     notice = frame.state.crashed_nodes.get(view.node)
@@ -210,7 +216,7 @@ def _has_unknown_role(view: NodeView, frame: Frame) -> bool:
     return view.state is NodeState.FOLLOWER and cluster is not None and cluster.unidentified_leader is not None
 
 
-def _state_text(view: NodeView, frame: Frame) -> str:
+def state_text(view: NodeView, frame: Frame) -> str:
     return "role unknown" if _has_unknown_role(view, frame) else STATE_TEXT[view.state]
 
 
@@ -219,7 +225,7 @@ def _glyph_and_name(view: NodeView, frame: Frame) -> str:
 
 
 def _heading(view: NodeView, frame: Frame) -> str:
-    word = _STATE_LABEL_OVERRIDES.get(view.state, _state_text(view, frame))
+    word = _STATE_LABEL_OVERRIDES.get(view.state, state_text(view, frame))
     return f"{_glyph_and_name(view, frame)}  {word}"
 
 
@@ -233,18 +239,25 @@ def _status_parts(frame: Frame, view: NodeView, look: ThemeStyles) -> list[Part]
             parts.append(Part(f"{word} {numbers.short_seconds(frame.now - start)}", look.state(view.state), 0))
         if view.term is not None:
             parts.append(Part(f"last seen in term {view.term}", look.dim, 3, f"term {view.term}"))
-        return parts
+        return [*parts, *_load_parts(frame, view, look)]
     if view.state is NodeState.UNKNOWN:
         return [Part("not polled yet", look.dim)]
     if not view.ready:
         parts.append(Part("not ready", look.warn, 2))
-    parts.append(term)
+    load = _load_parts(frame, view, look)
+    parts.append(replace(term, rank=2) if load else term)
     if view.state is NodeState.FOLLOWER_OF_DEAD and view.names_leader:
         parts.append(Part(f"follows {name_of(view.names_leader, frame.state.names)}", look.state(view.state), 1))
     parts += _health_parts(frame, view.node, look)
-    if view.since is not None:
+    parts += load
+    if view.since is not None and not load:
         parts.append(Part(f"since {numbers.time_of_day(view.since, 0)}", look.dim, 3))
     return parts
+
+
+def _load_parts(frame: Frame, view: NodeView, look: ThemeStyles) -> list[Part]:
+    """Return nothing for a node that does not respond: its last second may be from before that."""
+    return [] if view.state in FAILED_STATES else load_parts(frame, view.node, look)
 
 
 def _health_parts(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
@@ -275,18 +288,18 @@ def _health_parts(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
     ]
 
 
-def _ping_text(view: NodeView) -> str:
+def ping_text(view: NodeView) -> str:
     return "ping —" if view.latency_s is None or view.state in FAILED_STATES else f"ping {view.latency_s * 1000:.1f} ms"
 
 
-def _cpu_text(frame: Frame, node: str) -> str:
+def cpu_text(frame: Frame, node: str) -> str:
     """Return the node process's CPU use in per cent of a core; empty if it is remote or unknown."""
     watched = frame.state.generator_sample
     cpu = watched.node_cpu.get(node) if watched is not None else None
     return f"cpu {numbers.per_cent(cpu)}" if cpu is not None else ""
 
 
-def _usage_parts(frame: Frame, node: str, look: ThemeStyles, rank: int) -> list[Part]:
+def usage_parts(frame: Frame, node: str, look: ThemeStyles, rank: int) -> list[Part]:
     """Return the memory and disk space of a demo or launched node, as far as they are known."""
     usage = frame.state.node_usage.get(node)
     sizes = () if usage is None else (("mem", usage.memory_bytes), ("disk", usage.disk_bytes))
@@ -315,15 +328,17 @@ def _last_fault_text(frame: Frame, node: str) -> str:
 class NodeCards(NodeSelector):
     """The grid of node cards, which are recreated when the cluster's nodes change."""
 
+    _shown_nodes: tuple[str, ...] = ()
+
     def on_click(self, event: Click) -> None:
         if isinstance(event.widget, NodeCard):
             self.select_or_open(event.widget.node)
 
-    def show(self, frame: Frame, nodes: tuple[str, ...], style: CardStyle) -> None:
-        if nodes != self.listed_nodes:
-            self.list_nodes(nodes)
+    def show(self, frame: Frame, style: CardStyle) -> None:
+        if self.listed_nodes != self._shown_nodes:
+            self._shown_nodes = self.listed_nodes
             self.remove_children()
-            self.mount_all([NodeCard(node) for node in nodes])
+            self.mount_all([NodeCard(node) for node in self.listed_nodes])
         for card in self.query(NodeCard):
             card.show(frame, style, is_selected=card.node == self.selected_node)
 

@@ -24,11 +24,6 @@ class MembersPane(NodeSelector, FrameLines):
         self.border_title = "members"
         self._finding = Content("")
 
-    def show(self, frame: Frame) -> None:
-        if frame.state.health is not None:
-            self.list_nodes(tuple(map(node_of, frame.state.health.members)))
-        super().show(frame)
-
     def on_click(self, event: Click) -> None:
         spot = event.get_content_offset(self)
         if spot is not None and 1 <= spot.y <= len(self.listed_nodes):

@@ -1,0 +1,62 @@
+"""Words one node's requests of the last second, for its card and its view."""
+
+from __future__ import annotations
+
+from confman_tui.load.run_model import NodeSample, SecondSample
+from confman_tui.session.events import Phase
+from confman_tui.tui import numbers
+from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.rows import has_a_rate
+from confman_tui.tui.text import Part
+
+MAX_SAMPLE_AGE_S = 3.0
+_SHORTENED_AT_RANK = 2
+
+
+def current_sample(frame: Frame) -> SecondSample | None:
+    """Return the last second of the load that is running; None without one, or if its reports have stopped."""
+    sample = frame.state.sample
+    if sample is None or frame.state.phase not in (Phase.RUNNING, Phase.DRILL):
+        return None
+    return sample if has_a_rate(sample) and frame.now - sample.end <= MAX_SAMPLE_AGE_S else None
+
+
+def load_parts(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
+    """Return the node's successful requests per second and their p99; nothing if they are unknown. Failed and hanging
+    requests are in neither, so a narrow card keeps those longest: the node must not look fast."""
+    sample = current_sample(frame)
+    if sample is None or (requests := sample.of_node(node)) is None:
+        return []
+    per_s = requests.ok / (sample.end - sample.start)
+    style = look.text if requests.ok else look.dim
+    problems = _problem_parts(requests, look)
+    parts = [Part(f"{per_s:,.0f} req/s", style, 1, _short_rate(per_s), _SHORTENED_AT_RANK)]
+    if requests.p99_us is not None:
+        text = f"p99 {numbers.milliseconds(requests.p99_us)} ms"
+        short = _short_duration(requests.p99_us / 1e6)
+        parts.append(Part(text, style, 1 if problems else 0, f"p99 {short}", _SHORTENED_AT_RANK, (short,)))
+    return [*parts, *problems]
+
+
+def _problem_parts(requests: NodeSample, look: ThemeStyles) -> list[Part]:
+    parts = []
+    if requests.failed:
+        parts.append(Part(f"{requests.failed:,} failed", look.alarm, terse=("fails",)))
+    if requests.is_hanging:
+        text = f"waiting {numbers.short_seconds(requests.waiting_s)}"
+        short = f"wait {_short_duration(requests.waiting_s)}"
+        parts.append(Part(text, look.warn, 0, short, _SHORTENED_AT_RANK, ("waits",)))
+    return parts
+
+
+def _short_rate(per_s: float) -> str:
+    return f"{per_s:.0f}/s" if per_s < 999.5 else f"{_two_digits(per_s / 1000)}k/s"
+
+
+def _short_duration(seconds: float) -> str:
+    return f"{_two_digits(seconds * 1000)}ms" if seconds < 0.9995 else f"{_two_digits(seconds)}s"
+
+
+def _two_digits(value: float) -> str:
+    return f"{value:.1f}" if value < 9.95 else f"{value:.0f}"
