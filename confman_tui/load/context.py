@@ -36,6 +36,8 @@ from confman_tui.load.transport.failures import ErrorReply, RequestFailure, fail
 from confman_tui.load.transport.http_client import Http1Client, RawResponse
 from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.load.transport.reply_text import reply_text
+from confman_tui.load.user_numbers import UserNumbers
+from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.settings.scenarios import ReadRouting, Routing, Target
 from confman_tui.settings.values import MAX_PAYLOAD, quote_input
 from confman_tui.settings.workload import Workload
@@ -106,7 +108,7 @@ class RunContext:
         """When each request in flight started, by user number. The first item is the oldest request."""
         self.node_getters: dict[int, Callable[[], str]] = {}
         """By user number, what returns the node of its request. Called once a second, so that no request pays."""
-        self._next_user_number = 0
+        self.user_numbers = UserNumbers(plan.users)
         self._error_texts: set[str] = set()
         self._short_names: dict[str, str] = {}
         self._responder_id = system.responder if isinstance(system, NamesResponder) else lambda body: ""
@@ -158,11 +160,10 @@ class RunContext:
             self._trouble_reported_at = at
             self._report_trouble(description)
 
-    def assign_worker_share(self, first_user: int, token: str) -> None:
-        """Number this worker's users from ``first_user``, so that they are spread over the nodes as in a single
-        process. ``token`` is this worker's hex prefix that makes the keys of its writes unique."""
-        self._next_user_number = first_user
-        self.writes.set_key_token(token)
+    def assign_worker_share(self, share: WorkerShare) -> None:
+        """Number this worker's users as in a single process, and make the keys of its writes unique."""
+        self.user_numbers = UserNumbers(self.plan.users, share.first_user, share.index, share.count)
+        self.writes.set_key_token(share.token)
 
     def short_name(self, node: str) -> str:
         """Return the node's short name as used in error texts, such as ``:6100``."""
@@ -199,11 +200,6 @@ class RunContext:
     def node_in_flight(self, user: int) -> str | None:
         getter = self.node_getters.get(user)
         return None if getter is None else getter()
-
-    def allocate_user_number(self) -> int:
-        number = self._next_user_number
-        self._next_user_number = number + 1
-        return number
 
     def limit_error_text(self, failure: RequestFailure) -> None:
         """Replace a failure's text if it is a new one beyond the limit on distinct texts."""

@@ -105,6 +105,10 @@ class Engine:
         """Change the current run's requests per second (open loop only). Requests already due keep their times."""
         self._post_command(lambda: self._run.set_rate(rate) if self._run is not None else None)
 
+    def set_users(self, users: int) -> None:
+        """Change the users of a closed loop that has begun. A user that is removed finishes its request first."""
+        self._post_command(lambda: self._run.set_users(users) if self._run is not None else None)
+
     def set_targets(
         self,
         leader: str | None,

@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from math import inf
 from typing import Any
 
 import gevent
 from locust.env import Environment
 from locust.event import EventHook, Events
+from locust.runners import STATE_RUNNING
 
 from confman_tui.cluster.polling_mode import late_write_s
 from confman_tui.core.clock import now
+from confman_tui.core.errors import UsageError
 from confman_tui.history.operation import OperationSink
 from confman_tui.load import context, users
 from confman_tui.load.base_run import LAST_SECOND_EXTENSION_S, BaseRun, ticks
@@ -22,6 +25,7 @@ from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.metrics.totals import RunTotals
+from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.transport.node_socket import CONNECTION_TIMEOUT_S
@@ -72,6 +76,9 @@ class Run(BaseRun):
         self._lag_s = 0.0
         self._stall_threshold_s = late_write_s(None)
         self._user_count = plan.users
+        self._max_user_count = plan.users
+        """Keeps removed users, which end only after their think time, out of `_user_count`."""
+        self._requested_users: int | None = None
         self._last_thread_cpu_s = 0.0
 
     @property
@@ -90,6 +97,21 @@ class Run(BaseRun):
 
     def set_rate(self, rate: float) -> None:
         self._context.set_rate(rate)
+
+    def set_users(self, users: int) -> None:
+        """Change the whole run's number of users at the next tick, once Locust has started the first ones."""
+        self._requested_users = users
+
+    def _apply_requested_users(self) -> None:
+        users = self._requested_users
+        numbers = self._context.user_numbers
+        if users is None or self._runner.state != STATE_RUNNING or not numbers.have_all_started:
+            return
+        self._requested_users = None
+        self._max_user_count = len(numbers.share_of(users))
+        with suppress(UsageError):  # only on a remote worker, whose requests then fail with this cause
+            raise_open_file_limit(self._max_user_count, len(self._context.board.current.nodes))
+        self._runner.spawn_users({user_class(self._plan.write_share).__name__: numbers.resize(users)})
 
     def execute(self) -> RunOutcome:
         """Run to the end. Re-raises an error from a greenlet of the run, from ``on_sample`` or from the observer."""
@@ -220,7 +242,8 @@ class Run(BaseRun):
         for at, lag_s in ticks():
             self._lag_s = max(self._lag_s, lag_s)
             if not self._context.stopping:
-                self._user_count = self._runner.user_count
+                self._apply_requested_users()
+                self._user_count = min(self._runner.user_count, self._max_user_count)
             self._recorder.mark_reads(at)
             self._settle_write_log()
             if oldest_s(self._context.in_flight, at) > self._stall_threshold_s:

@@ -117,6 +117,8 @@ class RunPlan(RunParameters):
     routing: Routing = Routing.HEALTHY
     check_values: str = "off"
     """``--check-values``, or ``off`` if the run does not know every write to the keys that it reads."""
+    file_sets_users: bool = False
+    """Whether a locustfile decides the number of users, by a load shape or by fixed counts."""
 
     @property
     def write_share(self) -> float:

@@ -85,7 +85,7 @@ class ConfmanUser(FastHttpUser):
         apply_plan(self, shared)
         super().__init__(environment)
         self.shared: RunContext = shared
-        self.number = shared.allocate_user_number()
+        self.number = shared.user_numbers.allocate()
         shared.node_getters[self.number] = lambda: self.node
         options = client_options(self, shared)
         self._sender = UserRequestSender(shared, options, self.is_answered_by, shared.client_for_user(options))
@@ -142,12 +142,14 @@ class ConfmanUser(FastHttpUser):
         """Close the connections: Locust leaves them to the garbage collector."""
         self.shared.stalls.end_wait(self.number, now())
         self.shared.node_getters.pop(self.number, None)
+        self.shared.user_numbers.release(self.number)
         self._sender.close()
         self.client.client.close()
 
     def _send_until_stopped(self) -> None:
         """Do what Locust's task loop does for a single task, at a fraction of its cost."""
-        while not locust_hacks.is_stopping(self):
+        numbers = self.shared.user_numbers
+        while self.number < numbers.limit and not locust_hacks.is_stopping(self):
             self.one_request()
             gevent.sleep(self.wait_time())
         raise StopUser

@@ -60,6 +60,14 @@ class RateChange:
 
 
 @dataclass(frozen=True, slots=True)
+class UserChange:
+    """A change of a closed loop's number of users, ``after_s`` seconds into the run (negative in the warm-up)."""
+
+    after_s: float
+    users: int
+
+
+@dataclass(frozen=True, slots=True)
 class Spread:
     """Summary statistics of one metric over ``runs`` repeats. ``stdev`` (of the sample) is None with one run."""
 
@@ -204,6 +212,7 @@ class ScenarioResult(UsedParameters):
     note: str = ""
     """Why the run ended early or is less reliable; may be empty."""
     rate_changes: tuple[RateChange, ...] = ()
+    user_changes: tuple[UserChange, ...] = ()
     repeats: tuple[Repetition, ...] = ()
     """All repeats in order, if any. ``outcome`` and ``files`` describe only the last repeat."""
     comparison: Comparison | None = None

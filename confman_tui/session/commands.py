@@ -37,6 +37,9 @@ class SessionCommands(Protocol):
     def change_rate(self, factor: float) -> None:
         """Multiply the rate of the running open loop; `RateChanged` reports the new rate."""
 
+    def change_users(self, factor: float) -> None:
+        """Multiply the users of the running closed loop; `UsersChanged` reports the new number."""
+
     def sweep(self, sizes: tuple[int, ...]) -> None:
         """Measure reads and writes at each of these key counts, in ascending order."""
 

@@ -72,6 +72,7 @@ from confman_tui.session.events import (
     SweepRefused,
     ThresholdsChanged,
     TimeNotObserved,
+    UsersChanged,
     VerificationEnded,
     WindowClosed,
     WindowRevised,
@@ -205,6 +206,8 @@ def _run_event_line(event: Event, node_name: NodeNamer, now: float) -> EventLine
             return EventLine(event.at, "▸", _scenario_started_text(event), Topic.RUNS)
         case RunDeferred() | DeferredRunDropped():
             return EventLine(event.at, "·", deferred_run_text(event), Topic.RUNS)
+        case UsersChanged():
+            return EventLine(event.at, "⇅", f"users {event.users:,}, was {event.before:,}", Topic.RUNS)
         case RateChanged():
             text = (
                 f"rate {formatting.format_target_rate(event.rate)}, was {formatting.format_target_rate(event.before)}"

@@ -112,6 +112,8 @@ class ScenarioStarted:
     """Which nodes get the reads; None if the scenario only writes."""
     ends_with: Literal["", "schedule", "shape", "rounds"] = ""
     """What ends a run without ``duration_s``: its fault schedule, its load shape, or a drill's rounds."""
+    why_load_is_fixed: str = ""
+    """A sentence on why the run's rate or users can't be changed while it goes on; empty if they can."""
     series_kind: SeriesKind | None = None
     planned_steps: int | None = None
     """The rounds of this drill, or the runs of this run's series without their repeats; None if unknown."""
@@ -149,6 +151,16 @@ class RateChanged:
     at: float
     rate: float
     before: float
+
+
+@dataclass(frozen=True, slots=True)
+class UsersChanged:
+    """The number of users of a running closed loop changed from ``before`` to ``users``."""
+
+    scenario: str
+    at: float
+    users: int
+    before: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -373,6 +385,7 @@ Event = (
     | RunDeferred
     | DeferredRunDropped
     | RateChanged
+    | UsersChanged
     | SampleRecorded
     | ThresholdsChanged
     | GeneratorWatched

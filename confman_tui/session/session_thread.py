@@ -248,6 +248,9 @@ class SessionThread:
     def change_rate(self, factor: float) -> None:
         self._post_beside_current_activity(lambda session: changes.change_rate(session, factor))
 
+    def change_users(self, factor: float) -> None:
+        self._post_beside_current_activity(lambda session: changes.change_users(session, factor))
+
     def cause_fault(self, kind: FaultKind, node: str, peer: str = "") -> None:
         # Another node may have failed while the confirmation was open.
         warned = self._fault_previewed_as_losing_quorum == (kind, node)

@@ -52,6 +52,9 @@ class FakeSession:
     def configure(self, chosen: NextRuns) -> None:
         self.calls.append(("configure", NextRuns(**chosen.edited_values())))
 
+    def change_users(self, factor: float) -> None:
+        self.calls.append(("change_users", factor))
+
     def change_rate(self, factor: float) -> None:
         self.calls.append(("change_rate", factor))
 

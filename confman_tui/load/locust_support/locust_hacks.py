@@ -23,6 +23,8 @@ PRIVATE_NAMES = (
 )
 """What the built-in users, their workers and the CSV files need."""
 MAIN_NAMES = (
+    "locust.user.task:LOCUST_STATE_WAITING",
+    "locust.runners:Runner.stop_users",
     "locust.main:get_locustfiles_locally",
     "locust.runners:Runner.spawn_users",
     "locust.runners:Runner.shape_greenlet",
@@ -49,6 +51,11 @@ def has_begun(user: Any) -> bool:
 def stop_after_task(user: Any) -> None:
     """End a user after its current task, even if it is waiting. Unnecessary once `User.stop` spares waiting users."""
     user._state = _tasks.LOCUST_STATE_STOPPING
+
+
+def is_waiting(user: Any) -> bool:
+    """Return whether a user is between two tasks. Unnecessary once Locust exposes a user's state."""
+    return bool(user._state == _tasks.LOCUST_STATE_WAITING)
 
 
 def is_stopping(user: Any) -> bool:

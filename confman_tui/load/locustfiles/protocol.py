@@ -12,7 +12,7 @@ from msgspec import Struct
 from confman_tui.core.secret import decode_secret, encode_secret
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.run_model import RunPlan, TaskError
-from confman_tui.load.workers.protocol.messages import EndRun, TroubleSeen, UseTargets
+from confman_tui.load.workers.protocol.messages import EndRun, TroubleSeen, UseTargets, UseUsers
 
 MASTER_INDEX = -1
 """The index of the process that runs Locust's master, which several workers get."""
@@ -50,6 +50,8 @@ class LocustfileLoaded(Struct, tag=True):
     """The name of the file's load shape; empty without one."""
     shape_reads_users: bool = False
     """Whether the shape declares that it reads Locust's options, such as the number of users."""
+    has_fixed_users: bool = False
+    """Whether every user class has a ``fixed_count``."""
     overridden: tuple[str, ...] = ()
     """Locust's flags whose values, set by the user, were replaced."""
     stop_timeout_s: float = 0.0
@@ -113,6 +115,7 @@ Message = (
     | ResetIgnored
     | EndRun
     | UseTargets
+    | UseUsers
     | TroubleSeen
 )
 _decode = msgspec.msgpack.Decoder(Message, dec_hook=decode_secret).decode

@@ -30,7 +30,7 @@ from confman_tui.load.locustfiles.protocol import (
 from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample, TaskError
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.load.workers.master_side.merge import SampleEmitter
-from confman_tui.load.workers.protocol.messages import EndRun, TroubleSeen, UseTargets
+from confman_tui.load.workers.protocol.messages import EndRun, TroubleSeen, UseTargets, UseUsers
 
 STOP_TIMEOUT_S = 4.0
 """A worker that has not begun to stop its users this long after the run's end is killed."""
@@ -114,6 +114,10 @@ class LocustfileRun(BaseRun):
 
     def set_rate(self, rate: float) -> None:
         """Do nothing: a locustfile sets its own pace."""
+
+    def set_users(self, users: int) -> None:
+        for worker in reversed(self._workers):  # the workers must know before their master acts
+            worker.send(UseUsers(users))
 
     def set_targets(self, targets: Targets) -> None:
         if self.began is not None:

@@ -39,9 +39,10 @@ from confman_tui.load.locustfiles.protocol import (
     StartUsers,
 )
 from confman_tui.load.locustfiles.reporter import Reporter
+from confman_tui.load.locustfiles.resizing import UserResizer
 from confman_tui.load.locustfiles.task_errors import TaskErrorCounter
 from confman_tui.load.workers.clock_offset import ClockOffset
-from confman_tui.load.workers.protocol.messages import EndRun, UseTargets
+from confman_tui.load.workers.protocol.messages import EndRun, UseTargets, UseUsers
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.request_kinds import read_test_of
 
@@ -146,6 +147,7 @@ class LocustfileWorker:
         targets = self._receive().targets
         self._remember_secrets()
         meter = Meter(read_test_of(self._system), self._system)
+        self._user_numbers = meter.user_numbers
         errors = TaskErrorCounter(meter.sanitize)
         self._reporter = Reporter(job.name, environment.runner, meter, errors, self._send)
         self._placement = UserPlacement(environment, job, meter, options.host, self._system.facts.ports)
@@ -169,6 +171,7 @@ class LocustfileWorker:
             error,
             shape=name,
             shape_reads_users=bool(shape and shape.use_common_options),
+            has_fixed_users=all(user_class.fixed_count for user_class in environment.user_classes),
             overridden=tuple(self._options.overridden),
             stop_timeout_s=float(environment.stop_timeout or 0),
             secrets=tuple(self._options.secrets),
@@ -204,8 +207,12 @@ class LocustfileWorker:
             self._reporter.has_ignored_reset = True
 
     def _handle_messages(self) -> None:
+        resizer: UserResizer | None = None
         while True:
             match self._receive():
+                case UseUsers(users):
+                    resizer = resizer or UserResizer(self._environment, self._user_numbers)
+                    resizer.set_users(users)
                 case UseTargets(targets=targets):
                     self._placement.set_targets(targets)
                 case EndRun():

@@ -40,6 +40,7 @@ from confman_tui.load.workers.protocol.messages import (
     RunBroken,
     UseRate,
     UseTargets,
+    UseUsers,
 )
 from confman_tui.load.workers.protocol.plausibility import check_plan
 from confman_tui.load.workers.protocol.sockets import WorkerSocket
@@ -160,6 +161,8 @@ class LocustWorker(WorkerRunner):
                     self.run.board.current = targets
             case UseRate(rate) if self.run is not None:
                 self.run.set_rate(rate)
+            case UseUsers(users) if self.run is not None:
+                self.run.set_users(users)
             case EndRun(within_s) if self.run is not None:
                 self.run.stop(within_s)
 

@@ -69,7 +69,7 @@ class WorkerRun(Run):
         self._batch = WriteBatch()
         self._write_activity = Event()
         super().__init__(plan, self.board, lambda sample: None, self if prepared.observed else None)
-        self._context.assign_worker_share(prepared.share.first_user, prepared.share.token)
+        self._context.assign_worker_share(prepared.share)
         self.number = prepared.run
         self._share = prepared.share
         self._worker = worker

@@ -27,6 +27,7 @@ from confman_tui.results.timeline.run_timeline import (
     shown_elected_at,
     stalled_writes_text,
     unobserved_text,
+    user_change_text,
 )
 from confman_tui.settings.faults.kinds import format_fault
 
@@ -69,6 +70,8 @@ def _incidents_of_run(run: ScenarioResult, name_of: NodeNamer) -> Iterator[Incid
             yield Incident(zero + offset_s, IncidentKind.OTHER, text)
     for change in run.rate_changes:
         yield Incident(run.outcome.started + change.after_s, IncidentKind.LOAD, rate_change_text(change.rate))
+    for resize in run.user_changes:
+        yield Incident(run.outcome.started + resize.after_s, IncidentKind.LOAD, user_change_text(resize.users))
     if (bound := run.generator_bound) is not None and bound.since is not None:
         yield Incident(bound.since, IncidentKind.LOAD, generator_bound_text(bound))
     injected = [Fault(fault.kind, fault.node, zero + fault.offset_s) for fault in run.faults if not fault.not_done]

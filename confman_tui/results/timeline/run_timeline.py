@@ -294,7 +294,7 @@ class IncidentKind(StrEnum):
     OUTAGE = "outage"
     RECOVERY = "return"
     VIOLATION = "violation"
-    LOAD = "load"  # the rate was changed, or the generator became the limit
+    LOAD = "load"  # the rate or the users were changed, or the generator became the limit
     OTHER = "other"
     """For example, writes stalled, the membership changed, or a fault command took effect."""
 
@@ -316,6 +316,10 @@ def unobserved_text(interval: Unobserved, name_of: NodeNamer = node_display_name
 
 def rate_change_text(rate: float) -> str:
     return f"rate {rate:g}/s"
+
+
+def user_change_text(users: int) -> str:
+    return "1 user" if users == 1 else f"{users} users"
 
 
 def generator_bound_text(bound: GeneratorBound) -> str:

@@ -190,7 +190,7 @@ class ReplaySession:
 
     # -- commands of the TUI
 
-    run_scenarios = stop = choose_tier = configure = change_rate = sweep = _refuse_command
+    run_scenarios = stop = choose_tier = configure = change_rate = change_users = sweep = _refuse_command
     confirm_seeding = remove_leftovers = retry = start_demo = cause_fault = revive = drill = _refuse_command
     find_capacity = reset_data = compare_data = skip_checks = _refuse_command
 

@@ -1,13 +1,16 @@
-"""Applies changes requested by the user to settings, the current run's rate, the tier (data set size) and the data."""
+"""Applies changes requested by the user to settings, the current run's load, the tier (data set size) and the data."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
+from confman_tui.core.errors import UsageError
 from confman_tui.session.events import Level, Phase
+from confman_tui.session.running.preflight import check_added_users
 from confman_tui.session.session import Session
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.scenarios import ReadRouting, Routing
+from confman_tui.settings.values import MAX_RATE, MAX_USERS, MIN_RATE
 
 
 def configure(session: Session, chosen: NextRuns) -> None:
@@ -26,8 +29,43 @@ def configure(session: Session, chosen: NextRuns) -> None:
 
 def change_rate(session: Session, factor: float) -> None:
     """Multiply the current run's request rate, within the limits of ``--rate``; warn if no fixed-rate run is active."""
-    if session.run is None or not session.run.change_rate(factor):
+    run = session.run
+    if run is None or run.load.rate is None or run.outcome is not None:
         session.notice("no fixed-rate run is in progress", Level.WARNING)
+        return
+    # rounded, so that a step up and a step down give the same rate again
+    rate = round(min(MAX_RATE, max(MIN_RATE, run.load.rate * factor)), 6)
+    if run.load.why_fixed:
+        session.notice(run.load.why_fixed, Level.WARNING)
+    elif rate == run.load.rate:
+        session.notice(f"{rate:g} requests/s is the limit of --rate", Level.WARNING)
+    else:
+        run.load.set_rate(rate)
+
+
+def change_users(session: Session, factor: float) -> None:
+    """Multiply the users of the running closed loop, which changes them by at least one. Raises UsageError if the run
+    must keep its users, or could not have been started with so many."""
+    run = session.run
+    engine = session.engine.health()
+    if run is None or run.load.rate is not None or not engine.running or engine.stopping or session.stopping():
+        raise UsageError("no closed loop is sending requests now")
+    if run.load.why_fixed:
+        raise UsageError(run.load.why_fixed)
+    before = run.load.users
+    users = scaled_users(before, factor)
+    if users == before:
+        raise UsageError("a run needs at least one user" if users == 1 else f"{users:,} users is the limit of --users")
+    if users > before:
+        check_added_users(session, run, users)
+    run.load.set_users(users)
+
+
+def scaled_users(users: int, factor: float) -> int:
+    scaled = round(users * factor)
+    if factor > 1:
+        return min(max(scaled, users + 1), MAX_USERS)
+    return max(min(scaled, users - 1), 1)
 
 
 async def choose_tier(session: Session, tier: str) -> None:

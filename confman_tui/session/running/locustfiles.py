@@ -63,7 +63,8 @@ async def with_locustfile_loaded(session: Session, plan: RunPlan, *, is_step: bo
         _announce_overrides(session, file)
         if file.shape and not is_step and session.settings.duration_s is None:
             plan = replace(plan, duration_s=None)
-        return replace(plan, workload=replace(plan.workload, digest=file.digest))
+        workload = replace(plan.workload, digest=file.digest)
+        return replace(plan, workload=workload, file_sets_users=bool(file.shape) or file.has_fixed_users)
     session.engine.stop_run()
     with contextlib.suppress(UsageError):
         await loaded

@@ -18,6 +18,7 @@ from confman_tui.session.monitors.streams import check_gateway_streams, planned_
 from confman_tui.session.running.locustfiles import reject_unsupported_locustfile_options
 from confman_tui.session.running.runs import max_write_rate, planned_writes, schedule_of
 from confman_tui.session.running.schedule.targets import peer_of_step, target_nodes_of_step
+from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import volume
 from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
@@ -55,20 +56,13 @@ async def preflight(
     for plan in plans:
         reject_unsupported_locustfile_options(plan if fault is None else replace(plan, scenario=DRILL_NAME), settings)
         check_workload(plan.scenario, plan.workload, cluster.system, plan.payload_bytes, plan.payload_kind)
-        beside = stream_connections(*planned_watchers_and_leases(plan)[:2])
-        # remote workers raise their own limit
-        if settings.workers or not settings.expect_workers:
-            raise_open_file_limit(plan.users, len(cluster.monitor.nodes), settings.workers + settings.expect_workers)
+        _raise_open_file_limit(session, plan)
         schedule = schedule_of(session, plan) if scheduled and fault is None else ()
         _check_schedule(cluster.incidents.injector, schedule)
         schedules.append(schedule)
         faults = [fault, *(step.kind for step in schedule)]
         await check_gateway_streams(plan, cluster.monitor.view.ready, has_faults=any(faults))
-        if (limit := cluster.connection_limit) is not None:
-            stalls = not _FAULTS_THAT_HANG_REQUESTS.isdisjoint(faults)
-            warnings[limit.check(plan, len(cluster.monitor.view.ready), stalls=stalls, stream_connections=beside)] = (
-                None
-            )
+        warnings[_check_connections(session, plan, faults)] = None
     if any(schedules) and cluster.incidents.injector.fault_methods.injects_by_command and not settings.yes:
         raise _unconfirmed_commands_error(session, schedules)
     if not settings.read_only:
@@ -84,6 +78,39 @@ async def preflight(
     warnings[await expiry_warning(cluster, plans)] = None
     for warning in filter(None, warnings):
         session.notice(warning, Level.WARNING)
+
+
+def check_added_users(session: Session, run: ScenarioRun, users: int) -> None:
+    """Raise UsageError if this many users exceed a limit that `preflight` checks. The run guards the quota itself."""
+    plan = replace(run.plan, users=users)
+    _raise_open_file_limit(session, plan)
+    latest_faults = {fault.node: fault.kind for fault in session.cluster.incidents.faults}
+    faults = [*latest_faults.values(), *(step.kind for step in run.faults.schedule)]
+    warning = _check_connections(session, plan, faults)
+    if permanent_bytes := _permanent_bytes_of_writes(session, plan):
+        try:
+            volume.check(session.settings, session.confirmed_bytes, permanent_bytes)
+        except volume.UnconfirmedVolumeError as error:
+            raise UsageError(f"{users:,} users may write {error.volume}: start a run with them to confirm") from None
+    if warning and not _check_connections(session, replace(plan, users=run.load.users), faults):
+        session.notice(warning, Level.WARNING)
+
+
+def _raise_open_file_limit(session: Session, plan: RunPlan) -> None:
+    settings = session.settings
+    if settings.workers or not settings.expect_workers:  # remote workers raise their own limit
+        processes = settings.workers + settings.expect_workers
+        raise_open_file_limit(plan.users, len(session.cluster.monitor.nodes), processes)
+
+
+def _check_connections(session: Session, plan: RunPlan, faults: Sequence[str | None]) -> str:
+    """Raise UsageError if the run exceeds a node's limit of connections; return a warning if it may, else ""."""
+    cluster = session.cluster
+    beside = stream_connections(*planned_watchers_and_leases(plan)[:2])
+    if (limit := cluster.connection_limit) is None:
+        return ""
+    stalls = not _FAULTS_THAT_HANG_REQUESTS.isdisjoint(faults)
+    return limit.check(plan, len(cluster.monitor.view.ready), stalls=stalls, stream_connections=beside)
 
 
 def _unconfirmed_commands_error(session: Session, schedules: Sequence[Schedule]) -> UsageError:
@@ -141,6 +168,11 @@ async def _check_quota(session: Session, plans: Sequence[RunPlan]) -> None:
     space.check_bytes(", ".join(dict.fromkeys(plan.scenario for plan in plans)), seeding + runs)
 
 
+def _permanent_bytes_of_writes(session: Session, plan: RunPlan) -> int:
+    seconds = plan.warmup_s + (plan.duration_s or 60 * _OPEN_ENDED_RUN_MINUTES)
+    return session.cluster.dataset.permanent_space.bytes_of_writes(plan, max_write_rate(plan) * seconds)
+
+
 def _check_permanent_space(session: Session, plans: Sequence[RunPlan], extra_keys: int) -> None:
     """Warn of the disk space that no cleanup frees. Raises UnconfirmedVolumeError if it is too much."""
     dataset = session.cluster.dataset
@@ -153,8 +185,7 @@ def _check_permanent_space(session: Session, plans: Sequence[RunPlan], extra_key
         reseeds = bool(session.settings.payload_steps) and plan.write_share < 1
         keys = plan.workload.seeded_key_count + (tier_keys if reseeds else 0)
         seeded += space.bytes_of_values(keys, plan.workload.size_weights(plan.payload_bytes))
-        seconds = plan.warmup_s + (plan.duration_s or 60 * _OPEN_ENDED_RUN_MINUTES)
-        written += space.bytes_of_writes(plan, max_write_rate(plan) * seconds)
+        written += _permanent_bytes_of_writes(session, plan)
     if seeded + written:
         volume.check(session.settings, session.confirmed_bytes, seeded + written)
     open_ended = written and any(plan.duration_s is None for plan in plans)

@@ -32,6 +32,7 @@ from confman_tui.session.running.locustfiles import (
 from confman_tui.session.running.seeded_keys import value_check_mode
 from confman_tui.session.running.warmup import after_separate_warmup, recount_keys_after_warmup, with_warmup_keys_seeded
 from confman_tui.session.saving.quota_guard import MAX_STOP_DELAY_S
+from confman_tui.session.saving.run_load import why_load_is_fixed
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
@@ -311,6 +312,7 @@ def announce_run(
 ) -> None:
     """Create the run's folder and emit `ScenarioStarted` for repeat ``number`` of ``runs``."""
     plan = run.plan
+    run.load.why_fixed = why_load_is_fixed(plan, is_step=run.is_series_step, is_repeat=runs > 1)
     session.saver.begin_run(run, number=number, runs=runs)
     session.emit(
         ScenarioStarted(
@@ -327,6 +329,7 @@ def announce_run(
             step="" if step is None else step.label,
             reads=plan.reads if plan.target is Target.ANY else None,
             ends_with=_what_ends(run),
+            why_load_is_fixed=run.load.why_fixed,
             series_kind=None if step is None else step.kind,
             planned_steps=rounds if step is None else step.planned_steps,
         )

@@ -25,14 +25,20 @@ from confman_tui.load.metrics.saturation import GeneratorBoundDetector, Generato
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.elections.limits import with_run_limit
-from confman_tui.results.model import NodeMetrics, RateChange, ScenarioResult, Trend
+from confman_tui.results.model import NodeMetrics, ScenarioResult, Trend
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.timeline.node_times import node_times
-from confman_tui.results.timeline.run_timeline import RunTimeline, fault_text, generator_bound_text, rate_change_text
+from confman_tui.results.timeline.run_timeline import (
+    RunTimeline,
+    fault_text,
+    generator_bound_text,
+    rate_change_text,
+    user_change_text,
+)
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import (
     ElectionAdvanced,
@@ -46,6 +52,7 @@ from confman_tui.session.events import (
     RateChanged,
     SampleRecorded,
     Sink,
+    UsersChanged,
     WritesAcknowledged,
 )
 from confman_tui.session.monitors.streams import StreamMonitor
@@ -54,6 +61,7 @@ from confman_tui.session.saving.quota_guard import QuotaGuard
 from confman_tui.session.saving.run_failures import RunFailures
 from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.session.saving.run_files import RunFiles
+from confman_tui.session.saving.run_load import RunLoad
 from confman_tui.session.saving.run_nodes import RunNodes, written_bytes_of
 from confman_tui.session.saving.timeline_row import NextTimelineRow
 from confman_tui.settings import Settings
@@ -61,7 +69,6 @@ from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.settings.faults.schedule import Schedule, format_schedule
 from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS, USED_PARAMETERS
 from confman_tui.settings.scenarios import Routing, Target, name_with_users
-from confman_tui.settings.values import MAX_RATE, MIN_RATE
 from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.files.timeline_csv import election_mark
 from confman_tui.storage.runs.run_folder import RunFolder
@@ -135,8 +142,7 @@ class ScenarioRun:
         self.failures = RunFailures(plan)
         self.thresholds = tuple(thresholds)
         self._open_election_origin: float | None = None
-        self._rate = plan.rate
-        self._rate_changes: list[tuple[float, float]] = []
+        self.load = RunLoad(plan, engine, emit, clock)
         self._files: RunFiles | None = None
         self._thresholds = ThresholdMonitor(thresholds, plan.scenario, engine, cluster.monitor, emit, clock)
 
@@ -158,6 +164,10 @@ class ScenarioRun:
                 self._next_row.notes.append(election_mark(election))
             case ElectionAdvanced(election):
                 self._open_election_origin = election.origin
+            case RateChanged(rate=rate):
+                self._next_row.notes.append(rate_change_text(rate))
+            case UsersChanged(users=users):
+                self._next_row.notes.append(user_change_text(users))
             case NodesSampled():
                 self.nodes.record(event)
             case WritesAcknowledged(open_window=window) if window is not None:
@@ -181,24 +191,6 @@ class ScenarioRun:
         span = (outcome.started, outcome.ended)
         found = self.availability.between(*span, basis, self.timeline.unobserved(*span))
         return tuple(replace(node, reads_failed=failed.get(node.node, 0)) for node in found)
-
-    def change_rate(self, factor: float) -> bool:
-        """Multiply an open loop's rate within the limits of ``--rate``. False for a closed loop or an ended run."""
-        before = self._rate
-        if before is None or self.outcome is not None:
-            return False
-        # rounded, so that a step up and a step down give the same rate again
-        rate = round(min(MAX_RATE, max(MIN_RATE, before * factor)), 6)
-        at = self._clock()
-        if rate == before:
-            self._emit(NoticeGiven(Level.WARNING, f"{rate:g} requests/s is the limit of --rate", at))
-            return True
-        self._engine.set_rate(rate)
-        self._rate = rate
-        self._rate_changes.append((at, rate))
-        self._next_row.notes.append(rate_change_text(rate))
-        self._emit(RateChanged(self.plan.scenario, at, rate, before))
-        return True
 
     def record_sample(self, sample: SecondSample) -> None:
         view = self._monitor.view
@@ -335,7 +327,8 @@ class ScenarioRun:
             files=(*(str(file) for file in outcome.files), *registry),
             workload=self.plan.workload.description,
             request_timeout_s=self.plan.request_timeout_s,
-            rate_changes=tuple(RateChange(at - outcome.started, rate) for at, rate in self._rate_changes),
+            rate_changes=self.load.rate_changes(outcome.started),
+            user_changes=self.load.user_changes(outcome.started),
             generator=self._generator_use.summary(),
             watch=self._monitoring_overhead,
             generator_bound=self._generator_bound_rule.verdict,

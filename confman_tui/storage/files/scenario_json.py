@@ -52,6 +52,9 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "name": result.name,
         "scenario": result.catalogue_name,
         "users": result.users or None,
+        "user_changes": [
+            {"after_s": rounded(change.after_s, 3), "users": change.users} for change in result.user_changes
+        ],
         "duration_s": rounded(result.duration_s, 3),
         "entries_before": result.entries_before if result.entries_before >= 0 else None,
         **copied_fields(outcome, "requests", "failures"),

@@ -136,6 +136,7 @@ _ARGUMENTS: dict[str, tuple[Any, ...]] = {
     "choose_tier": ("large",),
     "configure": (NextRuns(),),
     "change_rate": (1.1,),
+    "change_users": (1.1,),
     "find_capacity": ("write-10u", (), 1.0),
     "sweep": ((100,),),
     "cause_fault": (FaultKind.KILL, "http://127.0.0.1:6100"),

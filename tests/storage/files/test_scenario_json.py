@@ -45,7 +45,7 @@ _KEYS = {
         "peak_memory_bytes disk_per_written_byte state exit_code reasons strict "
         "strict_reads remarks troubles outages findings routing membership_changes stalled_users client_stall_s"
         " unobserved node_names longest_failure_s node_times parts caveat error_causes reproduce node_data left_out_s"
-        " server_replies client_errors"
+        " server_replies client_errors user_changes"
     ),
     "failures_by_cause": "refused reset timeout no_leader not_replicated redirected_again redirected_away wrong_answer "
     "too_large out_of_files this_machine error_status other throttled denied plugin_error",

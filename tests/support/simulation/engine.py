@@ -104,6 +104,7 @@ class _Run:
         assert not plan.workers, "workers and locustfiles need processes"
         self.began = simulated_now()
         self._plan = plan
+        self._users = plan.users
         self._on_sample = on_sample
         self._observer = observer
         self._context = RunContext(plan, board, observer)
@@ -118,7 +119,7 @@ class _Run:
 
     @property
     def health(self):
-        return EngineHealth(True, self._context.stopping, self._plan.users, len(self._context.in_flight))
+        return EngineHealth(True, self._context.stopping, self._users, len(self._context.in_flight))
 
     def stop(self, within_s=None):
         self._stop_within_s = min(self._stop_within_s, LONGEST_STOP_S if within_s is None else within_s)
@@ -128,12 +129,23 @@ class _Run:
         self._context.schedule.set_rate(rate, simulated_now())
         self._rate_changed.set()
 
+    def set_users(self, users):
+        self._users = users
+        if not self._context.stopping:
+            self._start_users(self._context.user_numbers.resize(users))
+
+    def _start_users(self, count):
+        for _ in range(count):
+            user = _User(self._context.user_numbers.allocate(), self._context)
+            self._tasks.append(self._group.create_task(self._be_user(user)))
+
     async def execute(self):
         context = self._context
         context.begin(self.began, self._seconds)
         async with asyncio.TaskGroup() as group:
-            tasks = [group.create_task(self._sample_each_second()), group.create_task(self._tick())]
-            tasks += [group.create_task(self._be_user(_User(number, context))) for number in range(self._plan.users)]
+            self._group = group
+            self._tasks = [group.create_task(self._sample_each_second()), group.create_task(self._tick())]
+            self._start_users(self._plan.users)
             await sleep_or_until_set(self._seconds, self._stop_requested)
             context.stopping = True
             stopped_at = simulated_now()
@@ -141,7 +153,7 @@ class _Run:
                 context.schedule.stop(stopped_at)
             while context.in_flight and simulated_now() < stopped_at + self._stop_within_s:  # noqa: ASYNC110
                 await asyncio.sleep(0.002)
-            await cancel_and_wait(tasks)
+            await cancel_and_wait(self._tasks)
         if self._recorder.pending_requests or simulated_now() - self._recorder.second_start >= 0.001:
             self._take_sample()
         return self._totals.outcome(simulated_now(), stopped_early=self._stop_requested.is_set())
@@ -155,7 +167,7 @@ class _Run:
             self._take_sample()
 
     def _take_sample(self):
-        second = self._recorder.close_second(simulated_now(), self._context, users=self._plan.users)
+        second = self._recorder.close_second(simulated_now(), self._context, users=self._users)
         self._on_sample(self._totals.add(second))
 
     async def _tick(self):
@@ -170,7 +182,7 @@ class _Run:
     async def _be_user(self, user):
         context = self._context
         try:
-            while True:
+            while user.number < context.user_numbers.limit:
                 due = None if context.schedule is None else await self._wait_until_due()
                 if context.stopping:
                     return
@@ -180,6 +192,7 @@ class _Run:
                     await asyncio.sleep(think_s if failure is None else max(think_s, BACK_OFF_S))
         finally:
             context.stalls.end_wait(user.number, simulated_now())
+            context.user_numbers.release(user.number)
             user.close()
 
     async def _wait_until_due(self):
@@ -214,6 +227,7 @@ class _Run:
             if failure is None:
                 context.stalls.on_success(user.number, ended, node)
             else:
+                failure.node = user.node
                 context.stalls.on_failure(user.number, ended, failure.cause)
                 context.report_trouble(ended, f"a request failed: {failure}")
             if is_write:

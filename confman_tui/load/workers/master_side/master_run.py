@@ -35,6 +35,7 @@ from confman_tui.load.workers.protocol.messages import (
     TroubleSeen,
     UseRate,
     UseTargets,
+    UseUsers,
     WorkerDrained,
     WritesReported,
     sanitize_own_text,
@@ -99,6 +100,10 @@ class DistributedRun(BaseRun):
     def set_rate(self, rate: float) -> None:
         for worker, users in zip(self._workers, self._users_per_worker(self._workers), strict=True):
             self._master.send(worker, UseRate(self._rate_for_users(rate, users)))
+
+    def set_users(self, users: int) -> None:
+        for worker in self._workers:
+            self._master.send(worker, UseUsers(users))
 
     def set_targets(self, targets: Targets) -> None:
         for worker in self._workers:

@@ -36,7 +36,7 @@ from confman_tui.load.metrics.second_counts import (
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.targets import Targets
 from confman_tui.load.workers.plan import WorkerShare
-from confman_tui.settings.values import MAX_RATE
+from confman_tui.settings.values import MAX_RATE, MAX_USERS
 
 PROTOCOL = 17
 """The protocol version; increase it whenever the form of a message changes."""
@@ -211,13 +211,19 @@ class UseRate(msgspec.Struct, frozen=True, tag=True):
     rate: Annotated[float, Meta(ge=0, le=MAX_RATE)]
 
 
+class UseUsers(msgspec.Struct, frozen=True, tag=True):
+    """Closed loop: the whole run's number of users from now on."""
+
+    users: Annotated[int, Meta(ge=1, le=MAX_USERS)]
+
+
 class EndRun(msgspec.Struct, frozen=True, tag=True):
     """Send no more requests, and wait for those in flight: at most ``within_s``, or with None until they time out."""
 
     within_s: Seconds | None = None
 
 
-FromMaster = ClockResponse | PrepareRun | BeginRun | UseTargets | UseRate | EndRun
+FromMaster = ClockResponse | PrepareRun | BeginRun | UseTargets | UseRate | UseUsers | EndRun
 
 
 encode = msgspec.msgpack.Encoder(enc_hook=encode_secret).encode

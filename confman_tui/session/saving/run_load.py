@@ -1,0 +1,64 @@
+"""The rate and the number of users of a run, as the user changes them while it goes on."""
+
+from __future__ import annotations
+
+from confman_tui.core.clock import Clock
+from confman_tui.load.engine import Engine
+from confman_tui.load.run_model import RunPlan
+from confman_tui.results.model import RateChange, UserChange
+from confman_tui.session.events import RateChanged, Sink, UsersChanged
+from confman_tui.settings.scenarios import DRILL_NAME, WATCHER_OR_LEASE_PER_USER
+
+
+def why_load_is_fixed(plan: RunPlan, *, is_step: bool, is_repeat: bool) -> str:
+    """Return a sentence on why a run's rate or, in a closed loop, its users can't be changed; empty if they can."""
+    if is_step:
+        return "A step of a series keeps its load, so that the steps can be compared."
+    if plan.rate is not None:
+        return ""
+    if plan.scenario == DRILL_NAME:
+        return "A drill keeps its users, so that its rounds can be compared."
+    if is_repeat:
+        return "Repeats keep their users, so that they measure the same load."
+    if plan.file_sets_users:
+        return "This locustfile sets the number of users, by a load shape or by fixed counts."
+    if plan.scenario in WATCHER_OR_LEASE_PER_USER:
+        return "This run keeps its users: each has a watcher or a lease, which is checked from start to end."
+    return ""
+
+
+class RunLoad:
+    """Passes changes on to the engine, reports them, and keeps them for the result."""
+
+    def __init__(self, plan: RunPlan, engine: Engine, emit: Sink, clock: Clock) -> None:
+        self.rate = plan.rate
+        self.users = plan.users
+        self.why_fixed = ""
+        """A sentence on why this run's load can't be changed; empty if it can."""
+        self._scenario = plan.scenario
+        self._engine = engine
+        self._emit = emit
+        self._clock = clock
+        self._rate_events: list[RateChanged] = []
+        self._user_events: list[UsersChanged] = []
+
+    def set_rate(self, rate: float) -> None:
+        assert self.rate is not None
+        event = RateChanged(self._scenario, self._clock(), rate, self.rate)
+        self._engine.set_rate(rate)
+        self.rate = rate
+        self._rate_events.append(event)
+        self._emit(event)
+
+    def set_users(self, users: int) -> None:
+        event = UsersChanged(self._scenario, self._clock(), users, self.users)
+        self._engine.set_users(users)
+        self.users = users
+        self._user_events.append(event)
+        self._emit(event)
+
+    def rate_changes(self, started: float) -> tuple[RateChange, ...]:
+        return tuple(RateChange(event.at - started, event.rate) for event in self._rate_events)
+
+    def user_changes(self, started: float) -> tuple[UserChange, ...]:
+        return tuple(UserChange(event.at - started, event.users) for event in self._user_events)
