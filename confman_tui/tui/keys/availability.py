@@ -249,13 +249,13 @@ def _why_fault_action_unavailable(action: str, state: UiState, selected_node: st
         return f"No command to {action} these nodes: give --{action}-cmd."
     if action == "pause" and state.nodes_with_fault(FaultKind.PAUSE):
         return None
+    return _why_no_target(action, state, state.view, selected_node)
+
+
+def _why_no_target(action: str, state: UiState, view: ClusterView, selected_node: str | None) -> str | None:
     if action == "fault" and selected_node is not None:
-        is_endpoint = any(node.node == selected_node for node in state.view.nodes)
+        is_endpoint = any(node.node == selected_node for node in view.nodes)
         return None if is_endpoint else "This node is no longer one of the cluster's."
-    return _why_no_target(action, state, state.view)
-
-
-def _why_no_target(action: str, state: UiState, view: ClusterView) -> str | None:
     if action == "partition":
         return None if len(view.responding) > 1 else "A partition needs two nodes that are up."
     if action == "fault":
