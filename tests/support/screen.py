@@ -75,6 +75,13 @@ class ScreenUnderTest:
         await self.pilot.press(*keys)
         await self.pilot.pause()
 
+    async def click_on(self, text: str) -> None:
+        """Click on the lowest place of the screen that shows this text."""
+        spots = [(line.index(text), row) for row, line in enumerate(self.lines()) if text in line]
+        assert spots, f"{text!r} is not on the screen:\n{self.text()}"
+        await self.pilot.click(offset=spots[-1])
+        await self.pilot.pause()
+
     async def drawn(self) -> None:
         """Draw all of the present moment."""
         self.app.draw(Panes.ALL)

@@ -39,13 +39,17 @@ async def test_no_pane_moves_when_a_run_starts_loses_its_leader_and_ends(tmp_pat
         await board.drawn()
         first = places(board)
         assert len(first[1]) == 3
-        for at, event in killed_run():
+        *running, idle = killed_run()
+        for at, event in running:
             await board.play([(at, event)])
             if not isinstance(event, events.SampleRecorded | events.WritesAcknowledged | events.ClusterChanged):
                 await board.drawn()
                 assert places(board) == first, event
         assert board.app.state.last_result is not None
         assert board.app.state.elections
+        await board.play([idle])
+        await board.drawn()
+        assert (places(board) == first) == (size != (80, 24)), "only a small screen must make room for the results"
 
 
 def test_a_new_session_fills_its_axis_from_the_left():

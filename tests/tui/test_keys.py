@@ -70,8 +70,6 @@ async def test_a_starts_the_suite_in_turn(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("a")
         assert board.asked("run_scenarios") == [("run_scenarios", tuple(s.name for s in default_scenarios()))]
-        assert "1–3 of 5" in board.text()
-        await board.press("t")
         assert board.text().count("queued") == 5
 
 

@@ -5,7 +5,17 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.tui.charts.stack import MIN_GRAPH_ROWS
-from confman_tui.tui.layout import MIN_HEIGHT, MIN_LOG_ROWS, MIN_WIDTH, CardStyle, Contents, plan_layout
+from confman_tui.tui.layout import (
+    MIN_HEIGHT,
+    MIN_LOG_ROWS,
+    MIN_WIDTH,
+    CardStyle,
+    Contents,
+    Pane,
+    plan_layout,
+    with_maximised_pane,
+    with_room_for_results,
+)
 
 
 def contents(most_nodes):
@@ -60,7 +70,7 @@ def test_a_small_terminal_has_both_graphs_and_single_lines_for_the_rest():
 def test_the_table_grows_only_with_rows_that_the_graphs_can_spare():
     low, high = (plan_layout(120, height, Contents(3)) for height in (40, 46))
     assert (low.card_style, low.side_column) == (CardStyle.FULL, 0)
-    assert [(made.table, made.graphs) for made in (low, high)] == [(6, 18), (10, 20)]
+    assert [(made.table, made.graphs) for made in (low, high)] == [(8, 16), (10, 20)]
 
 
 def test_a_wide_terminal_has_a_column_beside_the_graphs():
@@ -78,3 +88,23 @@ def test_cards_get_a_line_for_metrics_where_there_is_room(size, more):
 def test_cards_of_long_names_give_way_to_the_graphs():
     made = plan_layout(80, 24, Contents(5, name_width=30))
     assert (made.cards, made.graph_count) == (0, 2)
+
+
+@given(st.integers(20, 300), st.integers(6, 120), contents(9), st.integers(0, 5))
+def test_room_for_results_is_taken_only_from_the_graphs_and_single_lines(width, height, shown, results):
+    base = plan_layout(width, height, shown)
+    made = with_room_for_results(base, 0 if shown.read_only else results, height)
+    assert base.rows <= made.rows <= height
+    assert (made.cards, made.timeline, made.verdict) == (base.cards, base.timeline, base.verdict)
+    assert made.graphs >= made.graph_count * MIN_GRAPH_ROWS
+
+
+@given(st.integers(80, 300), st.integers(24, 120), contents(3))
+def test_five_results_fit_from_80_by_24(width, height, shown):
+    if not shown.read_only:
+        assert with_room_for_results(plan_layout(width, height, shown), 5, height).visible_scenarios >= 5
+
+
+@given(st.integers(20, 300), st.integers(6, 120), contents(9), st.sampled_from(Pane))
+def test_a_maximised_pane_does_not_exceed_the_screen(width, height, shown, pane):
+    assert with_maximised_pane(plan_layout(width, height, shown), pane, width, height, shown).rows <= height

@@ -32,6 +32,7 @@ from confman_tui.tui.layout import (
 from confman_tui.tui.nodes.selection import NodeSelector, node_of
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.rows import RowStatus
 from confman_tui.tui.state.steps import Step
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.table.selection import TableEntry, TableSelection
@@ -374,6 +375,7 @@ def _results_to_show(state: UiState) -> int:
     single result fits in one line."""
     if state.steps is not None and not state.steps.has_ended:
         return LIVE_STEP_ROWS
-    if state.busy or state.table_row_count < 2:
+    is_queued = any(row.status is RowStatus.QUEUED for row in state.rows.values())
+    if state.busy or is_queued or state.table_row_count < 2:
         return 0
     return min(state.table_row_count, RESULT_ROWS)
