@@ -9,6 +9,7 @@ from confman_tui.tui.base_app import BaseApp, Panes
 from confman_tui.tui.layout import Pane
 from confman_tui.tui.screens.event_list import EventsDialog
 from confman_tui.tui.screens.node_logs import NodeLogsDialog
+from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 
 SCROLL_WINDOW_FRACTION = 0.25
 
@@ -96,19 +97,19 @@ class ViewActions(BaseApp):
         pane.show(self.frozen_frame or self.current_frame())
 
     def action_logs(self) -> None:
-        self.show_node_logs(self.dashboard.selected_node)
+        self.show_node_logs(self.selected_node)
 
     def action_search(self) -> None:
         """Search the nodes' logs, or the events if their pane has the focus or there are no logs."""
         if self.state.node_usage and not self.dashboard.log_pane.has_focus:
-            self.show_node_logs(self.dashboard.selected_node, searching=True)
+            self.show_node_logs(self.selected_node, searching=True)
         else:
             self.clear_notifications()
             self.push_screen(EventsDialog(self.current_frame, searching=True))
 
     def show_node_logs(self, node: str | None, searching: bool = False) -> None:
         """Open the log of this node, or the merged logs of all, below the timeline."""
-        timeline = self.dashboard.timeline
+        timeline = self._visible_timeline
 
         def on_closed(_: None) -> None:
             if not timeline.has_focus:  # no key would reach its cursor
@@ -120,9 +121,13 @@ class ViewActions(BaseApp):
         )
         self.push_screen(logs, on_closed)
 
+    @property
+    def _visible_timeline(self) -> ClusterTimeline:
+        return (self.node_view or self.dashboard).timeline
+
     def _moment_pointed_at(self) -> float | None:
         """Return the time at the timeline's cursor or, if scrolled back, at its right edge; None for the present."""
-        if (cursor := self.dashboard.timeline.cursor_time) is not None or self.window.live:
+        if (cursor := self._visible_timeline.cursor_time) is not None or self.window.live:
             return cursor
         return self.window.axis(self.options.clock()).end
 

@@ -184,7 +184,9 @@ class NodePage:
             yield from self._note(f"{others:,} more")
         if unplaced := sum(group.count for group in groups if group.node not in self._state.names):
             yield from self._note(f"{unplaced:,} in this run are not known by node")
-        elif not own:
+        elif groups and not own:
+            yield from self._note("only on other nodes; here a redirected request counts for its target")
+        elif not groups:
             yield from self._note("none")
 
     def _resources(self) -> Iterator[Content]:

@@ -27,7 +27,7 @@ from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
 from confman_tui.tui.widgets.header import Header
 from confman_tui.tui.widgets.lines import Lines
 
-_SHARED_ACTIONS = ("logs", "search", "fault", "revive", "kill", "pause", "isolate", "stop")
+_SHARED_ACTIONS = ("logs", "failures", "search", "fault", "revive", "kill", "pause", "isolate", "stop")
 """The dashboard's actions whose keys also work here."""
 _MIN_TIMELINE_ROWS = 2 + 2 * MIN_GRAPH_ROWS
 _TIMELINE_SHARE = 0.48
