@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
+from itertools import pairwise
+from statistics import fmean
 
 from confman_tui.checks.client_stall import ClientStall, worst_stall
 from confman_tui.checks.reads.analysis import ReadsVerdict
@@ -291,6 +293,15 @@ class ScenarioResult(UsedParameters):
     def stall(self) -> ClientStall | None:
         """The longest time that a user went without a successful request, over all repeats; None without a stall."""
         return worst_stall((self.outcome, *self.repeats))
+
+    @property
+    def mean_users(self) -> float:
+        """The number of users, averaged over the measured time."""
+        if not (self.user_changes and self.duration_s):
+            return self.users
+        counts = [self.users, *(change.users for change in self.user_changes)]
+        times = [min(max(change.after_s, 0.0), self.duration_s) for change in self.user_changes]
+        return fmean(counts, [end - start for start, end in pairwise([0.0, *times, self.duration_s])])
 
     @property
     def catalogue_name(self) -> str:

@@ -22,7 +22,8 @@ class SessionCommands(Protocol):
         """Start the demo cluster if requested, find the cluster and seed it. Events go to ``sink``."""
 
     def run_scenarios(self, names: Sequence[str]) -> None:
-        """Run these scenarios in turn. While the session is busy, they are queued (`RunDeferred`)."""
+        """Run these scenarios in turn. While the session is busy, they are queued (`RunDeferred`). A single
+        writing scenario starts from the seeded data."""
 
     def stop(self) -> None:
         """Stop the current activity and drop the queued scenarios. If scenarios were waiting for seeding to end, they

@@ -7,6 +7,7 @@ from dataclasses import replace
 import msgspec
 
 from confman_tui.results.comparison.comparability import same_settings
+from confman_tui.results.comparison.compare import are_comparable
 from confman_tui.results.comparison.disturbances import can_be_baseline
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import Comparison, Measure, ScenarioResult
@@ -44,12 +45,12 @@ class PreviousRun:
             return None
 
     def with_comparison(self, result: ScenarioResult) -> ScenarioResult:
-        """Attach the comparison to the result if both runs were completed undisturbed, with the same settings."""
+        """Attach the comparison if ``compare`` accepts the runs, and both ran undisturbed with the same settings."""
         saved = self._result
         if saved is None:
             return result
         old, new = self._completed_manifest(saved), self._completed_manifest(result)
-        if old is None or new is None or not same_settings(old, new):
+        if old is None or new is None or not (same_settings(old, new) and are_comparable((old, saved), (new, result))):
             return result
         found = (difference(values_of(saved, name), values_of(result, name), name) for name in _COMPARED_METRICS)
         changes = tuple(filter(None, found))

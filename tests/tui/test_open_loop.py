@@ -60,14 +60,10 @@ async def test_the_rate_follows_the_keys(tmp_path):
         assert "< > rate" in board.lines()[-1]
 
 
-async def test_without_a_rate_the_keys_say_why(tmp_path):
+async def test_without_a_run_the_keys_say_why(tmp_path):
     async with open_screen(tmp_path) as board:
         await board.press("greater_than_sign")
-        assert board.toasts() == ["No fixed-rate run is in progress; u sets a rate for the next ones."]
-        await running(board, rate=None)
-        await board.press("less_than_sign")
-        expected = "This run has no rate: it is a closed loop. u sets a rate for the next runs."
-        assert board.toasts()[-1] == expected
+        assert board.toasts() == ["No run is in progress; u sets users or a rate for the next ones."]
         assert board.asked("change_rate") == []
         assert "rate" not in board.lines()[-1]
 
@@ -177,7 +173,7 @@ def test_a_rate_in_words(rate, said):
 async def test_hints_name_remapped_keys(tmp_path):
     async with open_screen(tmp_path, keymap={"overrides": "f8", "filter": "f9"}) as board:
         await board.press("greater_than_sign")
-        assert board.toasts() == ["No fixed-rate run is in progress; F8 sets a rate for the next ones."]
+        assert board.toasts() == ["No run is in progress; F8 sets users or a rate for the next ones."]
         filtered = []
         for _ in range(3):
             await board.press("f9")

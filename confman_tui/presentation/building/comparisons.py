@@ -15,7 +15,7 @@ from confman_tui.presentation.building.remarks import RemarkContext, remark_fiel
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
 from confman_tui.presentation.page import NO_TABLE, Badge, Headline, Remark, ResultPage, Section, Table, TestCase, Tone
 from confman_tui.results.comparison import text as words
-from confman_tui.results.comparison.comparability import DifferenceKind, differing_properties
+from confman_tui.results.comparison.comparability import DifferenceKind, differ_in_key_count, differing_properties
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_answer import UNDECIDED, is_in_answer
 from confman_tui.results.comparison.experiment_model import Experiment
@@ -42,9 +42,12 @@ _TONES: dict[str, Tone] = {
 _GLYPHS: dict[Tone, str] = {"good": "✓", "bad": "✗", "warn": "▲", "plain": "="}
 
 
-def comparison_page(comparisons: Sequence[RunComparison], problems: Sequence[str] = ()) -> ResultPage:
-    """Build the page of the comparisons; ``problems`` say which runs were left out."""
-    warnings = _comparison_warnings(comparisons, problems)
+def comparison_page(
+    comparisons: Sequence[RunComparison], problems: Sequence[str] = (), *, reset_key: str = ""
+) -> ResultPage:
+    """Build the page of the comparisons; ``problems`` say which runs were left out. ``reset_key`` is the
+    dashboard's key that resets the data, if it has one."""
+    warnings = _comparison_warnings(comparisons, problems, reset_key)
     tone = _TONES.get(words.overall_verdict(comparisons), "warn")
     if warnings and tone != "bad":
         tone = "warn"
@@ -77,11 +80,11 @@ def _comparison_title(comparisons: Sequence[RunComparison]) -> str:
     return "Compared"
 
 
-def _comparison_warnings(comparisons: Sequence[RunComparison], problems: Sequence[str]) -> list[Remark]:
+def _comparison_warnings(comparisons: Sequence[RunComparison], problems: Sequence[str], reset_key: str) -> list[Remark]:
     on_failure = _advice_on_failed_run(comparisons)
     doubts = [(on_failure, comparison.name, text) for comparison in comparisons for text in comparison.failures]
     doubts += [
-        (ON_UNLIKE_RUNS, comparison.name, f"{words.NOT_COMPARABLE_WARNING}: {'; '.join(comparison.not_comparable)}")
+        (ON_UNLIKE_RUNS, comparison.name, _not_comparable_text(comparison, reset_key))
         for comparison in comparisons
         if comparison.not_comparable
     ]
@@ -90,6 +93,14 @@ def _comparison_warnings(comparisons: Sequence[RunComparison], problems: Sequenc
         Remark(advice.label, "warning", text, advice.text, where=where if len(comparisons) > 1 else "")
         for advice, where, text in doubts
     ]
+
+
+def _not_comparable_text(comparison: RunComparison, reset_key: str) -> str:
+    text = f"{words.NOT_COMPARABLE_WARNING}: {'; '.join(comparison.not_comparable)}"
+    data_sets = {(run.tier, run.workload) for run in (*comparison.old.manifests, *comparison.new.manifests)}
+    if reset_key and len(data_sets) == 1 and differ_in_key_count(comparison.old, comparison.new):
+        return f"{text}; before a run, {reset_key} on the dashboard resets the data to the seeded keys"
+    return text
 
 
 def _advice_on_failed_run(comparisons: Sequence[RunComparison]) -> Advice:

@@ -42,7 +42,7 @@ def pacer_of(result: ScenarioResult) -> str:
         return FIXED_RATE if is_kept and not has_backlog else ""
     if not result.users:
         return ""
-    seconds_per_request = result.users / rps
+    seconds_per_request = result.mean_users / rps
     is_paced = _think_time_s(result, seconds_per_request) >= _MIN_SHARE_OF_TIME_THINKING * seconds_per_request
     return THINK_TIME if is_paced else ""
 

@@ -135,6 +135,7 @@ def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Rema
     unserved = [availability for availability in run.availability if availability.node not in explained]
     notes = [
         ("stopped early", run.note if run.caveat else ""),
+        ("load changed", result_notes.changed_load_note(run)),
         ("latency", result_notes.slower_failures_note(run)),
         ("not verified", result_notes.unverified_writes_note(run)),
         ("redirected", result_notes.unfollowed_redirects_note(run)),

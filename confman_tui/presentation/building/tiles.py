@@ -14,6 +14,7 @@ from confman_tui.history.finding import FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.pacing import pace_text
 from confman_tui.presentation.page import Tile, Tone
+from confman_tui.presentation.tables.result_notes import user_count_text
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.disruptions import Outage, downtime_events
 from confman_tui.results.findings import findings_of
@@ -49,7 +50,7 @@ def _throughput_tile(result: ScenarioResult) -> Tile:
     if not any(run.requests for run in repetitions_of(result)):
         return Tile("Requests", "throughput", NOT_MEASURED, details=("no requests",))
     number = Number(median_of(result, "rps") or 0.0, "req/s")
-    details = (counted(result.users, "user") if result.users else "", "median" if len(result.repeats) > 1 else "")
+    details = (user_count_text(result) if result.users else "", "median" if len(result.repeats) > 1 else "")
     phrase = Phrase(Topic.THROUGHPUT, format_number(number))
     return Tile(
         title.capitalize() or "Requests", "throughput", number, "plain" if number.value else "bad", details, phrase

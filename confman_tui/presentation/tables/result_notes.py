@@ -7,9 +7,9 @@ from datetime import datetime
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
-from confman_tui.core.text.plural import plural_s
 from confman_tui.load.metrics.failure_rows import texts_of_cause
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
+from confman_tui.results.comparison.disturbances import load_changes
 from confman_tui.results.formatting import (
     counted,
     milliseconds,
@@ -102,9 +102,30 @@ def _was_disrupted(result: ScenarioResult) -> bool:
     return bool(result.elections or result.outages or any(not fault.not_done for fault in result.faults))
 
 
+def user_range_text(result: ScenarioResult) -> str:
+    """Return the number of users or, if they were changed during the run, the lowest and highest: ``10–14``."""
+    counts = [result.users, *(change.users for change in result.user_changes)]
+    return f"{min(counts)}–{max(counts)}" if result.user_changes else str(result.users)
+
+
+def user_count_text(result: ScenarioResult) -> str:
+    return f"{user_range_text(result)} users" if result.user_changes else counted(result.users, "user")
+
+
+def changed_load_note(result: ScenarioResult) -> str:
+    if result.user_changes:
+        last = result.user_changes[-1]
+        what = f"users changed during the run ({result.users:,} at the start, {last.users:,} at the end)"
+    elif load_changes(result):
+        what = "rate changed during the run"
+    else:
+        return ""
+    return f"{what}: not comparable with other runs"
+
+
 def users_note(result: ScenarioResult) -> str:
     """Name the scenario and its user count if the count was overridden."""
-    return f"{result.scenario} with {result.users:,} user{plural_s(result.users)}" if result.scenario else ""
+    return f"{result.scenario} with {user_count_text(result)}" if result.scenario else ""
 
 
 def payload_kind_note(result: ScenarioResult) -> str:
@@ -181,7 +202,7 @@ def first_seconds_line(result: ScenarioResult) -> str:
     if not first_seconds_differ(result):
         return ""
     line = f"{result.name}: first {first.seconds:.1f} s: {at_first}; then {then}"
-    has_other_cause = _was_disrupted(result) or result.rate_changes or result.trend or result.generator_bound
+    has_other_cause = _was_disrupted(result) or load_changes(result) or result.trend or result.generator_bound
     if has_other_cause or result.catalogue_name == DRILL_NAME:
         return line
     return f"{line}; --warmup {max(1, round(first.seconds))} leaves them out"

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from confman_tui.core.text.plural import plural_s
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.presentation.tables import result_notes as notes
 from confman_tui.presentation.tables.run_tables import failures_table, operations_table
@@ -110,7 +109,11 @@ def peak_throughput_lines(results: Sequence[ScenarioResult]) -> list[str]:
     for kind in ("read", "write"):
         best = max(unpaced, key=lambda result: _successful_rps(result, kind), default=None)
         if best is not None and _successful_rps(best, kind) > 0:
-            how = f"{one_line(best.name, 40)}: {_user_count_text(best)} without think time" if best.users else best.name
+            how = (
+                f"{one_line(best.name, 40)}: {notes.user_count_text(best)} without think time"
+                if best.users
+                else best.name
+            )
             lines.append(f"peak {kind} throughput: {rate(_successful_rps(best, kind))} req/s ({how})")
     return [*lines, *_read_write_ratio_lines(unpaced)]
 
@@ -130,14 +133,11 @@ def _read_write_ratio_lines(results: Sequence[ScenarioResult]) -> list[str]:
         if _successful_rps(read, "read") > 0 == _successful_rps(read, "write")
         and _successful_rps(write, "write") > 0 == _successful_rps(write, "read")
         and (read.users, read.payload_bytes) == (write.users, write.payload_bytes)
+        and not (read.user_changes or write.user_changes)
     ]
     if not pairs:
         return []
     read, write = max(pairs, key=lambda pair: _successful_rps(pair[0], "read"))
     ratio = three_digits(_successful_rps(read, "read") / _successful_rps(write, "write"))
     which = f"{one_line(read.name, 40)} to {one_line(write.name, 40)}"
-    return [f"reads to writes, {_user_count_text(read)} each, without think time: {ratio} ({which})"]
-
-
-def _user_count_text(result: ScenarioResult) -> str:
-    return f"{result.users} user{plural_s(result.users)}"
+    return [f"reads to writes, {notes.user_count_text(read)} each, without think time: {ratio} ({which})"]

@@ -10,7 +10,13 @@ from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.load.metrics.failure_rows import HasErrorTexts, failure_rows, shown_error_text
 from confman_tui.load.metrics.generator_use import GeneratorUse
 from confman_tui.load.run_model import Cause, NodeOutcome, RunOutcome, SecondSample
-from confman_tui.presentation.tables.result_notes import METRIC_LABELS, READ_TARGET_LABELS, read_outage_text, users_note
+from confman_tui.presentation.tables.result_notes import (
+    METRIC_LABELS,
+    READ_TARGET_LABELS,
+    read_outage_text,
+    user_range_text,
+    users_note,
+)
 from confman_tui.presentation.tables.table import NO_TABLE, NameValueRow, Table, Tone
 from confman_tui.results.formatting import (
     UNKNOWN_TEXT,
@@ -66,7 +72,7 @@ def run_overview_table(result: ScenarioResult) -> Table:
     return Table.of_pairs(
         "Last run" if len(result.repeats) > 1 else "Run",
         ("scenario", users_note(result)),
-        ("users", result.users),
+        ("users", result.users and user_range_text(result)),
         ("seconds", f"{result.duration_s:.1f}"),
         ("reads from", result.reads and READ_TARGET_LABELS[result.reads]),
         ("routing", result.routing is not Routing.HEALTHY and str(result.routing)),

@@ -115,10 +115,13 @@ def blocking_differences(
     for name, describe in _PROPERTIES[DifferenceKind.CLUSTER].items():
         if any(len(_distinct_values(describe, side)) > 1 for side in (old, new)):
             reasons += _difference_texts({name: describe}, old, new)
-    entries = _pair_if_beyond_tolerance(old_side.entries_before, new_side.entries_before, _KEY_COUNT_TOLERANCE)
-    if entries is not None:
-        reasons.append(f"keys at start: {entries[0]:,.0f} against {entries[1]:,.0f}")
+    if differ_in_key_count(old_side, new_side):
+        reasons.append(f"keys at start: {old_side.entries_before:,.0f} against {new_side.entries_before:,.0f}")
     return tuple(reasons)
+
+
+def differ_in_key_count(old: Side, new: Side) -> bool:
+    return _pair_if_beyond_tolerance(old.entries_before, new.entries_before, _KEY_COUNT_TOLERANCE) is not None
 
 
 def cluster_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> tuple[str, ...]:

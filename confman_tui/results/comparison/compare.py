@@ -11,7 +11,7 @@ from confman_tui.core.errors import SkippedFileError, UsageError
 from confman_tui.core.text.plural import plural_s
 from confman_tui.load.run_model import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES
 from confman_tui.results.comparison.comparability import blocking_differences, cluster_differences, minor_differences
-from confman_tui.results.comparison.disturbances import had_unplanned_incident, interventions
+from confman_tui.results.comparison.disturbances import had_unplanned_incident, interventions, load_changes
 from confman_tui.results.comparison.drift import compare_samples, independent_samples
 from confman_tui.results.comparison.metrics import (
     ELECTION_METRICS,
@@ -66,15 +66,16 @@ class _PooledSamples:
     """The fault kinds that caused the elections; an empty string means no injected fault."""
     interventions: set[str] = field(default_factory=set)
     """For each run, what the user did by key, such as ``kill``; ``none`` if nothing."""
+    load_changes: set[str] = field(default_factory=set)
     latency_histograms: list[str] = field(default_factory=list)
     lost: int = 0
     """The number of acknowledged writes that were lost or diverged."""
     notes: list[str] = field(default_factory=list)
 
-    def add(self, run: SavedRun, samples: Sequence[Sample]) -> None:
-        self.manifests.append(run.manifest)
-        invocation = run.manifest.group or run.id
-        self.samples += [replace(one, started=run.manifest.started, invocation=invocation) for one in samples]
+    def add(self, manifest: Manifest, samples: Sequence[Sample]) -> None:
+        self.manifests.append(manifest)
+        invocation = manifest.group or manifest.id
+        self.samples += [replace(one, started=manifest.started, invocation=invocation) for one in samples]
 
 
 def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bool = False) -> RunComparison:
@@ -88,11 +89,7 @@ def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bo
     old_side = _summarize_side(before, len(old_samples))
     new_side = _summarize_side(after, len(new_samples))
     name = _comparison_name(before, after)
-    reasons = [
-        *blocking_differences(before.manifests, after.manifests, old_side, new_side),
-        *_drill_fault_differences(before, after),
-        *_intervention_differences(before, after),
-    ]
+    reasons = _reasons_not_comparable(before, after)
     if reasons and not anyway:
         raise NotComparableError(name, reasons)
     metrics = metrics_to_compare([sample.values for sample in (*before.samples, *after.samples)])
@@ -118,6 +115,24 @@ def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bo
     failures = (*_failed_runs_note("old", old), *_failed_runs_note("new", new))
     remarked = tuple(dict.fromkeys(notes))
     return RunComparison(name, old_side, new_side, compared, tuple(reasons), remarked, changed, failures)
+
+
+def are_comparable(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, ScenarioResult]) -> bool:
+    """Return whether `compare_runs` accepts these two runs of a scenario, whose results need not be saved yet."""
+    before = _PooledSamples()
+    after = _PooledSamples()
+    _pool_result(before, *old)
+    _pool_result(after, *new)
+    return not _reasons_not_comparable(before, after)
+
+
+def _reasons_not_comparable(before: _PooledSamples, after: _PooledSamples) -> list[str]:
+    old_side, new_side = (_summarize_side(side, len(side.samples)) for side in (before, after))
+    return [
+        *blocking_differences(before.manifests, after.manifests, old_side, new_side),
+        *_drill_fault_differences(before, after),
+        *(_intervention_differences(before, after) or _changed_load_reasons(before, after)),
+    ]
 
 
 def _failed_runs_note(side_name: str, runs: Sequence[SavedRun]) -> list[str]:
@@ -176,13 +191,18 @@ def _pool_scenario(pooled: _PooledSamples, run: SavedRun) -> None:
     if result is None:
         why = "its summary is missing" if run.manifest.complete else "it was aborted"
         raise UsageError(f"{run.id} has no results: {why}")
+    _pool_result(pooled, run.manifest, result)
+
+
+def _pool_result(pooled: _PooledSamples, manifest: Manifest, result: ScenarioResult) -> None:
     # if each repeat has its own folder, its metrics are those of that run alone
-    samples = (latest_run_sample(result),) if run.manifest.group else repetition_samples(result)
-    pooled.add(run, samples)
+    samples = (latest_run_sample(result),) if manifest.group else repetition_samples(result)
+    pooled.add(manifest, samples)
+    pooled.load_changes |= load_changes(result)
     pooled.interventions.add(" + ".join(sorted(interventions(result))) or "none")
     pooled.latency_histograms.append(result.outcome.histogram)
     pooled.faults |= {one.fault.name if one.fault else "" for one in result.elections if not one.stalled}
-    pooled.notes += _unreliable_result_notes(run.id, result)
+    pooled.notes += _unreliable_result_notes(manifest.id, result)
     if result.verification is not None:
         pooled.lost += result.verification.lost + result.verification.diverged
 
@@ -193,7 +213,9 @@ def _pool_capacity(pooled: _PooledSamples, run: SavedRun) -> None:
         raise UsageError(f"{run.id} has no results: it was aborted")
     results = [point.results[0] for point in series.points]
     values = {"capacity_rps": found.rps or 0}
-    pooled.add(run, [Sample(values, run.manifest.started, results[0].entries_before, not series.stopped_early)])
+    pooled.add(
+        run.manifest, [Sample(values, run.manifest.started, results[0].entries_before, not series.stopped_early)]
+    )
     if found.is_lower_bound or not found.confirmed:
         pooled.notes.append(f"{run.id}: {found.result_text}")
     pooled.lost += sum(check.lost + check.diverged for result in results if (check := result.verification))
@@ -204,8 +226,10 @@ def _pool_drill(pooled: _PooledSamples, run: SavedRun) -> None:
     rounds: list[DrillRound] = [] if ended is None else [round_ for round_ in ended.rounds if round_.judged]
     if ended is None or not rounds:
         raise UsageError(f"{run.id} has no round that could be checked")
-    pooled.add(run, [round_sample(one, run.manifest.started, run.manifest.entries_before) for one in rounds])
+    pooled.add(run.manifest, [round_sample(one, run.manifest.started, run.manifest.entries_before) for one in rounds])
     pooled.faults |= {one.fault.name if one.fault else "" for one in rounds}
+    if ended.load is not None:
+        pooled.load_changes |= load_changes(ended.load)
     if (verification := ended.measured.verification) is not None:
         pooled.lost += verification.lost + verification.diverged
 
@@ -264,6 +288,11 @@ def _intervention_differences(before: _PooledSamples, after: _PooledSamples) -> 
         return []
     old, new = (" and ".join(sorted(side.interventions)) for side in (before, after))
     return [f"done by key during the runs: {old} against {new}"]
+
+
+def _changed_load_reasons(before: _PooledSamples, after: _PooledSamples) -> list[str]:
+    """Refuse a load that was changed by key even if both sides have one: no two such runs are alike."""
+    return [f"{change} during a run" for change in sorted(before.load_changes | after.load_changes)]
 
 
 def _fault_kinds_text(pooled: _PooledSamples) -> str:

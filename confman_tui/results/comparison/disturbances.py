@@ -9,11 +9,22 @@ _UNDOING_KINDS = (FaultKind.RESTART, FaultKind.RESUME, FaultKind.HEAL)
 
 
 def interventions(result: ScenarioResult) -> set[str]:
-    """Return what the user did by key during the run: each kind of fault, and changes of the rate."""
+    """Return what the user did by key during the run: each kind of fault, and changes of the load."""
     faults = [fault for fault in result.faults if not fault.step and not fault.not_done]
     # a node that is only brought back was down when the run began
     kinds = {fault.kind for fault in faults if fault.kind not in _UNDOING_KINDS} or {fault.kind for fault in faults}
-    return {str(kind) for kind in kinds} | ({"rate change"} if result.rate_changes else set())
+    return {str(kind) for kind in kinds} | load_changes(result)
+
+
+def load_changes(result: ScenarioResult) -> set[str]:
+    """Return what was changed of the load while the run or one of its repeats went on, even if it was changed back."""
+    changes = set()
+    for run in (result, *result.parts):
+        if run.rate_changes:
+            changes.add("rate change")
+        if run.user_changes:
+            changes.add("change of users")
+    return changes
 
 
 def had_unplanned_incident(result: ScenarioResult) -> bool:

@@ -91,6 +91,10 @@ class Dataset:
         """Whether all of the tier's keys exist."""
         self.maybe_overwritten = False
         """Whether a locustfile has written since seeding, and so may have changed seeded values."""
+        self.has_keys_of_runs = False
+        """Whether the tier may have more than its seeded keys, from runs of this session or of an earlier one."""
+        self.seeds_checked_until = 0.0
+        """Damage to the seeded keys after this time has not been looked for."""
         self.dirty = False
         """Whether the cluster may have any of this program's data."""
         self._client = client
@@ -225,6 +229,7 @@ class Dataset:
         self._leftover_namespaces = tuple(
             name for name in seen.unclaimed_namespaces if name != mine and name not in SHARED_NAMESPACES
         )
+        self.has_keys_of_runs = not set(self.namespaces).isdisjoint(seen.unclaimed_namespaces)
         if self._leftover_namespaces:
             self._emit(LeftoversFound(self._leftover_namespaces))
 
@@ -291,10 +296,19 @@ class Dataset:
                 self._client, self._leader, self.namespaces, self.keys, self.seeded_value_bytes, progress, stop
             )
             await self.remove_spent_probe_keys()
+            self.has_keys_of_runs = stop.is_set()
         except ClusterError:
             self.seeded = False  # some seeded entries may be missing: the next run seeds again
             if not stop.is_set():
                 raise
+
+    async def remove_keys_of_runs(self) -> None:
+        """Delete what runs have written, key by key. Slower than `reset`, but no seeded key is written again."""
+        await self._prepare_removal()
+        seeded = {key for _, key in self.keys}
+        for namespace in self.namespaces:
+            await removal.remove_keys(self._client, self._leader, namespace, lambda key: key not in seeded, self._stop)
+        self.has_keys_of_runs = self._stop.is_set()
 
     async def reseed(self, payload_bytes: int) -> None:
         """Remove all data and seed values of this size. Cheaper than `reset` for large values, as nothing is read."""

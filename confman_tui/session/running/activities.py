@@ -42,8 +42,9 @@ class Activity:
     allowed_in_watch: bool = False
 
 
-def _scenarios_activity(names: tuple[str, ...]) -> Activity:
-    return Activity(names[0] if len(names) == 1 else "the series", partial(run_scenarios_in_turn, names=names))
+def _scenarios_activity(names: tuple[str, ...], fresh: tuple[str, ...]) -> Activity:
+    name = names[0] if len(names) == 1 else "the series"
+    return Activity(name, partial(run_scenarios_in_turn, names=names, fresh=fresh))
 
 
 class ActivityRunner:
@@ -56,6 +57,8 @@ class ActivityRunner:
         self._sink = sink
         self._task: asyncio.Task[object] | None = None
         self._queued_scenarios: tuple[str, ...] = ()
+        self._queued_fresh: tuple[str, ...] = ()
+        """The queued scenarios that were requested one by one."""
         self._replacement: Activity | None = None
         """The activity that begins once the present one, which was stopped for it, has ended."""
         self._fault_tasks: set[asyncio.Task[None]] = set()
@@ -86,12 +89,17 @@ class ActivityRunner:
         self._task.add_done_callback(self._on_activity_done)
 
     def run_or_queue_scenarios(self, names: tuple[str, ...]) -> None:
-        """Run the named scenarios in turn, or queue them (without duplicates) while an activity is in progress."""
+        """Run the named scenarios in turn, or queue them (without duplicates) while an activity is in progress.
+        A writing scenario that is requested alone starts from the seeded data, so that its runs can be compared."""
         if not self._may_change_cluster():
             return
+        fresh = names if len(names) == 1 else ()
         if not self.busy:
-            self.begin(_scenarios_activity(names))
+            self.begin(_scenarios_activity(names, fresh))
             return
+        if not self._queued_scenarios:
+            self._queued_fresh = ()
+        self._queued_fresh += fresh
         self._queued_scenarios += tuple(name for name in names if name not in self._queued_scenarios)
         after = "" if self._latest_activity.prepares_data else self._latest_activity.name
         self._sink(RunDeferred(self._queued_scenarios, self._session.clock(), after))
@@ -119,7 +127,7 @@ class ActivityRunner:
             self._drop_queued_scenarios("the data is not seeded" if failed.prepares_data else f"{failed.name} failed")
         else:
             waiting, self._queued_scenarios = self._queued_scenarios, ()
-            self.begin(_scenarios_activity(waiting))
+            self.begin(_scenarios_activity(waiting, self._queued_fresh))
 
     def stop(self) -> None:
         """Drop the queued scenarios, and stop the current activity unless it is preparing data for them."""

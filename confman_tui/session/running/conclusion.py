@@ -70,6 +70,8 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
     log.extend(seeds := await seeds_to_read_back(session, run, history))
     # if the checks were stopped, this returns at once and reports that the writes were not checked
     verification = await verify_run(session, run, history) if run.plan.write_share > 0 or seeds else None
+    if seeds and verification is not None and not verification.inconclusive:
+        cluster.dataset.seeds_checked_until = outcome.ended
     # the swaps that a lost worker never reported would look like doubled updates
     if run.plan.key_space is not None and OperationKind.CAS in run.plan.workload.mix and not outcome.invalid:
         requests = LeaderRequests(

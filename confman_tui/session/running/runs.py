@@ -29,7 +29,7 @@ from confman_tui.session.running.locustfiles import (
     reject_unsupported_locustfile_options,
     with_locustfile_loaded,
 )
-from confman_tui.session.running.seeded_keys import value_check_mode
+from confman_tui.session.running.seeded_keys import return_to_seeded_keys, value_check_mode
 from confman_tui.session.running.warmup import after_separate_warmup, recount_keys_after_warmup, with_warmup_keys_seeded
 from confman_tui.session.saving.quota_guard import MAX_STOP_DELAY_S
 from confman_tui.session.saving.run_load import why_load_is_fixed
@@ -153,15 +153,18 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
     )
 
 
-async def run_scenario(session: Session, scenario: Scenario, step: SeriesStep | None = None) -> ScenarioResult | None:
+async def run_scenario(
+    session: Session, scenario: Scenario, step: SeriesStep | None = None, *, fresh: bool = False
+) -> ScenarioResult | None:
     """Run a scenario ``--repeat`` times on the same data; None if stopped before any run finished. A series step is not
-    compared with, and does not replace, the previous result. Raises ClusterError or UsageError."""
+    compared with, and does not replace, the previous result. With ``fresh``, a writing scenario starts from the seeded
+    data. Raises ClusterError or UsageError."""
     plan = plan_for(session, scenario, step)
     name = scenario.name if plan.rate is not None else name_with_users(scenario.name, plan.users)
     previous = PreviousRun(effective_settings(session), name) if step is None and not session.is_sample else None
     done: ScenarioResult | None = None
     for number in range(1, _repeat_count(session, step) + 1):
-        run = await _prepare_run(session, scenario, step, number)
+        run = await _prepare_run(session, scenario, step, number, fresh=fresh)
         if run is None:
             break
         with as_current_run(session, run):
@@ -184,7 +187,7 @@ def _repeat_count(session: Session, step: SeriesStep | None) -> int:
 
 
 async def _prepare_run(
-    session: Session, scenario: Scenario, step: SeriesStep | None, repeat: int
+    session: Session, scenario: Scenario, step: SeriesStep | None, repeat: int, *, fresh: bool
 ) -> ScenarioRun | None:
     """Wait for a leader and prepare the data and workers for one repeat; return None if the user stopped the run."""
     cluster = session.cluster
@@ -201,6 +204,8 @@ async def _prepare_run(
     elif settings.fresh or (settings.repeat > 1 and scenario.write_share > 0):
         # otherwise each writing run would find more entries than the one before
         await session.reset_to_seeded()
+    elif fresh and scenario.write_share > 0:
+        await return_to_seeded_keys(session)
     if leader is None or session.stopping():
         return None
     if cluster.monitor.fast_polling:
@@ -233,6 +238,8 @@ async def new_run(
     the caller must check ``session.stopping()``. Raises UsageError if the writes would exceed the storage quota."""
     reject_unsupported_locustfile_options(plan, session.settings)
     await session.wait_for_workers()
+    if plan.write_share > 0:
+        session.cluster.dataset.has_keys_of_runs = True
     if session.is_sample and plan.workload.locustfile:
         plan = await after_separate_warmup(session, plan)
     plan = await with_locustfile_loaded(

@@ -11,6 +11,7 @@ from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.load.run_model import RunPlan
 from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.events import Phase
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
@@ -52,6 +53,19 @@ async def seeds_to_read_back(session: Session, run: ScenarioRun, history: RunHis
     if run.outcome is not None and not run.outcome.invalid:
         seeds += _workload_seeds(run.plan, limit, run.nodes.began)
     return seeds
+
+
+async def return_to_seeded_keys(session: Session) -> None:
+    """Remove what runs have written, if anything. A reset writes seeded keys again, which would hide their loss. So
+    after a fault or an election that no read-back has followed, they stay as they are for the next run to check."""
+    dataset = session.cluster.dataset
+    if session.settings.no_cleanup or session.settings.read_only or not dataset.has_keys_of_runs:
+        return
+    if _was_disturbed(session.cluster, max(dataset.seeded_at, dataset.seeds_checked_until)):
+        session.report_phase(Phase.CLEANING, "back to the seeded state")
+        await dataset.remove_keys_of_runs()
+    else:
+        await session.reset_to_seeded()
 
 
 def _was_disturbed(cluster: ClusterConnection, since: float) -> bool:

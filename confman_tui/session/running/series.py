@@ -3,7 +3,7 @@ an ordinary run on the same data. If the user stops a series, its finished steps
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -88,8 +88,11 @@ class SeriesSaver:
             self._session.emit(SeriesStepEnded(self._session.tree.with_amendments(self.series)))
 
 
-async def run_scenarios_in_turn(session: Session, names: Sequence[str]) -> tuple[ScenarioResult, ...]:
-    """Run scenarios in turn. Raises UsageError if a pre-run check fails, ClusterError without leader or seed data."""
+async def run_scenarios_in_turn(
+    session: Session, names: Sequence[str], fresh: Collection[str] = ()
+) -> tuple[ScenarioResult, ...]:
+    """Run scenarios in turn; writing ones that are named in ``fresh`` start from the seeded data.
+    Raises UsageError if a pre-run check fails, ClusterError without leader or seed data."""
     refuse_writes(session.settings.read_only, names)
     session.begin_activity()
     plans = [
@@ -106,7 +109,7 @@ async def run_scenarios_in_turn(session: Session, names: Sequence[str]) -> tuple
         if _series_kind_and_values(session.settings)[1]:
             await _run_steps(session, session.settings.scenario(name))
             continue
-        result = await run_scenario(session, session.settings.scenario(name))
+        result = await run_scenario(session, session.settings.scenario(name), fresh=name in fresh)
         if result is not None:
             done.append(result)
     session.report_idle()

@@ -16,7 +16,7 @@ from confman_tui.tui.screens.forms import CapacityChoice, CapacityDialog, SweepD
 from confman_tui.tui.state import updates
 
 RATE_STEP = 1.1
-"""The factor by which one key press raises the target request rate, or divides it to lower it."""
+"""The factor by which one key press multiplies or divides the target request rate, or the users."""
 
 
 class RunActions(BaseApp):
@@ -56,10 +56,16 @@ class RunActions(BaseApp):
         self.draw()
 
     def action_rate_up(self) -> None:
-        self.session.change_rate(RATE_STEP)
+        self._change_load(RATE_STEP)
 
     def action_rate_down(self) -> None:
-        self.session.change_rate(1 / RATE_STEP)
+        self._change_load(1 / RATE_STEP)
+
+    def _change_load(self, factor: float) -> None:
+        if self.state.rate is None:
+            self.session.change_users(factor)
+        else:
+            self.session.change_rate(factor)
 
     def action_capacity(self) -> None:
         """Open the form that starts a search for the highest request rate that meets the thresholds."""

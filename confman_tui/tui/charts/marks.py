@@ -10,6 +10,7 @@ from confman_tui.tui.charts.palette import LANE_GLYPHS
 
 DOWNTIME_GLYPH, STALL_GLYPH = "░", "▒"
 FAULT_LINE, LEADER_LINE, CURSOR_LINE = "┆", "│", "┃"
+LOAD_CHANGE_GLYPH = "⇅"
 _CROSSABLE_GLYPHS = frozenset(
     (*BAR_GLYPHS[1:], *LANE_GLYPHS.values(), DOWNTIME_GLYPH, STALL_GLYPH, "/", FAULT_LINE, LEADER_LINE)
 )
@@ -36,6 +37,14 @@ def draw_marks(rows: Sequence[Cells], marks: Sequence[MarkSpec], left: int) -> N
         draw_vertical_line(crossed, mark.column, LEADER_LINE, mark.role)
     for start, label, role in resolve_label_overlaps(marks, left, len(rows[0])):
         write_text(rows[0], start, label, role)
+
+
+def draw_load_changes(row: Cells, marks: Sequence[MarkSpec], left: int) -> None:
+    """Mark changes of the users or the rate in a graph's top row. No line: that would look like a fault."""
+    for start, label, role in resolve_label_overlaps(marks, left, len(row)):
+        write_text(row, start, label, role)
+    for mark in marks:
+        row[mark.column] = (LOAD_CHANGE_GLYPH, mark.role)
 
 
 def resolve_label_overlaps(marks: Sequence[MarkSpec], left: int, right: int) -> list[tuple[int, str, str]]:

@@ -26,7 +26,15 @@ from confman_tui.tui.charts.gaps import (
 from confman_tui.tui.charts.graphs import PlotView, TimePlot
 from confman_tui.tui.charts.lanes import Lanes, fit_label, label_width
 from confman_tui.tui.charts.legend import title_rows
-from confman_tui.tui.charts.marks import CURSOR_LINE, FAULT_LINE, LEADER_LINE, draw_vertical_line, shade
+from confman_tui.tui.charts.marks import (
+    CURSOR_LINE,
+    FAULT_LINE,
+    LEADER_LINE,
+    MarkSpec,
+    draw_load_changes,
+    draw_vertical_line,
+    shade,
+)
 from confman_tui.tui.charts.picture import Picture
 from confman_tui.tui.charts.plot_rows import PlotScale, axis_row, layers_of, placeholder_rows, tick_rows
 from confman_tui.tui.charts.rendering.spec import GraphSpec, Layer
@@ -130,6 +138,12 @@ class _Marks:
         self.stalls = [(stall, columns(stall.start, min(stall.end, view.axis.now))) for stall in stalls]
         lines = _vertical_lines(grid, history, cursor)
         self._lines = [(margin + column, glyph, role) for column, glyph, role in lines if 0 <= column < grid.cells]
+        labels = {grid.cell_at(change.at): change.label for change in history.load_changes}
+        self._load_changes = [
+            MarkSpec(margin + column, (label,), "strong")
+            for column, label in labels.items()
+            if 0 <= column < grid.cells
+        ]
         spans = history.scenarios(grid.start, grid.end)
         # the title names a single run
         spans = spans if view.axis.origin is None or len(spans) > 1 else ()
@@ -150,6 +164,8 @@ class _Marks:
             mark_gaps(rows[row], gaps, self._margin)
         for line in self._lines:
             draw_vertical_line(rows, *line)
+        if graphs and self._load_changes:
+            draw_load_changes(graphs[1], self._load_changes, self._margin)
 
 
 def _share_rows(weights: Sequence[float], rows: int) -> list[int]:

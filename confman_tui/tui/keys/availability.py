@@ -100,7 +100,7 @@ def _why_unavailable_while_quitting(action: str, state: UiState) -> str | None:
 def _why_control_unavailable(action: str, state: UiState) -> str | None:
     match action:
         case "rate_down" | "rate_up":
-            return _why_rate_change_unavailable(state)
+            return _why_load_change_unavailable(state)
         case "stop" if not state.busy and state.phase not in (Phase.FINDING, Phase.STARTING):
             return "There is nothing to stop."
         case "stop" if state.phase is Phase.STOPPING:
@@ -218,15 +218,13 @@ def _why_drill_unavailable(state: UiState) -> str | None:
     return None
 
 
-def _why_rate_change_unavailable(state: UiState) -> str | None:
+def _why_load_change_unavailable(state: UiState) -> str | None:
     if state.searching_capacity:
         return "The capacity search chooses the rate."
-    settings = shown_key("overrides", state.keymap)
-    if state.phase not in (Phase.RUNNING, Phase.DRILL) or state.running_scenario is None:
-        return f"No fixed-rate run is in progress; {settings} sets a rate for the next ones."
-    if state.rate is None:
-        return f"This run has no rate: it is a closed loop. {settings} sets a rate for the next runs."
-    return None
+    row = state.running_row
+    if state.phase not in (Phase.RUNNING, Phase.DRILL) or row is None or row.start_event is None:
+        return f"No run is in progress; {shown_key('overrides', state.keymap)} sets users or a rate for the next ones."
+    return row.start_event.why_load_is_fixed or None
 
 
 def _why_fault_action_unavailable(action: str, state: UiState, selected_node: str | None) -> str | None:

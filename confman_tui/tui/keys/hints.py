@@ -81,6 +81,8 @@ class KeyHint:
     tooltip: str
     presses: str = ""
     """Textual's name of the key that a click presses, for a key that belongs to a pane and has no ``action``."""
+    second: Action | None = None
+    """In a pair such as ``< >``, the action of a click on the second key."""
 
 
 def _rank_now(action: Action, context: KeyContext) -> int:
@@ -122,6 +124,8 @@ def available_key_hints(
 ) -> tuple[KeyHint, ...]:
     grouped = {action: ids for ids, _ in table.groups for action in ids}
     caption = dict(table.groups)
+    if context.state.rate is None:
+        caption["rate_down", "rate_up"] = "users"
     done: set[tuple[str, ...]] = set()
     offered = []
     for action in table.actions:
@@ -148,7 +152,8 @@ def available_key_hints(
                 if why_not(ids[0], context) is None
                 else ids[1]
             )
-            offered.append(KeyHint(_join_keys(keys), caption[ids], rank, click, action.help))
+            second = table.by_id[ids[1]] if len(ids) == 2 else None
+            offered.append(KeyHint(_join_keys(keys), caption[ids], rank, click, action.help, second=second))
     return _with_pane_keys(offered, context)
 
 

@@ -11,8 +11,8 @@ SYNONYMS = {
     "workload": "preset ycsb custom file mix scenario",
     "suite": "benchmark bench everything defaults start test scenarios",
     "stop": "cancel abort halt end interrupt",
-    "rate_down": "slower decrease less reduce throttle rps qps",
-    "rate_up": "faster increase more rps qps",
+    "rate_down": "slower decrease less fewer remove reduce throttle rps qps",
+    "rate_up": "faster increase more add rps qps",
     "tier": "dataset data size seed small large",
     "overrides": "config configure configuration options preferences parameters setup edit concurrency clients "
     "warmup size",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import ClassVar
+from typing import ClassVar, cast
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
@@ -24,7 +24,7 @@ from confman_tui.tui.election_summary import cause_label
 from confman_tui.tui.keys.border import CLOSE, SCROLL, BorderKeys
 from confman_tui.tui.node_names import address_names
 from confman_tui.tui.saved_runs.reading import ComparedRuns
-from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.dialog import Box, DialogHost
 from confman_tui.tui.screens.result_dialog import ResultDialog, head_block
 
 MAX_ELECTIONS_PER_SIDE = 6
@@ -40,7 +40,8 @@ class ComparisonDialog(ResultDialog):
         self._runs = runs
         self._report = write_report
         problems = tuple(problem for run in (*runs.old, *runs.new) for problem in run.problems)
-        self._page = replace(comparison_page([runs.comparison]), file_problems=problems)
+        reset_key = cast(DialogHost, self.app).shown_key("put_back")
+        self._page = replace(comparison_page([runs.comparison], reset_key=reset_key), file_problems=problems)
         self._graphs = comparison_graphs(runs.comparison, 40)
 
     @property

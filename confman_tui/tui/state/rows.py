@@ -55,6 +55,8 @@ class Row:
     verdict: Verdict | None = None
     rate: float | None = None
     """The target requests per second of an open-loop run (its final value once ended); None for a closed loop."""
+    changed_users: int | None = None
+    """The running load's number of users, if it was changed since the start."""
     thresholds: tuple[ThresholdOutcome, ...] = ()
     generator_bound: GeneratorBound | None = None
     """Why the load generator was the bottleneck of the current or last run; None if it was not."""
@@ -77,6 +79,7 @@ class Row:
         self.max_latency_us = None
         self.recent_latencies.clear()
         self.rate = event.rate
+        self.changed_users = None
         self.generator_bound = None
         self.thresholds = ()
 
@@ -138,7 +141,7 @@ class Row:
         if self.rate is not None or self.generator_bound is not None:
             return False
         if self.result is not None:
-            users = self.result.users
+            users = self.result.mean_users
             rps = self.result.outcome.rps
         elif (sample := self.last_sample) is not None:
             users = sample.users

@@ -42,6 +42,7 @@ from confman_tui.session.events import (
     SeriesStepEnded,
     StreamsSampled,
     ThresholdsChanged,
+    UsersChanged,
     WatchModeChanged,
     WritesAcknowledged,
 )
@@ -270,6 +271,8 @@ def _apply_run_event(state: UiState, event: Event) -> None:
             state.rate = rate
             if (row := state.row(name)) is not None:
                 row.rate = rate
+        case UsersChanged(name, users=users) if (row := state.row(name)) is not None:
+            row.changed_users = users
         case SampleRecorded(name, sample):
             state.sample = sample if state.sample is None or has_a_rate(sample) else state.sample
             state.generator_bound = event.limit

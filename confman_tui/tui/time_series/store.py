@@ -11,9 +11,10 @@ from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
 from confman_tui.results.disruptions import Outage
+from confman_tui.results.formatting import format_target_rate
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.results.timeline.roles import MAX_RECORDS, Track
-from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.timeline.run_timeline import RunTimeline, user_change_text
 from confman_tui.session import events
 from confman_tui.tui.time_series.acks import AckStore
 from confman_tui.tui.time_series.nodes import NodeStore
@@ -31,6 +32,14 @@ class ScenarioSpan:
     name: str
     start: float
     end: float | None
+
+
+@dataclass(frozen=True, slots=True)
+class LoadChange:
+    """A change of a run's users or rate, with the new value as its label."""
+
+    at: float
+    label: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,6 +83,7 @@ class History:
         self.health_store = HealthStore()
         self.inside_nodes = NodeStore()
         self._polls: dict[str, _PollLatencies] = {}
+        self.load_changes: tuple[LoadChange, ...] = ()
         self._scenarios: deque[ScenarioSpan] = deque(maxlen=MAX_RECORDS)
 
     def apply(self, event: events.Event) -> None:
@@ -115,6 +125,8 @@ class History:
                 self.load_reported_until = event.at
                 self.timeline.waits.begin_run()
                 self._record_scenario_start(event)
+            case events.UsersChanged() | events.RateChanged():
+                self._record_load_change(event)
             case events.ScenarioEnded():
                 self.load_reported_until = None
                 self._record_scenario_end(event)
@@ -150,6 +162,13 @@ class History:
             polls.had_no_response = True
         else:
             polls.max_latency_s = latency_s if polls.max_latency_s is None else max(polls.max_latency_s, latency_s)
+
+    def _record_load_change(self, event: events.UsersChanged | events.RateChanged) -> None:
+        if isinstance(event, events.UsersChanged):
+            change = LoadChange(event.at, user_change_text(event.users))
+        else:
+            change = LoadChange(event.at, format_target_rate(event.rate))
+        self.load_changes = (*self.load_changes, change)[-MAX_RECORDS:]
 
     def _record_scenario_start(self, event: events.ScenarioStarted) -> None:
         begins = event.at + event.warmup_s

@@ -46,6 +46,11 @@ class KeyBar(Lines):
                     spans.append(GAP)
                     at += len(GAP)
                 end = at + _hint_width(hint)
+                if hint.second is not None:
+                    key = hint.key.split()[-1]
+                    keys_end = at + cell_len(hint.key)
+                    second = KeyHint(key, hint.label, hint.rank, hint.second.id, hint.second.help)
+                    self._click_areas.append((number, keys_end - cell_len(key), keys_end + 1, second))
                 self._click_areas.append((number, at, end, hint))
                 spans += [(hint.key, f"bold {look.accent}"), (f" {hint.label}", look.text)]
                 at = end

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.presentation.building.headline import badge_of
+from confman_tui.presentation.tables.result_notes import user_range_text
 from confman_tui.results.model import Change, ScenarioResult
 from confman_tui.session.events import Phase, ScenarioStarted
 from confman_tui.tui import numbers
@@ -19,8 +20,15 @@ MAX_SHOWN_PERCENT = 999
 def shown_users(row: Row) -> int:
     """Return the number of users of the row's current or last run, or else the scenario's default number."""
     if row.status is RowStatus.RUNNING and row.start_event is not None:
-        return row.start_event.users
+        return row.changed_users or row.start_event.users
     return row.scenario.users if row.result is None or row.status is RowStatus.QUEUED else row.result.users
+
+
+def users_text(row: Row) -> str:
+    """Return `shown_users` or, after a run whose users were changed, their range."""
+    if row.result is None or row.status is RowStatus.QUEUED:
+        return str(shown_users(row))
+    return user_range_text(row.result)
 
 
 def pace_text(state: UiState, row: Row) -> str:
@@ -32,7 +40,7 @@ def pace_text(state: UiState, row: Row) -> str:
 
 def row_fields(frame: Frame, row: Row) -> dict[str, str]:
     """Return the row's formatted values by column title (``req/s``, ``p99``, …); unknown values may be missing."""
-    fields = {"users": str(shown_users(row)), "time": numbers.UNKNOWN_TEXT, "failed": ""}
+    fields = {"users": users_text(row), "time": numbers.UNKNOWN_TEXT, "failed": ""}
     if row.status is RowStatus.QUEUED:
         return fields | {"time": "queued"}
     if row.status is RowStatus.RUNNING and row.start_event is not None:

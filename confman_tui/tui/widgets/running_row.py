@@ -9,7 +9,6 @@ from textual.content import Content
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.session.events import Phase
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.numbers import counted
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.state.steps import Step, Steps
@@ -96,8 +95,9 @@ def _head_parts(frame: Frame, row: Row, fields: Mapping[str, str], look: ThemeSt
         badge = badge_of(row.verdict)
         name = f"{badge.glyph} {row.name}"
         parts.append(Part(f"{name} {badge.state}", verdict_style(badge, look), 0, name, 2))
-    if users := shown_users(row):
-        parts.append(Part(counted(users, "user"), look.dim, 5))
+    if shown_users(row):
+        users = fields["users"]
+        parts.append(Part("1 user" if users == "1" else f"{users} users", look.dim, 1 if row.changed_users else 5))
     if rate := fields.get("rate"):
         parts.append(Part(f"at {rate}", look.text, 2, rate))
     return parts
