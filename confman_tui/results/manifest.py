@@ -11,6 +11,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.verdict import Verdict, verdict_of
+from confman_tui.settings.scenarios import shown_run_name
 
 SCHEMA_VERSION = 6
 """Version of ``run.json``, to be raised by one with every addition."""
@@ -204,6 +205,10 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     def copy_identity(self) -> tuple[str, str, float, int | None]:
         """(kind, scenario, start time, writer's PID), which the run shares only with copies of its folder."""
         return self.kind, self.scenario, self.started, self.writer_pid
+
+    @property
+    def shown_name(self) -> str:
+        return shown_run_name(self.scenario, self.users or 0, self.rate) or self.kind
 
     @property
     def has_newer_schema(self) -> bool:

@@ -54,6 +54,7 @@ from confman_tui.tui.mailbox import EventsArrived, QuitRequested
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state import updates
 from confman_tui.tui.state.event_log import deferred_run_message
+from confman_tui.tui.state.run_names import with_shown_name
 from confman_tui.tui.state.window_fitter import WindowFitter
 from confman_tui.tui.text import clean
 from confman_tui.tui.widgets.keybar import KeyBar
@@ -176,7 +177,7 @@ class ConfmanApp(
             urgent = updates.apply(self.state, event, at) or urgent
             sampled = sampled or isinstance(event, SampleRecorded)
             self.window_fitter.apply(event, self.state)
-            self.announce(event)
+            self.announce(with_shown_name(event, self.state))
         if self.session_ended:
             self.close_app()
         elif urgent:

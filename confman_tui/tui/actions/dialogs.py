@@ -18,6 +18,7 @@ from confman_tui.tui.keys.search import match_score
 from confman_tui.tui.keys.table import RUN_ACTION_PREFIX, Action
 from confman_tui.tui.nodes.screen import NodeScreen
 from confman_tui.tui.run_details.round_details import RoundDetailsDialog
+from confman_tui.tui.run_details.session_dialogs import SessionDetailsDialog, SessionDrillDialog, SessionSeriesDialog
 from confman_tui.tui.screens.choice import TierDialog
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.forms import OverridesDialog
@@ -54,12 +55,14 @@ class DialogActions(BaseApp):
     def action_series(self) -> None:
         """Open the results of the current or last series of runs (such as a sweep or a capacity search)."""
         if self.screen is self.dashboard and self.state.series is not None:
-            self.push_screen(SeriesDialog(self.state, self.renderer))
+            dialog = SeriesDialog if self.state.is_replay else SessionSeriesDialog
+            self.push_screen(dialog(self.state, self.renderer))
 
     def action_rounds(self) -> None:
         """Open the results of the election drill's rounds."""
         if self.screen is self.dashboard:
-            self.push_screen(RoundsDialog(self.state, self.renderer))
+            dialog = RoundsDialog if self.state.is_replay else SessionDrillDialog
+            self.push_screen(dialog(self.state, self.renderer))
 
     def action_members(self) -> None:
         self.push_screen(MembersDialog(self.state, self.renderer, self.session.compare_data))
@@ -87,7 +90,8 @@ class DialogActions(BaseApp):
             self._open_row(row)
 
     def _open_row(self, row: Row, step_name: str = "") -> None:
-        self.push_screen(DetailsDialog(row, self.state.names, self.renderer, step_name))
+        dialog = DetailsDialog if self.state.is_replay else SessionDetailsDialog
+        self.push_screen(dialog(row, self.state.names, self.renderer, step_name))
 
     def action_help(self) -> None:
         unavailable = {action.id for action in self.KEY_TABLE.actions if self.why_unavailable(action.id)}

@@ -7,6 +7,7 @@ import contextlib
 import sys
 from collections.abc import Sequence
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from textual.app import App, SuspendNotSupported
 
@@ -17,6 +18,10 @@ from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import why_history_unavailable
+from confman_tui.tui.run_details.session_dialogs import ComparisonRequested, ReportRequested
+
+if TYPE_CHECKING:
+    from confman_tui.tui.saved_runs.tasks import SavedRunTasks
 
 _TERMINATE_TIMEOUT_S = 2.0
 
@@ -31,6 +36,25 @@ class HistoryActions(BaseApp):
         self.clear_notifications()  # toasts would cover its first rows
         host = HistoryCallbacks(self.toast, lambda: why_history_unavailable(self.state), self._start_replay)
         self.push_screen(HistoryScreen(RunStore(self.options.output_dir), self.renderer, host))
+
+    def on_comparison_requested(self, message: ComparisonRequested) -> None:
+        if run_id := self._saved_id_or_warn(message.run_id):
+            self._saved_run_tasks().compare_with_previous(run_id)
+
+    def on_report_requested(self, message: ReportRequested) -> None:
+        if run_id := self._saved_id_or_warn(message.run_id):
+            self._saved_run_tasks().report_by_id(run_id)
+
+    def _saved_id_or_warn(self, run_id: str | None) -> str | None:
+        if not run_id:
+            self.toast("This run has not ended yet." if run_id is None else "This run was not saved.", "warning")
+        return run_id
+
+    def _saved_run_tasks(self) -> SavedRunTasks:
+        from confman_tui.tui.saved_runs.tasks import SavedRunTasks  # slow to import
+
+        store = RunStore(self.options.output_dir)
+        return SavedRunTasks(self.screen, store, self.renderer, self.toast, lambda: why_history_unavailable(self.state))
 
     def _start_replay(self, run: StoredRun) -> None:
         reason = why_history_unavailable(self.state)

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Callable
 from dataclasses import dataclass
-from functools import partial
-from pathlib import Path
-from typing import ClassVar, cast
+from typing import ClassVar
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
@@ -15,19 +13,17 @@ from textual.content import Content
 from textual.notifications import SeverityLevel
 from textual.widgets import DataTable, Input, Static
 
-from confman_tui.core.errors import UsageError
 from confman_tui.core.event_loop import in_daemon_thread
-from confman_tui.results.comparison.model import RunComparison
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.storage.saved_checks import check_saved, saved_node_names
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.saved_runs import keys, reading
-from confman_tui.tui.saved_runs.comparison import ComparisonDialog
 from confman_tui.tui.saved_runs.listing import COLUMNS, RunRow, SortOrder, details_line, filter_rows, with_steps_folded
 from confman_tui.tui.saved_runs.prompts import LabelDialog, delete_confirmation
 from confman_tui.tui.saved_runs.run_dialogs import SavedRunActions, dialog_for
 from confman_tui.tui.saved_runs.run_table import RunTable
-from confman_tui.tui.screens.dialog import Dialog, DialogHost
+from confman_tui.tui.saved_runs.tasks import SavedRunTasks
+from confman_tui.tui.screens.dialog import Dialog
 from confman_tui.tui.screens.findings import CheckDialog
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.text import clean
@@ -52,6 +48,7 @@ class HistoryScreen(Dialog[None]):
         self._store = store
         self._renderer = renderer
         self._app_callbacks = callbacks
+        self._tasks = SavedRunTasks(self, store, renderer, callbacks.show_toast, callbacks.why_reading_is_blocked)
         self._rows: tuple[RunRow, ...] = ()
         self._marked: list[str] = []
         self._expanded_series: set[str] = set()
@@ -78,7 +75,7 @@ class HistoryScreen(Dialog[None]):
     # -- reading --------------------------------------------------------------------------------------------------
 
     def reload(self) -> None:
-        self._start_worker(self._reload(), "read")
+        self._tasks.start(self._reload(), "read")
 
     async def _reload(self) -> None:
         found_now = await in_daemon_thread(lambda: reading.list_runs(self._store), "saved runs")
@@ -91,26 +88,6 @@ class HistoryScreen(Dialog[None]):
             if problem not in self._reported_problems:
                 self._app_callbacks.show_toast(problem, "warning")
         self._reported_problems = found_now.problems
-
-    def _start_worker(self, task: Awaitable[None], worker_group: str) -> None:
-        async def guarded() -> None:
-            try:
-                await task
-            except UsageError as error:
-                self._app_callbacks.show_toast(str(error), "error")
-            except Exception as error:
-                # only this piece of work fails: the screen and any run continue
-                self._app_callbacks.show_toast(f"That failed: {type(error).__name__}: {error}", "error")
-            finally:
-                self._update_key_bar()
-
-        self.run_worker(guarded(), group=f"runs {worker_group}", exclusive=True, exit_on_error=False)
-
-    def _may_read_runs_or_warn(self) -> bool:
-        reason = self._app_callbacks.why_reading_is_blocked()
-        if reason is not None:
-            self._app_callbacks.show_toast(reason, "warning")
-        return reason is None
 
     # -- showing --------------------------------------------------------------------------------------------------
 
@@ -187,15 +164,15 @@ class HistoryScreen(Dialog[None]):
 
     def action_open(self) -> None:
         stored = self._run_at_cursor_or_warn()
-        if stored is None or not self._may_read_runs_or_warn():
+        if stored is None or not self._tasks.may_read_or_warn():
             return
 
         async def work() -> None:
             run = await in_daemon_thread(lambda: reading.load_run(stored), "saved run")
-            doing = SavedRunActions(self._write_report, self._app_callbacks.start_replay)
+            doing = SavedRunActions(self._tasks.report, self._app_callbacks.start_replay)
             self.app.push_screen(dialog_for(run, self._renderer, doing))
 
-        self._start_worker(work(), "open")
+        self._tasks.start(work(), "open")
 
     def action_steps(self, show: bool | None = None) -> None:
         """Show or hide the steps of the series under the cursor; None toggles."""
@@ -210,7 +187,7 @@ class HistoryScreen(Dialog[None]):
     def action_check(self) -> None:
         """Repeat the correctness checks on the saved operation history of the run under the cursor."""
         stored = self._run_at_cursor_or_warn()
-        if stored is None or not self._may_read_runs_or_warn():
+        if stored is None or not self._tasks.may_read_or_warn():
             return
 
         async def work() -> None:
@@ -218,7 +195,7 @@ class HistoryScreen(Dialog[None]):
             names = await in_daemon_thread(lambda: saved_node_names(self._store, stored), "read names")
             self.app.push_screen(CheckDialog(checked, self._renderer, names))
 
-        self._start_worker(work(), "open")
+        self._tasks.start(work(), "open")
 
     def action_mark(self) -> None:
         """Add the run under the cursor to the selection, or remove it."""
@@ -244,17 +221,8 @@ class HistoryScreen(Dialog[None]):
             return
         pair = [self._stored_run_or_warn(row) for row in sorted(chosen, key=lambda row: row.started)]
         before, after = pair
-        if before is None or after is None or not self._may_read_runs_or_warn():
-            return
-
-        async def work() -> None:
-            compared = await in_daemon_thread(
-                lambda: reading.load_comparison(self._store, before, after), "compare runs"
-            )
-            report = partial(self._write_report, comparison=compared.comparison)
-            self.app.push_screen(ComparisonDialog(compared, self._renderer, report))
-
-        self._start_worker(work(), "compare")
+        if before is not None and after is not None:
+            self._tasks.compare(before, after)
 
     def action_label(self) -> None:
         """Let the user edit the saved label (a free text) of the run under the cursor."""
@@ -269,7 +237,7 @@ class HistoryScreen(Dialog[None]):
 
         def on_chosen(text: str | None) -> None:
             if text is not None and text != stored.manifest.label:
-                self._start_worker(self._edit_runs_and_reload(lambda: self._store.set_label(stored.id, text)), "change")
+                self._tasks.start(self._edit_runs_and_reload(lambda: self._store.set_label(stored.id, text)), "change")
 
         self.app.push_screen(LabelDialog(stored.id, stored.manifest.label), on_chosen)
 
@@ -281,7 +249,7 @@ class HistoryScreen(Dialog[None]):
 
         def on_chosen(sure: bool | None) -> None:
             if sure:
-                self._start_worker(self._edit_runs_and_reload(lambda: self._store.remove(ids)), "change")
+                self._tasks.start(self._edit_runs_and_reload(lambda: self._store.remove(ids)), "change")
 
         self.app.push_screen(delete_confirmation(chosen, self._rows), on_chosen)
 
@@ -295,24 +263,7 @@ class HistoryScreen(Dialog[None]):
         stored = [self._stored_run_or_warn(row) for row in reversed(self._marked_rows_or_cursor_row())]
         runs = tuple(run for run in stored if run is not None)
         if runs and len(runs) == len(stored):
-            self._write_report(runs)
-
-    def _write_report(self, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> None:
-        if not self._may_read_runs_or_warn():
-            return
-
-        verbose = cast(DialogHost, self.app).is_verbose
-
-        async def work() -> None:
-            kept: list[Path] = []
-            save = partial(
-                reading.save_report, self._store, runs, comparison, verbose=verbose, on_earlier_kept=kept.append
-            )
-            path = await in_daemon_thread(save, "report")
-            earlier = f"; the earlier report is now {kept[0].name}" if kept else ""
-            self._app_callbacks.show_toast(f"Report written: {path}{earlier}", "information")
-
-        self._start_worker(work(), "report")
+            self._tasks.report(runs)
 
     def action_replay(self) -> None:
         stored = self._run_at_cursor_or_warn()

@@ -144,7 +144,7 @@ def _cluster_cell(row: RunRow, width: int) -> str:
 def _run_name(row: RunRow, width: int) -> str:
     if row.manifest is None:
         return fit(clean(row.id, 80), width)
-    name = clean(row.manifest.scenario or row.manifest.kind, 60)
+    name = clean(row.manifest.shown_name, 60)
     if row.step_count:
         arrow = "▾" if row.is_expanded else "▸"
         return fit(f"{arrow} {name} ({row.step_count})", width)

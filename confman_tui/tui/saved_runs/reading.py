@@ -7,8 +7,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from threading import Event as Stop
 
+from confman_tui.core.errors import UsageError
 from confman_tui.results.comparison.compare import compare_runs
-from confman_tui.results.comparison.model import RunComparison
+from confman_tui.results.comparison.model import NotComparableError, RunComparison
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.incidents import first_request_at
@@ -20,6 +21,13 @@ from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
 from confman_tui.tui.saved_runs.listing import RunRow
 from confman_tui.tui.time_series.store import History
+
+MAX_RUNS_TRIED = 100
+"""How many earlier runs of a scenario are read to find a comparable one."""
+
+
+class NoComparableRunError(UsageError):
+    pass
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,6 +79,31 @@ def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> Compared
     comparison = compare_runs(before, after, anyway=True)
     earlier, later = (tuple(load_run(run) for run in side) for side in (before, after))
     return ComparedRuns(comparison, earlier, later, (old, new))
+
+
+def previous_comparable_run(store: RunStore, run: StoredRun) -> StoredRun:
+    """Return the latest earlier run that ``compare`` accepts without ``--anyway``, other than the run's own repeats.
+    Raises `NoComparableRunError`, which says what rules out the latest."""
+    own = run.manifest
+    earlier = [
+        other
+        for other in store.runs(own.of_scenario or own.scenario)
+        if other.kind == own.kind and other.started < own.started and not (own.group and other.group == own.group)
+    ]
+    obstacles = []
+    for other in run.siblings(earlier[:MAX_RUNS_TRIED]):
+        try:
+            compare_runs(_with_repeats(store, other, run), _with_repeats(store, run, other))
+        except NotComparableError as error:
+            obstacles.append(f"The previous one differs in {'; '.join(error.reasons)}")
+        except UsageError as error:
+            obstacles.append(str(error))
+        else:
+            return other
+    if not obstacles:
+        raise NoComparableRunError("Nothing to compare with: no earlier run of this kind is saved.")
+    which = "No earlier run" if len(earlier) <= MAX_RUNS_TRIED else f"None of the last {MAX_RUNS_TRIED} runs"
+    raise NoComparableRunError(f"{which} is comparable. {obstacles[0]}.")
 
 
 def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[StoredRun, ...]:

@@ -159,7 +159,7 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         if (health := found.history.health_store.latest) is not None:
             self._names = display_names(found.history.nodes, health)
         if found.span is not None:
-            self._window.fit(self.saved_run.stored.manifest.scenario, *found.span)
+            self._window.fit(self.saved_run.stored.manifest.shown_name, *found.span)
         self._show_problems()
         self._draw_graphs()
 
@@ -249,7 +249,7 @@ def dialog_for(run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions
 def dialog_title(run: Manifest) -> str:
     when = f"{datetime.fromtimestamp(run.started):%Y-%m-%d %H:%M:%S}"
     label = f" · {run.label}" if run.label else ""
-    return clean(f"{run.scenario or run.kind} · {when}{label}", 100)
+    return clean(f"{run.shown_name} · {when}{label}", 100)
 
 
 def initial_ui_state(run: OpenedRun) -> UiState:

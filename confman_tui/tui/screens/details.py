@@ -19,6 +19,7 @@ from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.formatting import count, format_target_rate, milliseconds
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.run_timeline import generator_bound_text
+from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box, DialogHost
@@ -63,9 +64,8 @@ class DetailsDialog(ResultWithElections):
         if result is None:
             self._show_run_so_far()
             return
-        self.show_page(
-            scenarios_page([replace(result, node_names=result.node_names or self._names)], labels=[result.shown_name])
-        )
+        label = "the drill's load" if result.name == DRILL_NAME else result.shown_name
+        self.show_page(scenarios_page([replace(result, node_names=result.node_names or self._names)], labels=[label]))
 
     def show_page(self, page: ResultPage) -> None:
         """Show the head and the wide tables across the dialog, and the others in two columns."""

@@ -9,6 +9,7 @@ from confman_tui.cluster.elections import Election
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.tree import with_run
+from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import (
     ClusterChanged,
     ConfigurationChanged,
@@ -50,6 +51,7 @@ from confman_tui.settings.scenarios import WORKLOAD_HOTKEY
 from confman_tui.tui.node_names import display_names
 from confman_tui.tui.state.event_log import election_line, log_line_for
 from confman_tui.tui.state.rows import Row, RowStatus, has_a_rate, workload_row
+from confman_tui.tui.state.run_names import with_shown_name
 from confman_tui.tui.state.session_steps import steps_after
 from confman_tui.tui.state.ui_state import Batch, UiState
 
@@ -104,7 +106,9 @@ def apply(state: UiState, event: Event, now: float) -> bool:
         state.ongoing_election = event.election
         state.log.add(election_line(event.election, state.names, ongoing=True))
         return True
-    line = log_line_for(event, state.names, {election.origin for election in state.elections}, now)
+    line = log_line_for(
+        with_shown_name(event, state), state.names, {election.origin for election in state.elections}, now
+    )
     if line is not None:
         state.log.add(line)
     state.event_count += 1
@@ -218,6 +222,7 @@ def _apply_result_event(state: UiState, event: Event) -> None:
         case DrillEnded():
             state.drill_rounds = event.rounds
             state.drill_ended = replace(event, load=event.load or state.drill_row.result)
+            state.drill_row.verdict = verdict_of(state.drill_ended)
         case SeriesStepEnded(series):
             state.series = series
         case SeriesEnded(series):

@@ -41,6 +41,7 @@ class SampleStore:
     def __init__(self) -> None:
         self._recent_seconds: deque[SecondsBucket] = deque()
         self._older: list[list[SecondsBucket]] = [[] for _ in self.TIERS]
+        self.dropped_until = 0.0
 
     def add(self, bucket: SecondsBucket) -> None:
         """Append a bucket; buckets must come in time order."""
@@ -58,10 +59,18 @@ class SampleStore:
             oldest, self._older[tier] = retained[:60], retained[60:]
             if tier + 1 < len(self.TIERS):
                 self._merge_into_tier(tier + 1, oldest)
+            else:
+                self.dropped_until = oldest[-1].end
+
+    def bucket_s_at(self, at: float) -> float | None:
+        """Return the length of the merged buckets at this time; None if its seconds are not merged."""
+        tiers = zip(self.TIERS, self._older, strict=True)
+        return max((seconds for (seconds, _), buckets in tiers if buckets and at < buckets[-1].end), default=None)
 
     def copy(self) -> SampleStore:
         retained = SampleStore()
         retained._recent_seconds = self._recent_seconds.copy()
+        retained.dropped_until = self.dropped_until
         retained._older = [list(tier) for tier in self._older]
         return retained
 

@@ -71,6 +71,7 @@ class History:
     def __init__(self) -> None:
         self.nodes: tuple[str, ...] = ()
         self.earliest_time: float | None = None
+        self._cleared_at = 0.0
         self.timeline = RunTimeline()
         self.load_reported_until: float | None = None
         """While a load runs, the end of its latest sample or else its start; None at other times."""
@@ -91,7 +92,8 @@ class History:
         match event:
             case events.PhaseChanged(phase=events.Phase.STARTING):
                 # new nodes are starting, perhaps on the same ports: what was seen so far is not their past
-                vars(self).update(vars(History()), nodes=self.nodes)
+                cleared_at = self._cleared_at if self.earliest_time is None else event.at
+                vars(self).update(vars(History()), nodes=self.nodes, _cleared_at=cleared_at)
             case events.PhaseChanged(phase) if phase not in _LOAD_PHASES:
                 self.load_reported_until = None
             case events.ConfigurationChanged() if event.nodes:
@@ -174,7 +176,7 @@ class History:
         begins = event.at + event.warmup_s
         if event.warmup_s:
             self._scenarios.append(ScenarioSpan(WARMUP, event.at, begins))
-        self._scenarios.append(ScenarioSpan(event.name, begins, None))
+        self._scenarios.append(ScenarioSpan(event.shown_name, begins, None))
 
     def _record_scenario_end(self, event: events.ScenarioEnded) -> None:
         if self._scenarios and self._scenarios[-1].end is None:
@@ -204,6 +206,13 @@ class History:
     def samples(self, start: float, end: float) -> list[SecondsBucket]:
         """Return this period's request metrics: per second or, for old ones, per several seconds."""
         return self._samples.between(start, end)
+
+    def missing_detail_text(self, start: float) -> str:
+        """Say what the graphs lack from this time on, because old samples are merged and finally dropped."""
+        if start < max(self._cleared_at, self._samples.dropped_until):
+            return "no longer kept; see the run history"
+        merged_s = self._samples.bucket_s_at(start)
+        return "" if merged_s is None else f"merged to {merged_s:g} s"
 
     def acks_per_cell(self, start: float, width: float, cells: int) -> list[float]:
         """Return the acknowledged writes in each of ``cells`` intervals of ``width`` seconds from ``start``."""

@@ -207,7 +207,10 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             reason = self._stack.view.request_gaps[cursor] if self.lanes.writes else None
             parts = self._subtitle_at_cursor(moment, reason, axis)
             gap = " · "
-        self.show_picture(picture, [(f"cluster · {self._window.title}", "")], self.parts_that_fit(parts, gap))
+        title = f"cluster · {self._window.title}"
+        if self._window.shows_selection and (missing := history.missing_detail_text(axis.origin or axis.end)):
+            title = f"{missing} · {self._window.title}"
+        self.show_picture(picture, [(title, "")], self.parts_that_fit(parts, gap))
 
     def _subtitle_for_visible_period(self, axis: TimeAxis, history: History) -> list[TitlePart]:
         changes = len(history.timeline.roles.leader_changes(axis.start, axis.end))

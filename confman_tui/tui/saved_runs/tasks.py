@@ -1,0 +1,117 @@
+"""Comparing and reporting saved runs in the background, for the run history and for a run's details."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from typing import ClassVar, cast
+
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.content import Content
+from textual.notifications import SeverityLevel
+from textual.widget import Widget
+from textual.widgets import Static
+
+from confman_tui.core.errors import UsageError
+from confman_tui.core.event_loop import in_daemon_thread
+from confman_tui.results.comparison.model import RunComparison
+from confman_tui.storage.runs.run_store import RunStore, StoredRun
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.keys.border import CLOSE
+from confman_tui.tui.saved_runs import reading
+from confman_tui.tui.saved_runs.comparison import ComparisonDialog
+from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
+from confman_tui.tui.text import clean
+
+
+class ReportPathDialog(Dialog[None]):
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("q,enter", "dismiss_dialog", "Close", show=False)]
+
+    def __init__(self, path: Path, earlier_reports: Sequence[Path]) -> None:
+        super().__init__()
+        self.path = path.absolute()
+        self._earlier_reports = earlier_reports
+
+    def compose(self) -> ComposeResult:
+        copy = cast(DialogHost, self.app).shown_key("copy")
+        with Box("Report written", ((copy, "copy the path"), CLOSE)):
+            yield Static(Content(clean(str(self.path))))
+            for earlier in self._earlier_reports:
+                yield Static(Content(clean(f"The earlier report is now {earlier.name}.")))
+
+    def action_copy_text(self) -> None:
+        cast(DialogHost, self.app).copy(str(self.path), "the report's path")
+
+
+@dataclass(frozen=True, slots=True)
+class SavedRunTasks:
+    screen: Widget
+    """The screen that asks. Closing it cancels its tasks."""
+    store: RunStore
+    renderer: ChartRenderer
+    show_toast: Callable[[str, SeverityLevel], None]
+    why_reading_is_blocked: Callable[[], str | None]
+
+    def start(self, task: Awaitable[None], worker_group: str) -> None:
+        async def guarded() -> None:
+            try:
+                await task
+            except reading.NoComparableRunError as error:
+                self.show_toast(str(error), "warning")
+            except UsageError as error:
+                self.show_toast(str(error), "error")
+            except Exception as error:
+                # only this piece of work fails: the screen and any run continue
+                self.show_toast(f"That failed: {type(error).__name__}: {error}", "error")
+
+        self.screen.run_worker(guarded(), group=f"runs {worker_group}", exclusive=True, exit_on_error=False)
+
+    def may_read_or_warn(self) -> bool:
+        reason = self.why_reading_is_blocked()
+        if reason is not None:
+            self.show_toast(reason, "warning")
+        return reason is None
+
+    def compare(self, old: StoredRun, new: StoredRun) -> None:
+        self._show_comparison(lambda: reading.load_comparison(self.store, old, new))
+
+    def compare_with_previous(self, run_id: str) -> None:
+        def load() -> reading.ComparedRuns:
+            run = self.store.find(run_id)
+            return reading.load_comparison(self.store, reading.previous_comparable_run(self.store, run), run)
+
+        self._show_comparison(load)
+
+    def _show_comparison(self, load: Callable[[], reading.ComparedRuns]) -> None:
+        async def work() -> None:
+            compared = await in_daemon_thread(load, "compare runs")
+            report = partial(self.report, comparison=compared.comparison)
+            self.screen.app.push_screen(ComparisonDialog(compared, self.renderer, report))
+
+        if self.may_read_or_warn():
+            self.start(work(), "compare")
+
+    def report(self, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> None:
+        self._write_report(lambda: runs, comparison)
+
+    def report_by_id(self, run_id: str) -> None:
+        self._write_report(lambda: [self.store.find(run_id)], None)
+
+    def _write_report(self, find_runs: Callable[[], Sequence[StoredRun]], comparison: RunComparison | None) -> None:
+        verbose = cast(DialogHost, self.screen.app).is_verbose
+        kept: list[Path] = []
+
+        def save() -> Path:
+            return reading.save_report(
+                self.store, find_runs(), comparison, verbose=verbose, on_earlier_kept=kept.append
+            )
+
+        async def work() -> None:
+            path = await in_daemon_thread(save, "report")
+            self.screen.app.push_screen(ReportPathDialog(path, kept))
+
+        if self.may_read_or_warn():
+            self.start(work(), "report")
