@@ -57,6 +57,7 @@ from confman_tui.tui.state.event_log import deferred_run_message
 from confman_tui.tui.state.run_names import with_shown_name
 from confman_tui.tui.state.window_fitter import WindowFitter
 from confman_tui.tui.text import clean
+from confman_tui.tui.textual_hacks import release_key
 from confman_tui.tui.widgets.keybar import KeyBar
 from confman_tui.tui.widgets.scenario_table import MORE, ScenarioTable
 from confman_tui.wording.of_writes import read_back_note
@@ -111,6 +112,7 @@ class ConfmanApp(
         for action in self.KEY_TABLE.actions:
             # the actions of locustfiles are not in BINDINGS
             if action.key and action.id.startswith(RUN_ACTION_PREFIX) and action.id not in DASHBOARD_KEYS.by_id:
+                release_key(self, action.key, self.options.keymap)
                 self.bind(action.key, action.command, description=action.label, show=False)
         self._ticks = 0
         self._has_unseen_series = False

@@ -35,6 +35,7 @@ from confman_tui.tui.terminal import capabilities
 from confman_tui.tui.text import clean
 from confman_tui.tui.textual_hacks import CrashRecordingApp, write_only_changes
 from confman_tui.tui.time_series.store import History
+from confman_tui.tui.widgets.search_field import SearchField
 
 MIN_REDRAW_GAP_S = 0.05
 GRAPH_WAIT_S = 0.1
@@ -155,6 +156,12 @@ class BaseApp(CrashRecordingApp):
         else:
             self.copy_to_clipboard(text)
             self.toast(f"Sent to the terminal's clipboard: {label}")
+
+    async def action_simulate_key(self, key: str) -> None:
+        """Press a key that was clicked in a border. A search field would take it as text."""
+        if isinstance(self.focused, SearchField):
+            await self.focused.action_submit()
+        self.simulate_key(key)
 
     def action_repaint(self) -> None:
         """Repaint the whole terminal, after another program has written over it."""

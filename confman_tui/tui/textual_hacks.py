@@ -8,7 +8,7 @@ import codecs
 import io
 import sys
 import time
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import cache, cached_property, lru_cache, partial, wraps
 from typing import Any, TextIO, cast
 
@@ -357,3 +357,12 @@ class HangupSafeDriver(LinuxDriver):
             super().run_input_thread()
         except OSError:
             self._request_quit()
+
+
+def release_key(app: App[int], key: str, remapped_ids: Collection[str]) -> None:
+    """Free the default key of remapped actions for another binding. Textual would drop that one with theirs."""
+    by_key = app._bindings.key_to_bindings
+    bindings = by_key.pop(key, [])
+    for binding in bindings:
+        new_key = f"remapped-{binding.id}" if binding.id in remapped_ids else key
+        by_key.setdefault(new_key, []).append(binding.with_key(new_key))

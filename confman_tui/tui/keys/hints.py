@@ -29,13 +29,13 @@ CHOOSE_RUN = "choose_run"
 """The ID of the action that lists the scenarios to run; triggered by a click on the key bar's "run" entry."""
 
 _RANKS_WITH_FOCUS = {
-    Pane.NODES: {"details": 0, "fault": 0, "search": 2, "logs": 4, "members": 6, "maximise": 5},
+    Pane.NODES: {"details": 0, "fault": 0, "search": 1, "logs": 4, "members": 6, "maximise": 5},
     Pane.TIMELINE: {"maximise": 1, "zoom_in": 2, "graphs": 2, "logs": 4, "hold": 5, "percentiles": 6, "election": 3},
     Pane.TABLE: {"details": 0, "maximise": 1, "failures": 2, "rounds": 3, "series": 3, "history": 4},
     Pane.EVENTS: {"maximise": 1, "search": 1, "filter": 2, "copy": 4, "election": 5},
 }
 """The actions that the key bar offers while a pane has the focus, with their ranks. All others still work."""
-_RANKS_WITH_ANY_FOCUS = {"stop": 0, "revive": 1, "replay.pause": 1, "palette": 8, "help": 2, "quit": 2}
+_RANKS_WITH_ANY_FOCUS = {"stop": 0, "revive": 1, "replay.pause": 1, "palette": 8, "help": 2, "quit": 3}
 _ARROWS = {
     Pane.NODES: ("← →", "node", "right"),
     Pane.TIMELINE: ("← →", "cursor", "left"),
@@ -96,6 +96,10 @@ def _rank_now(action: Action, context: KeyContext) -> int:
     has_result = context.state.last_result is not None
     if action.id == "filter" and not context.log_shown:
         return 5
+    if action.id in ("search", "maximise") and context.log_shown:
+        return RARE_RANK  # they are in the log's border
+    if action.id == "failures" and context.failures_row is not None and context.failures_row.failures:
+        return 1
     if action.id == "suite" and context.state.elections:
         return 5
     if action.id == "history" and has_result:

@@ -55,7 +55,7 @@ _BENCHMARK_STEPS: FirstSteps = (
     ("election", "Open the election: who won, and why"),
     ("revive", "Restart it, and undo any other fault"),
     ("stop", "Stop the run"),
-    ("details", "Open the results of the selected run"),
+    ("details", "Open the selected run or node (tab)"),
     ("capacity", "Find the cluster's limit"),
     ("drill", "Measure several elections in a drill"),
     ("overrides", "Change the settings: users, rate, duration"),
@@ -86,23 +86,24 @@ _REPLAY_STEPS: FirstSteps = (
     ("replay.forward", "Go forward by 5 s"),
     ("replay.slower", "Half the speed"),
     ("replay.faster", "Twice the speed"),
-    ("details", "Open the results of the selected run"),
+    ("details", "Open the selected run or node (tab)"),
     ("graphs", "Show the next graph"),
     ("palette", "Find any command by name"),
     ("quit", "Leave the replay"),
 )
 
 _PANE_KEYS = (
-    ("tab", "the next pane: timeline, table, events"),
-    ("↑ ↓", "in the table: choose a scenario; enter opens its details from any pane"),
+    ("tab", "the next pane: nodes, graphs, table, events; the last line has its keys"),
+    ("← →", "in the nodes: select one; enter opens it, and the fault key acts on it"),
+    ("↑ ↓", "in the table: select a run, round or trial; the graphs follow; enter opens it"),
     ("↑ ↓ pgup pgdn", "in the events: choose a line; enter opens an election; esc: the newest again"),
     ("n N", "in an election: the next, the previous; enter: an event's log line; fault keys work"),
     ("← →", "in the timeline: move the cursor; esc hides it"),
     ("░ ┆ │", "through the timeline and its graphs: downtime, a fault, a new leader"),
     ("▒ · /", "other gaps in the graphs: a stall of the users, no load, not observed"),
     ("◦", "in the lane of writes: only the probe wrote, and no user"),
-    ("esc", "after going back in time: back to live"),
-    ("mouse", "keys in the last line, rows and an election's band can be clicked"),
+    ("esc", "back: to all panes, to no selection, to the present"),
+    ("mouse", "a click selects, a second one opens; keys in the last line and in borders can be clicked"),
 )
 
 
