@@ -127,6 +127,16 @@ class Remark:
     """The short forms of the verdict's reasons that follow from this one."""
     is_prominent: bool = False
     """Whether a dialog shows it below the tiles even if it has passed, as the evidence that nothing was lost."""
+    short_cause: str = ""
+    """Set if the system is known to behave so, such as with stale reads: the cause in one line."""
+    is_below_tables: bool = False
+    """Whether it follows the tables, because it says less about the result than they do."""
+
+    def in_short(self) -> Remark:
+        """Return an expected remark as one line, and any other as it is."""
+        if not self.short_cause:
+            return self
+        return replace(self, cause=self.short_cause, check="", advice="", evidence=Evidence())
 
     @property
     def glyph(self) -> str:
@@ -257,6 +267,14 @@ class ResultPage:
     def remarks(self) -> tuple[Remark, ...]:
         return (*self.warnings, *self.notes, *self.passed_checks)
 
+    @property
+    def leading_warnings(self) -> tuple[Remark, ...]:
+        return tuple(warning for warning in self.warnings if not warning.is_below_tables)
+
+    @property
+    def closing_warnings(self) -> tuple[Remark, ...]:
+        return tuple(warning for warning in self.warnings if warning.is_below_tables)
+
     def without_diagnostics(self) -> ResultPage:
         """Return the page as it is shown without ``--verbose``: with all details of the result, but without those that
         only tell how this program itself fared. Warnings and their evidence stay."""
@@ -306,6 +324,8 @@ class ResultPage:
 
 
 def _with_brief_evidence(remark: Remark, details_in: str) -> Remark:
+    if remark.is_below_tables:
+        return remark.in_short()
     limit = remark.brief_evidence_lines
     notes = remark.evidence.notes[:limit]
     if notes and (left_out := len(remark.evidence.notes) - limit) > 0:

@@ -52,6 +52,15 @@ def brief_text(pages: Sequence[ResultPage], details_in: str, terminal: Terminal 
     return "\n\n".join(texts)
 
 
+def session_text(page: ResultPage, details_in: str, terminal: Terminal) -> str:
+    """Render a session's summary. If its verdict may have scrolled away, the last line repeats it."""
+    text = _render([page.brief(details_in)], terminal)
+    if len(text.splitlines()) < MAX_LINES:
+        return text
+    badge = page.head.badge
+    return "\n".join((text, terminal.paint(f"{badge.glyph} {badge.text}", badge.tone)))
+
+
 def _render(pages: Sequence[ResultPage], terminal: Terminal | None) -> str:
     from confman_tui.presentation.renderers.plain_text import render_text  # slow to import, and `status` has no page
 

@@ -9,6 +9,8 @@ from typing import NamedTuple
 class HeadlineTopic(IntEnum):
     """What a headline metric is about, the most important first."""
 
+    STOPPED = 0
+    """That a search, series or drill did not reach its end."""
     LINEARIZABILITY = auto()
     CAPACITY = auto()
     LOST_WRITES = auto()

@@ -77,6 +77,13 @@ class ElectionBetweenRunsWording(NoteWording[ElectionBetweenRuns]):
         return f"{names(found.nodes[0])} was elected{term}{in_brackets(', '.join(filter(None, parts)))}"
 
 
+def short_election_text(found: ElectionBetweenRuns, names: NodeNames) -> str:
+    """Return a text such as ``kill node-3 → node-2, term 3, write downtime 1.01 ± 0.06 s``."""
+    cause = f"{found.fault} {names(found.nodes[-1])}" if found.fault else found.cause
+    term = "" if found.term is None else f"term {found.term}"
+    return ", ".join(filter(None, (f"{cause or 'election'} → {names(found.nodes[0])}", term, _downtime_text(found))))
+
+
 class OutageBetweenRunsWording(NoteWording[OutageBetweenRuns]):
     label = "between runs"
 

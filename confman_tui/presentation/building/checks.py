@@ -11,9 +11,10 @@ from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.durability.finding import durability_finding, violations_text
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.finding import CHECK as READS
+from confman_tui.checks.reads.finding import RegisterReadsChecked
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
-from confman_tui.presentation.building.tiles import acknowledged_text
+from confman_tui.presentation.building.tiles import acknowledged_text, split_acknowledged
 from confman_tui.results.disruptions import downtime_events, parts_of_all
 from confman_tui.results.findings import measured_runs
 from confman_tui.results.formatting import counted
@@ -23,7 +24,7 @@ from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.tree import AnyResult, runs_in
-from confman_tui.wording.finding_text import finding_text
+from confman_tui.wording.finding_text import finding_text, read_statement
 from confman_tui.wording.of_writes import read_back_note
 
 
@@ -53,6 +54,20 @@ def _summary_for_people(
     return text or finding_text(finding, names)
 
 
+def expected_reads_text(finding: Finding) -> str:
+    """Return one line on reads that are not linearizable, if the system does not promise that they are; else ""."""
+    statement = next(map(read_statement, finding.statements), None)
+    if not isinstance(statement, RegisterReadsChecked):
+        return ""
+    reads = statement.verdict
+    # No kind of read may return a value that nobody wrote.
+    if reads.promised is not False or reads.wrong or not (reads.stale or reads.unexplained):
+        return ""
+    if not reads.stale:
+        return "reads not linearizable; the system does not promise it"
+    return f"{reads.stale:,} of {counted(reads.reads, 'read')} stale; the system does not promise linearizable reads"
+
+
 def _undecided_reads_text(reads: ReadsVerdict | None) -> str:
     if reads is None or reads.conclusive or reads.unexplained or reads.stale:
         return ""
@@ -70,7 +85,10 @@ def durability_text(v: Verification, names: NodeNames, results: Sequence[Scenari
         return f"acknowledged writes could not be checked: {f'{note} ({read})' if note else read}"
     if not v.conclusive:
         return ""
-    counts = f"0 lost of {acknowledged_text(v, results)}{nodes and f', read back{nodes}'}"
+    load, _ = split_acknowledged(v, results)
+    # the page of a result has the other writes in a table
+    checked = counted(load, "acknowledged write") if load and results else acknowledged_text(v, results)
+    counts = f"0 lost of {checked}{nodes and f', read back{nodes}'}"
     return "; ".join([*_read_back_problems(v, names), counts])
 
 

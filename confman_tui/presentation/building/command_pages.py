@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import groupby
 
 from confman_tui.presentation.building.ci_cases import cases_of_failures, verdict_properties
-from confman_tui.presentation.building.headline import badge_of
+from confman_tui.presentation.building.headline import badge_of, was_stopped
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
 from confman_tui.presentation.building.run_pages import drill_page, names_of, scenarios_page, series_page
 from confman_tui.presentation.page import Badge, Headline, Remark, ResultPage, TestCase
@@ -21,23 +21,20 @@ from confman_tui.results.verdict import reasons_of
 _COMMAND = "command"
 
 
-def command_pages(command: CommandResult, *, numbered: bool = False) -> list[ResultPage]:
+def command_pages(command: CommandResult) -> list[ResultPage]:
     """Return the pages of all that a command ran, in order. Scenarios that follow one another share a page."""
     pages = []
     results = command.results
-    marked = [(f"#{number} " if numbered else "", result) for number, result in enumerate(results, 1)]
-    for is_scenario, group in groupby(marked, lambda pair: isinstance(pair[1], ScenarioResult)):
+    for is_scenario, group in groupby(results, lambda result: isinstance(result, ScenarioResult)):
         if is_scenario:
-            scenarios = [(mark, result) for mark, result in group if isinstance(result, ScenarioResult)]
-            labels = [mark + result.name for mark, result in scenarios]
-            pages.append(scenarios_page([result for _, result in scenarios], labels))
+            pages.append(scenarios_page([result for result in group if isinstance(result, ScenarioResult)]))
             continue
-        for mark, result in group:
+        for result in group:
             if isinstance(result, DrillEnded):
-                pages.append(_marked(drill_page(result), f"{mark}drill: " if numbered else ""))
+                pages.append(drill_page(result))
             elif isinstance(result, RunSeries):
-                is_named = result.capacity is not None or (len(results) == 1 and not numbered)
-                pages.append(_marked(series_page(result), mark if is_named else f"{mark}{result.title}: "))
+                is_named = result.capacity is not None or len(results) == 1
+                pages.append(_marked(series_page(result), "" if is_named else f"{result.title}: "))
     pages = [*(replace(page, footer=(), brief_caveats=()) for page in pages[:-1]), *pages[-1:]]
     return led_by_verdict(command, pages)
 
@@ -66,9 +63,13 @@ def led_by_verdict(
     if not (command.parts or verdict.reasons):
         badge = Badge("·", "no run", "plain")
     subject = f"all {counted(len(command.parts), 'result')}" if len(command.parts) > 1 else ""
+    phrases: tuple[HeadlineMetric, ...] = ()
+    if stopped := sum(map(was_stopped, command.results)):
+        subject = f"{stopped} stopped, of {counted(len(command.parts), 'result')}"
+        phrases = (HeadlineMetric(HeadlineTopic.STOPPED, subject),)
     first = ResultPage(
         "Verdict",
-        Headline(badge, subject),
+        Headline(badge, subject, phrases=phrases),
         **remark_fields(remarks),
         test_cases=cases,
         properties=verdict_properties(verdict),

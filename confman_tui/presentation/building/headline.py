@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 
 from confman_tui.checks.counters import CHECK as COUNTERS
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
@@ -130,7 +131,8 @@ def _drill_headline(drill: DrillEnded) -> Headline:
     ]
     failed_checks = _failed_checks(verdict, [drill])
     subject = subject_of(verdict, progress.text)
-    return Headline(badge_of(verdict, tiles), subject, tuple(tiles), (progress, *phrases, *failed_checks))
+    head = Headline(badge_of(verdict, tiles), subject, tuple(tiles), (progress, *phrases, *failed_checks))
+    return _led_by_stop(head, drill)
 
 
 def series_headline(series: RunSeries) -> Headline:
@@ -148,7 +150,29 @@ def series_headline(series: RunSeries) -> Headline:
         found = f"sustains {tiles[0].value}" if capacity.rps is not None else "no rate was sustained"
         answer = f"{found}; {series.title}, {counted(len(capacity.trials), 'trial')}"
     subject = subject_of(verdict, answer)
-    return Headline(badge_of(verdict), subject, tuple(tiles), (*shape, *_phrases_of(tiles), *failed_checks))
+    head = Headline(badge_of(verdict), subject, tuple(tiles), (*shape, *_phrases_of(tiles), *failed_checks))
+    return _led_by_stop(head, series)
+
+
+def was_stopped(result: AnyResult) -> bool:
+    """Return whether the result is a drill, a series or a capacity search that was stopped before its end."""
+    if isinstance(result, RunSeries):
+        return result.stopped_early and (result.capacity is None or bool(result.capacity.cut_short))
+    return isinstance(result, DrillEnded) and result.stopped
+
+
+def _led_by_stop(head: Headline, result: DrillEnded | RunSeries) -> Headline:
+    """Say first that the result was stopped. The badge names only the worst reason, which may be another."""
+    if not was_stopped(result):
+        return head
+    if isinstance(result, DrillEnded):
+        text = "stopped"
+    elif result.capacity is None:
+        text = f"stopped after {len(result.points)} of {counted(len(result.wanted), 'step')}"
+    else:
+        text = "search stopped"
+    subject = "; ".join(filter(None, (text, head.subject)))
+    return replace(head, subject=subject, phrases=(Phrase(Topic.STOPPED, text, "stopped"), *head.phrases))
 
 
 def _phrases_of(tiles: Sequence[Tile]) -> list[Phrase]:

@@ -19,7 +19,7 @@ from confman_tui.presentation.graphs.of_latency import latency_graphs
 from confman_tui.presentation.graphs.of_series import series_graphs
 from confman_tui.presentation.page import Remark, ResultPage, Section, Table
 from confman_tui.presentation.tables import drill_table, result_notes, run_tables
-from confman_tui.presentation.tables.reply_table import result_replies_table
+from confman_tui.presentation.tables.reply_table import result_failures_table
 from confman_tui.presentation.tables.results_table import breakdown_table, measurement_notes, scenarios_table
 from confman_tui.presentation.tables.series_table import metrics_by_step_table
 from confman_tui.results.findings import findings_of
@@ -65,8 +65,12 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
         _scenarios_section(results, labels),
         *map(_spread_section, results),
         _thresholds_section(thresholds),
-        *(_reply_sections(zip(labels, results, strict=True), names) if several else _run_sections(results[0], names)),
     ]
+    if several:
+        sections += _reply_sections(zip(labels, results, strict=True), names)
+        sections.append(Section(_verification_table(results, names)))
+    else:
+        sections += _run_sections(results[0], names, causes_below_tiles=not sections[0].below_tiles)
     return ResultPage(
         ", ".join(labels),
         scenarios_headline(results, labels=labels),
@@ -78,7 +82,7 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
 
 
 def _scenarios_section(results: Sequence[ScenarioResult], labels: Sequence[str]) -> Section:
-    section = Section.main(scenarios_table(results, labels), scenarios_table(results, labels, with_legend=False))
+    section = Section.main(scenarios_table(results, labels), scenarios_table(results, labels, brief=True))
     if len(results) > 1:
         return section
     return replace(section, may_be_cut=True, below_tiles=breakdown_table(results[0], labels[0]))
@@ -96,6 +100,7 @@ def drill_page(drill: DrillEnded) -> ResultPage:
     measured = drill.measured
     names = names_of(loads)
     remarks = remarks_of(verdict_of(drill).reasons, findings_of(drill), RemarkContext(names, loads, [drill]))
+    remarks = [replace(remark, is_below_tables=bool(remark.short_cause)) for remark in remarks]
     remarks += run_notes(replace(load, availability=()), names) if load is not None else ()
     # a node that the drill shut down is expected to be out of service
     ended_by_us = {round_.fault.node for round_ in drill.rounds if round_.fault and round_.fault.kind.ends_process}
@@ -272,19 +277,18 @@ def _thresholds_section(thresholds: Sequence[tuple[str, ThresholdOutcome]]) -> S
 
 def _reply_sections(labelled: Iterable[tuple[str, ScenarioResult]], names: NodeNames) -> list[Section]:
     return [
-        Section(result_replies_table(result, names, label), place="wide", in_details=True) for label, result in labelled
+        Section(result_failures_table(result, names, label), place="wide", in_details=True)
+        for label, result in labelled
     ]
 
 
-def _run_sections(result: ScenarioResult, names: NodeNames) -> list[Section]:
-    outcome = result.outcome
+def _run_sections(result: ScenarioResult, names: NodeNames, *, causes_below_tiles: bool = False) -> list[Section]:
     columns = (
         run_tables.latency_table(result),
         run_tables.run_overview_table(result),
         run_tables.warmup_comparison_table(result),
         run_tables.repeats_table(result),
         _verification_table([result], names),
-        run_tables.failures_table(outcome.failures_by_cause, outcome, outcome.requests, names),
         run_tables.node_requests_table(result, names),
         run_tables.member_requests_table(result),
         run_tables.node_times_table(result, names),
@@ -293,4 +297,9 @@ def _run_sections(result: ScenarioResult, names: NodeNames) -> list[Section]:
     if result.generator_bound is None:  # otherwise the generator's numbers are the evidence of a warning
         usage = replace(usage, without_diagnostics=run_tables.node_cpu_table(result.generator, names))
     elections = elections_section(result.elections, names)
-    return [elections, *_reply_sections([("", result)], names), *map(Section, columns), usage]
+    (failures,) = _reply_sections([("", result)], names)
+    if causes_below_tiles:
+        outcome = result.outcome
+        causes = run_tables.failures_table(outcome.failures_by_cause, outcome, outcome.requests)
+        failures = replace(failures, below_tiles=causes, may_be_cut=True)
+    return [elections, failures, *map(Section, columns), usage]

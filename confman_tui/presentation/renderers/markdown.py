@@ -38,6 +38,8 @@ def _joined(blocks: Iterable[str]) -> str:
 
 def _is_in_summary(section: Section) -> bool:
     """Return whether the whole section is unfolded. Of one that repeats the tiles, only the rest is."""
+    if section.in_details:
+        return bool(section.below_tiles)
     return bool(section.brief or section.lead) and section.below_tiles is None
 
 
@@ -47,16 +49,18 @@ def _summary_blocks(page: ResultPage, max_rows: int) -> list[str]:
     verdict = f"**{_EMOJI[head.badge.tone]}{escape_markdown(head.badge.text)}**"
     title = f"{page.title} ({page.label})" if page.label else page.title
     tiles = [_tile_row(tile, head.hint_of(tile)) for tile in head.tiles]
+    folded = [section for section in page.sections if not _is_in_summary(section)]
     return [
         "## " + " · ".join(filter(None, (verdict, escape_markdown(head.subject)))),
         *(f"> ⚠️ {escape_markdown(text)}" for text in page.file_problems),
         " · ".join(escape_markdown(words) for words in (title, *page.about, page.id) if words),
         *map(escape_markdown, page.intro),
         "\n".join(["| | | |", "|---|--:|---|", *tiles]) if tiles else "",
-        "\n".join(_remark(remark, max_rows) for remark in (*page.warnings, *page.notes)),
+        "\n".join(_remark(remark, max_rows) for remark in (*page.leading_warnings, *page.notes)),
         _repeat_block(page.repeat_title, page.repeat_commands),
-        *(_section(Section(section.below_tiles), max_rows) for section in page.sections if section.below_tiles),
+        *(_section(Section(section.below_tiles), max_rows) for section in folded if section.below_tiles),
         *(_section(section, max_rows) for section in page.sections if _is_in_summary(section)),
+        "\n".join(_remark(warning, max_rows) for warning in page.closing_warnings),
     ]
 
 

@@ -43,7 +43,7 @@ def scenarios_table(results: Sequence[ScenarioResult], labels: Sequence[str], *,
 
 
 def breakdown_table(result: ScenarioResult, label: str) -> Table:
-    """Tabulate what the tiles of a single scenario leave out: its operations, or only the causes of its failures."""
+    """Tabulate what the tiles of a single scenario leave out: its operations and repeats, if it has any."""
     outcome = result.outcome
     has_failed_repeats = len(result.repeats) > 1 and any(run.failures for run in result.repeats)
     if operations_table(result) or outcome.uncorrected is not None or has_failed_repeats:

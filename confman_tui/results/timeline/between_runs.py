@@ -52,8 +52,11 @@ class MoreIncidents(Note, frozen=True):
 
 
 def between_runs_finding(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float) -> Finding | None:
-    """Return the latest elections, write downtime and recoveries that none of the runs has; None without any."""
+    """Return the latest elections, write downtime and recoveries that none of the runs has; None without any.
+    If they are too many, the recoveries give way first."""
     incidents = [statement for _, statement in sorted(_incidents(timeline, runs, now), key=itemgetter(0))]
+    if len(incidents) > _MAX_LISTED:
+        incidents = [incident for incident in incidents if isinstance(incident, IncidentBetweenRuns)] or incidents
     if len(incidents) > _MAX_LISTED:
         earlier = MoreIncidents(count=len(incidents) - _MAX_LISTED)
         incidents = [*incidents[-_MAX_LISTED:], earlier]

@@ -1,0 +1,125 @@
+"""Builds the summary of a dashboard session: the verdict, what went wrong, and one row for each run."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from confman_tui.history.finding import Finding
+from confman_tui.presentation.building.headline import badge_of, subject_of, was_stopped
+from confman_tui.presentation.building.remarks import RemarkContext, of_run, remark_fields, remarks_of
+from confman_tui.presentation.building.run_pages import drill_page, names_of, scenarios_page, series_page
+from confman_tui.presentation.building.tiles import drill_tiles, impact_tiles
+from confman_tui.presentation.page import Headline, Remark, ResultPage, Section, Table, Tile
+from confman_tui.results.command import CommandResult, Part
+from confman_tui.results.formatting import UNKNOWN_TEXT, counted, milliseconds, rate
+from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.statistics.repeats import median_of
+from confman_tui.results.timeline import between_runs
+from confman_tui.results.tree import AnyResult
+from confman_tui.results.verdict import reasons_of
+from confman_tui.wording.finding_text import read_statement, statement_text
+from confman_tui.wording.of_cluster import short_election_text
+
+_HEADING = ("run", "req/s", "p99 ms", "failed", "write downtime", "lost")
+_NO_SPEED = (UNKNOWN_TEXT, UNKNOWN_TEXT)
+
+
+def session_page(command: CommandResult) -> ResultPage:
+    names = NodeNames({**names_of(command.runs).by_url, **command.node_names})
+    pages = [_page_of(part, names) for part in command.parts]
+    remarks: list[Remark] = []
+    rows = []
+    for number, (part, page) in enumerate(zip(command.parts, pages, strict=True), 1):
+        remarks += of_run(f"#{number}", page.warnings)
+        rows.append((f"{page.head.badge.glyph} #{number} {_name_of(part, page)}", *_cells_of(part)))
+    remarks += _remarks_outside_runs(command, names)
+    tones = [page.head.badge.tone for page in pages]
+    table = Table("", _HEADING, rows, tones=tones, optional_columns=("failed",))
+    verdict = command.verdict
+    return ResultPage(
+        "session",
+        Headline(badge_of(verdict), subject_of(verdict, counted(len(rows), "run"))),
+        **remark_fields(map(_shortened, remarks)),
+        repeat_commands=tuple(dict.fromkeys(line for page in pages for line in page.repeat_commands)),
+        sections=(Section.main(table),),
+        brief_caveats=tuple(dict.fromkeys(caveat for page in pages for caveat in page.brief_caveats)),
+        footer=tuple(dict.fromkeys(phrase for page in pages for phrase in page.footer)),
+    )
+
+
+def _page_of(part: Part, names: NodeNames) -> ResultPage:
+    match part:
+        case ScenarioResult():
+            return scenarios_page([part], [part.shown_name])
+        case DrillEnded():
+            return drill_page(part)
+        case RunSeries():
+            return series_page(part)
+        case _:
+            remarks = remarks_of(part.verdict.reasons, (), RemarkContext(names), with_parts=True)
+            return ResultPage(part.run_id, Headline(badge_of(part.verdict)), **remark_fields(remarks))
+
+
+def _name_of(part: Part, page: ResultPage) -> str:
+    if isinstance(part, AnyResult) and was_stopped(part):
+        return f"{page.title}, stopped"
+    if isinstance(part, ScenarioResult) and len(part.repeats) > 1:
+        return f"{page.title}, medians of {len(part.repeats)}"
+    return page.title
+
+
+def _cells_of(part: Part) -> tuple[str, ...]:
+    match part:
+        case ScenarioResult():
+            return *_speed_cells(part), *_impact_cells(impact_tiles([part]))
+        case DrillEnded():
+            return *_speed_cells(part.load), *_impact_cells(drill_tiles(part))
+        case RunSeries():
+            return *_capacity_cells(part), *_impact_cells(impact_tiles(part.results))
+        case _:
+            return ("",) * len(_HEADING[1:])
+
+
+def _speed_cells(run: ScenarioResult | None) -> tuple[str, str]:
+    if run is None or not any(repeat.requests for repeat in (run.outcome, *run.repeats)):
+        return _NO_SPEED
+    return rate(median_of(run, "rps")), milliseconds(median_of(run, "p99_us"))
+
+
+def _capacity_cells(series: RunSeries) -> tuple[str, str]:
+    """Return a search's sustained rate, and the p99 of its trial. No one step stands for any other series."""
+    capacity = series.capacity
+    if capacity is None or (best := capacity.best_trial_index) is None:
+        return _NO_SPEED
+    _, p99 = _speed_cells(series.points[best].results[0])
+    at_least = "≥ " if capacity.is_lower_bound else ""
+    return f"{at_least}{capacity.rps:,}", p99
+
+
+def _impact_cells(tiles: Sequence[Tile]) -> list[str]:
+    downtime, _, failed, lost, *_ = tiles
+    return [UNKNOWN_TEXT if tile.number.value is None else tile.value for tile in (failed, downtime, lost)]
+
+
+def _shortened(remark: Remark) -> Remark:
+    """Leave out the advice on a warning. A failure stays whole."""
+    return replace(remark.in_short(), advice="") if remark.status == "warning" else remark
+
+
+def _remarks_outside_runs(command: CommandResult, names: NodeNames) -> Iterator[Remark]:
+    for finding in command.findings_outside_parts:
+        if finding.check == between_runs.CHECK:
+            yield from (Remark(finding.check, "note", text, check=finding.check) for text in _incidents(finding, names))
+        else:
+            yield from remarks_of(reasons_of([finding]), [finding], RemarkContext(names, command.runs))
+
+
+def _incidents(finding: Finding, names: NodeNames) -> Iterator[str]:
+    """Yield a line for each election and write downtime between runs."""
+    for statement in filter(None, map(read_statement, finding.statements)):
+        if isinstance(statement, between_runs.ElectionBetweenRuns):
+            yield short_election_text(statement, names)
+        elif not isinstance(statement, between_runs.RecoveryBetweenRuns):
+            yield statement_text(statement, names)
