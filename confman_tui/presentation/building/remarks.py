@@ -12,7 +12,7 @@ from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.presentation.building.advice import kind_and_advice
-from confman_tui.presentation.building.checks import shown_finding
+from confman_tui.presentation.building.checks import expected_reads_text, shown_finding
 from confman_tui.presentation.page import STATUS_MARKS, Remark, Status
 from confman_tui.presentation.tables import result_notes
 from confman_tui.results.findings import LOCUSTFILE_CHECK
@@ -126,6 +126,7 @@ def _reason_remark(
         remark,
         where=", ".join(filter(None, (reason.part if with_part else "", repeats))),
         consequences=tuple(dict.fromkeys(label_of(consequence.word) for consequence in consequences)),
+        short_cause=expected_reads_text(reason.finding) if status == "warning" else "",
     )
 
 

@@ -29,19 +29,18 @@ from confman_tui.results.tree import runs_in
 
 
 def speed_tiles(results: Sequence[ScenarioResult], labels: Sequence[str] = ()) -> list[Tile]:
-    """Return throughput and p99; of several runs, the highest of each, with that run's label."""
+    """Return throughput and p99. Of several runs, both are those of the run with the highest throughput."""
     labels = labels or [result.name for result in results]
-    tiles = []
-    for metric, tile_of in (("rps", _throughput_tile), ("p99_us", _latency_tile)):
-        values = [median_of(result, metric) or 0.0 for result in results]
-        highest = values.index(max(values))
-        tile = tile_of(results[highest])
-        if len(results) > 1 and tile.phrase is not None:
-            phrase = Phrase(Topic.OTHER, f"max {tile.phrase.text}")
-            tile = replace(tile, details=("max, in", labels[highest]), phrase=phrase)
-        tiles.append(tile)
-    throughput, latency = tiles
-    return [replace(throughput, pace=pace_text(results, labels)), latency]
+    label, fastest = max(zip(labels, results, strict=True), key=lambda pair: median_of(pair[1], "rps") or 0.0)
+    throughput = replace(_throughput_tile(fastest), pace=pace_text(results, labels))
+    latency = _latency_tile(fastest)
+    if len(results) == 1 or throughput.phrase is None:
+        return [throughput, latency]
+    both = " at ".join(tile.phrase.text for tile in (throughput, latency) if tile.phrase)
+    return [
+        replace(throughput, details=("max, in", label), phrase=Phrase(Topic.OTHER, f"max {both} ({label})")),
+        replace(latency, details=("in", label), phrase=None),
+    ]
 
 
 def _throughput_tile(result: ScenarioResult) -> Tile:
@@ -192,34 +191,32 @@ def _failed_tile(failures: int, requests: int) -> Tile:
 
 
 def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile:
-    """Return the lost writes of the verification ``v``, with the load's writes apart from this program's own."""
+    """Return the lost writes of the verification ``v``. The total is that of the load's writes, unless some were
+    lost: those may be any that were read back, also the probe's and seeded ones."""
     if v is None or not ((v.asked and v.acknowledged) or v.seeded or v.failed or v.inconclusive):
         return Tile(
             "Writes lost", "lost", NOT_MEASURED, details=("not verified" if _sent_writes(results) else "no writes",)
         )
     load, own = split_acknowledged(v, results)
-    counts = f"of {load:,}"
-    details = tuple(f"+ {count:,} {kind}" for kind, count in own.items())
-    if not (v.conclusive or v.failed):
-        phrase = Phrase(
-            Topic.OTHER, f"lost writes not measured, of {acknowledged_text(v, results)}", "writes not checked"
-        )
-        return Tile("Writes lost", "lost", replace(NOT_MEASURED, counts=counts), "warn", details, phrase)
     certainty = Certainty.AT_LEAST if v.lost and not v.conclusive else Certainty.EXACT
-    number = Number(v.lost, certainty=certainty, counts=counts)
+    number = Number(v.lost, certainty=certainty)
     lost = format_number(number)
-    text = f"{lost} lost of {acknowledged_text(v, results)}" if own else f"{lost} of {load:,} acknowledged writes lost"
-    text += "".join(
-        f", {count:,} {word}" for word, count in (("diverged", v.diverged), ("phantom", v.phantom)) if count
-    )
-    return Tile(
-        "Writes lost",
-        "lost",
-        number,
-        "bad" if v.failed else "good",
-        details,
-        Phrase(Topic.LOST_WRITES, text, f"{lost} lost"),
-    )
+    if v.lost and own:
+        counts = f"of {load + sum(own.values()):,} in all"
+        text = f"{lost} lost of {acknowledged_text(v, results)}"
+    elif load:
+        counts = f"of {load:,}"
+        text = f"{lost} of {load:,} acknowledged writes lost"
+    else:
+        counts = "no load writes"
+        text = f"{lost} lost"
+    if not (v.conclusive or v.failed):
+        of_load = f", of {counted(load, 'acknowledged write')}" if load else ""
+        phrase = Phrase(Topic.OTHER, f"lost writes not measured{of_load}", "writes not checked")
+        return Tile("Writes lost", "lost", replace(NOT_MEASURED, counts=counts), "warn", (), phrase)
+    others = tuple(f"{count:,} {word}" for word, count in (("diverged", v.diverged), ("phantom", v.phantom)) if count)
+    phrase = Phrase(Topic.LOST_WRITES, ", ".join((text, *others)), f"{lost} lost")
+    return Tile("Writes lost", "lost", replace(number, counts=counts), "bad" if v.failed else "good", others, phrase)
 
 
 def split_acknowledged(v: Verification, results: Sequence[ScenarioResult]) -> tuple[int, dict[str, int]]:
@@ -240,4 +237,5 @@ def split_acknowledged(v: Verification, results: Sequence[ScenarioResult]) -> tu
 def acknowledged_text(v: Verification, results: Sequence[ScenarioResult]) -> str:
     """Return a text such as ``1,005 acknowledged writes and 113 probe writes``."""
     load, own = split_acknowledged(v, results)
-    return name_list(counted(count, f"{kind} write") for kind, count in {"acknowledged": load, **own}.items())
+    counts = {"acknowledged": load, **own} if load or not own else own
+    return name_list(counted(count, f"{kind} write") for kind, count in counts.items())

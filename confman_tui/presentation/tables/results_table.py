@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 
 from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.presentation.tables import result_notes as notes
-from confman_tui.presentation.tables.run_tables import failures_table, operations_table
-from confman_tui.presentation.tables.table import Table
+from confman_tui.presentation.tables.run_tables import operations_table
+from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, three_digits
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult
@@ -24,20 +23,21 @@ _REPEATS_LEGEND = "req/s and latency: medians of the runs; requests, failed: the
 _REPEATS_BREAKDOWN_LEGEND = f"{_REPEATS_LEGEND}; indented rows: the last run"
 
 
-def scenarios_table(results: Sequence[ScenarioResult], labels: Sequence[str], *, with_legend: bool = True) -> Table:
-    """Tabulate each scenario, with the medians of a repeated one, and below it its operations and causes of failure."""
-    rows = [
-        row
-        for label, result in zip(labels, results, strict=True)
-        for row in (_scenario_row(result, label), *_breakdown_rows(result))
-    ]
+def scenarios_table(results: Sequence[ScenarioResult], labels: Sequence[str], *, brief: bool = False) -> Table:
+    """Tabulate each scenario, with the medians of a repeated one, and below it its operations. A ``brief``
+    table lacks the legend, and has the causes of failure, for which a brief page has no table."""
+    rows = []
+    for label, result in zip(labels, results, strict=True):
+        rows += [_scenario_row(result, label), *_breakdown_rows(result)]
+        if brief:
+            rows += _cause_rows(result)
     legends = []
     if any(len(result.repeats) > 1 for result in results):
         has_breakdown = len(rows) > len(results)
         legends.append(_REPEATS_BREAKDOWN_LEGEND if has_breakdown else _REPEATS_LEGEND)
     if any(result.outcome.uncorrected is not None for result in results):
         legends.append(_OPEN_LOOP_LEGEND)
-    if with_legend:
+    if not brief:
         legends += [_COLUMN_LEGEND, *dict.fromkeys(result.workload for result in results)]
     return Table("", _COLUMN_TITLES, rows, legends, optional_columns=_OPTIONAL_COLUMNS)
 
@@ -47,8 +47,8 @@ def breakdown_table(result: ScenarioResult, label: str) -> Table:
     outcome = result.outcome
     has_failed_repeats = len(result.repeats) > 1 and any(run.failures for run in result.repeats)
     if operations_table(result) or outcome.uncorrected is not None or has_failed_repeats:
-        return scenarios_table([result], [label], with_legend=False)
-    return replace(failures_table(outcome.failures_by_cause, outcome, outcome.requests), notes=(), tones=(), left_out=0)
+        return scenarios_table([result], [label], brief=True)
+    return NO_TABLE
 
 
 def _scenario_row(result: ScenarioResult, label: str) -> tuple[str, ...]:
@@ -72,9 +72,15 @@ def _breakdown_rows(result: ScenarioResult) -> list[tuple[str, ...]]:
     if (actual := outcome.uncorrected) is not None:
         latencies = (actual.p50_us, actual.p95_us, actual.p99_us, actual.max_us)
         rows.append(("  uncorrected", "", "", "", *(milliseconds(us) for us in latencies), ""))
-    for met, count in failure_rows(outcome.failures_by_cause, outcome):
-        rows.append((f"  {met}", "", _failure_count_text(count, outcome.requests), *[""] * 6))
     return rows
+
+
+def _cause_rows(result: ScenarioResult) -> list[tuple[str, ...]]:
+    outcome = result.outcome
+    return [
+        (f"  {cause}", "", _failure_count_text(count, outcome.requests), *[""] * 6)
+        for cause, count in failure_rows(outcome.failures_by_cause, outcome)
+    ]
 
 
 def _failure_count_text(count: int, requests: int) -> str:

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles
 from confman_tui.history.write_verdict import BrokenKey, Verification
-from confman_tui.load.metrics.failure_rows import HasErrorTexts, failure_rows, shown_error_text
+from confman_tui.load.metrics.failure_rows import HasErrorTexts, failure_rows
 from confman_tui.load.metrics.generator_use import GeneratorUse
 from confman_tui.load.run_model import Cause, NodeOutcome, RunOutcome, SecondSample
 from confman_tui.presentation.tables.result_notes import (
@@ -173,17 +173,10 @@ def node_times_table(result: ScenarioResult, name_of: NodeNamer) -> Table:
     return Table("Seconds out of service", ("node", "no response", "not ready", "behind") if rows else (), rows)
 
 
-def failures_table(
-    cause_counts: Mapping[Cause, int], errors: HasErrorTexts, total_requests: int, names: NodeNames = NO_NAMES
-) -> Table:
-    found = dict(failure_rows(cause_counts, errors))
-    rows = [(cause, count(many), per_cent(many, total_requests)) for cause, many in found.items()]
-    texts = {shown_error_text(text): many for text, many in errors.error_texts.items()}
-    by_frequency = sorted(texts.items(), key=lambda item: -item[1])
-    notes = [f"{many:,} × {names.resolve(text)}" for text, many in by_frequency if text not in found]
-    heading = ("cause", "requests", "of all")
-    table = Table("Failures by cause", heading, rows, notes, tones=["bad"] * len(rows), optional_columns=("of all",))
-    return table.first(_MAX_TABLE_NOTES, "the run's _summary.json")
+def failures_table(cause_counts: Mapping[Cause, int], errors: HasErrorTexts, total_requests: int) -> Table:
+    """Tabulate only the causes, for a brief page."""
+    rows = [(cause, count(many), per_cent(many, total_requests)) for cause, many in failure_rows(cause_counts, errors)]
+    return Table("Failures by cause", ("cause", "requests", "of all"), rows, optional_columns=("of all",))
 
 
 def node_requests_table(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> Table:

@@ -8,8 +8,9 @@ from confman_tui.core.errors import EXIT_CRASH, EXIT_NO_CLUSTER, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.advice import command_line
 from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
+from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.page import ResultPage
-from confman_tui.presentation.printed_summary import brief_text
+from confman_tui.presentation.printed_summary import brief_text, session_text
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
 from confman_tui.results.command import CommandResult
@@ -48,17 +49,17 @@ class QuitActions(BaseApp):
         self.shutdown_problems: list[str] = []
 
     def summary(self, result: CommandResult, watch_page: ResultPage | None = None) -> str:
-        """Return what a headless run would print: every run of the session, numbered, and what happened between; or
-        the verdict of a watch."""
+        """Return a row for each run; of a single run, what it would print headless; or the verdict of a watch."""
         terminal = terminal_of(sys.stdout) or PLAIN
         if watch_page is not None:
             return render_text([page.brief("") for page in led_by_verdict(result, [watch_page])], terminal)
         if not (result.results or any(finding.check for finding in result.own_findings)):
             return ""
-        pages = command_pages(result, numbered=len(result.parts) > 1)
         run_id = result.id_to_show
         details_in = command_line(RUNS, "show", run_id, output_dir=self.options.output_dir) if run_id else ""
-        return brief_text(pages, details_in, terminal)
+        if len(result.parts) > 1:
+            return session_text(session_page(result), details_in, terminal)
+        return brief_text(command_pages(result), details_in, terminal)
 
     def exit_message(self, *, has_verdict: bool = False) -> str:
         """Return a line to print after the summary: where a watch's files are, what it saw unless its verdict has said

@@ -15,8 +15,9 @@ from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.tables import run_tables as tables
+from confman_tui.presentation.tables.reply_table import failed_requests_table
 from confman_tui.presentation.tables.table import NO_TABLE, Table
-from confman_tui.results.formatting import count, format_target_rate, milliseconds
+from confman_tui.results.formatting import clock_time, count, format_target_rate, milliseconds
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.run_timeline import generator_bound_text
 from confman_tui.settings.scenarios import DRILL_NAME
@@ -105,7 +106,7 @@ class DetailsDialog(ResultWithElections):
         )
         self.write(
             "rest",
-            tables.failures_table(row.failures_by_cause, row, row.requests, NodeNames(self._names)),
+            failed_requests_table(row.failure_groups, NodeNames(self._names), clock_time),
             tables.requests_per_node_table(row.requests_per_node, name),
             tables.requests_per_member_table(row.requests_per_member),
         )
