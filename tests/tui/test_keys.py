@@ -340,6 +340,8 @@ async def test_enter_opens_the_details_unless_an_election_is_selected(size, tmp_
         await board.play(screen_story.election_run(screen_story.START))
         assert "enter details" in board.text() or size == (60, 20)
         for _ in range(4):
+            if board.app.selected_node is not None:
+                await board.press("tab")
             if board.app.dashboard.log_pane.selected_election is not None:
                 await board.press("down")
             await board.press("enter")

@@ -21,6 +21,7 @@ from confman_tui.tui.nodes.faults import faults_in_effect
 from confman_tui.tui.nodes.load_text import current_sample, load_parts
 from confman_tui.tui.nodes.selection import node_of
 from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.rows import Row
 from confman_tui.tui.text import Part, clean, fit, fit_line, pad, wrap
 from confman_tui.tui.widgets import cards
 
@@ -184,10 +185,18 @@ class NodePage:
             yield from self._note(f"{others:,} more")
         if unplaced := sum(group.count for group in groups if group.node not in self._state.names):
             yield from self._note(f"{unplaced:,} in this run are not known by node")
-        elif groups and not own:
-            yield from self._note("only on other nodes; here a redirected request counts for its target")
-        elif not groups:
+        elif self._failed_of_those_sent_here(self._row) > sum(group.count for group in own):
+            yield from self._note("those that it redirected are listed at the node where they failed")
+        elif not own:
             yield from self._note("none")
+
+    def _failed_of_those_sent_here(self, row: Row) -> int:
+        if row.result is not None:
+            return sum(one.failed for one in row.result.outcome.by_node if one.node == self._node)
+        if row.started_at is None or row.last_sample is None:
+            return 0
+        seconds = self._frame.history.inside_nodes.requests(self._node, row.started_at, row.last_sample.end)
+        return sum(requests.failed for _, _, requests in seconds)
 
     def _resources(self) -> Iterator[Content]:
         frame = self._frame

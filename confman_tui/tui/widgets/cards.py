@@ -156,7 +156,9 @@ class NodeCard(Lines):
         load = _load_parts(frame, view, look)
         # The glyph tells a leader from a follower, so those words give way to the load.
         is_usual = view.state in (NodeState.LEADER, NodeState.FOLLOWER) and word == STATE_TEXT[view.state]
-        parts = [Part(_glyph_and_name(view, frame), f"bold {color}"), Part(word, color, 2 if is_usual else 0), *load]
+        name = _glyph_and_name(view, frame)
+        gives_way = is_usual or cell_len(f"{name} {word}") > width
+        parts = [Part(name, f"bold {color}"), Part(word, color, 2 if gives_way else 0), *load]
         if (usage := frame.state.node_usage.get(self.node)) is not None and usage.memory_bytes is not None:
             parts.append(Part(_steady_size_text(usage.memory_bytes), look.dim, 3))
         return fit_line(width, parts, gap=" ")
