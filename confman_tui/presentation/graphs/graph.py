@@ -159,7 +159,6 @@ class TimeGraphs:
 
     graphs: Sequence[tuple[Graph, int]]
     """Each with its height in a report."""
-    fault_flags: Sequence[tuple[float, str, str]]
     lanes: Swimlanes
     tooltips: Mapping[str, object]
 

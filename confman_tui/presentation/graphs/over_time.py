@@ -19,7 +19,7 @@ OLDEST_REQUEST = "oldest open request"
 MIN_OPEN_AGE_S = 0.1
 """The line of the oldest open request begins at this age."""
 _POINTS_PER_AGE_LINE = 16
-_CAUSE_ROLES = {cause: f"cause-{number}" for number, cause in enumerate(Cause, 9)}
+_CAUSE_ROLES = {cause: f"cause-{cause.name.lower()}" for cause in Cause}
 
 
 class TimedSample(Protocol):

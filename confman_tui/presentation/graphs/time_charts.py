@@ -43,9 +43,8 @@ def time_charts(data: TimeChartData) -> TimeGraphs:
         [(throughput_graph(data), 170), (_latency_graph(data), 190), (_failures_graph(data), 90)] if data.rows else []
     )
     graphs += [(_watch_or_lease_graph(data, view), 170) for view in (WATCH_GRAPH, LEASE_GRAPH)]
-    faults = [(flag.x, flag.text, flag.role) for flag in data.incident_marks if flag.role == IncidentKind.FAULT]
     shown = [(graph, height) for graph, height in graphs if graph]
-    return TimeGraphs(shown, faults, _cluster_swimlanes(data), _hover_data(data))
+    return TimeGraphs(shown, _cluster_swimlanes(data), _hover_data(data))
 
 
 def _time_axis(length_s: float) -> Axis:

@@ -12,9 +12,8 @@ from math import inf
 from markupsafe import Markup
 
 from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Lane, Line, Mark, Point, Span, Swimlanes
+from confman_tui.presentation.html.palette import GRID_COLOUR, is_translucent
 from confman_tui.presentation.html.svg import (
-    GRID_COLOUR,
-    RED,
     colour,
     format_coordinate,
     format_elapsed,
@@ -30,7 +29,8 @@ LEFT, RIGHT, TOP, BOTTOM = 112, 36, 8, 24
 _LANE_HEIGHT, _LANE_GAP = 22, 5
 _EVENT_LABEL_ROW_HEIGHT, _MAX_EVENT_LABEL_ROWS = 15, 6
 _LETTER_WIDTH = 6.6
-_MARK_LABELS = {"fault": "┆ fault", "election": "┆ election", "gap": "write downtime (shaded)"}
+_BOLD_LETTER_WIDTH = 7.2
+_MARK_LABELS = {"fault": "┆ fault", "election": "┆ election"}
 _BAND_LABELS = {"stall": "stall (shaded)", "no-load": "no load (shaded)", "not-observed": "not observed (shaded)"}
 
 
@@ -45,27 +45,23 @@ class SvgChart:
     svg: Markup
 
 
-def draw_graph(graph: Graph, height: float = 180, flags: Sequence[tuple[float, str, str]] = ()) -> SvgChart:
-    """Draw a graph. ``flags`` are event labels shown above it, each given as (time, text, colour key)."""
-    texts, above = _draw_event_labels(flags, graph.x, LEFT)
-    lines = [part for line in graph.lines for part in _draw_line(line, graph, height)]
-    inside = [_draw_mark(mark, graph.x, above + height) for mark in graph.marks]
-    inside += [tag("g", *lines, transform=f"translate(0 {above})")] if above else lines
+def draw_graph(graph: Graph, height: float = 180) -> SvgChart:
+    inside = [_draw_mark(mark, graph.x, height) for mark in graph.marks]
+    inside += [part for line in graph.lines for part in _draw_line(line, graph, height)]
     still: list[Markup] = []
     for value, text in graph.y.ticks(round(height / 45) * (2 if graph.y.log else 1)):
-        y = TOP + above + height * (1 - graph.y.position(value))
+        y = TOP + height * (1 - graph.y.position(value))
         still.append(tag("path", stroke=GRID_COLOUR, d=f"M{LEFT} {format_coordinate(y)}h{WIDTH}"))
         still.append(tag("text", text, x=LEFT - 8, y=y + 4, text_anchor="end"))
     if graph.x.unit is not AxisUnit.SECONDS:
         for mark in graph.marks:
             at = LEFT + graph.x.position(mark.x) * WIDTH + 4
             still.append(tag("text", mark.text, x=at, y=TOP + 10, fill=colour(mark.role)))
-    marked = {mark.role: _MARK_LABELS[mark.role] for mark in graph.marks if flags and mark.role in _MARK_LABELS}
     bands = [mark for mark in graph.marks if mark.role in _BAND_LABELS]
-    marked |= {mark.role: _BAND_LABELS[mark.role] for mark in bands}
-    texts += [label for mark in bands if (label := _draw_band_label(mark, graph.x, TOP + above + 14))]
+    marked = {mark.role: _BAND_LABELS[mark.role] for mark in bands}
+    texts = [label for mark in bands if (label := _draw_band_label(mark, graph.x, TOP + 14))]
     legend = tuple((colour(role), word) for role, word in (*graph.legend, *marked.items()))
-    svg = _assemble_svg(graph.title, graph.x, above + height, inside, still, overlay=texts)
+    svg = _assemble_svg(graph.title, graph.x, height, inside, still, overlay=texts)
     return SvgChart(graph.title, graph.caption, legend, svg)
 
 
@@ -218,7 +214,9 @@ def draw_lanes(
                 texts.append(_draw_span_label(span, next_s, x, left, TOP + y + 15))
     svg = _assemble_svg(title, x, height, inside, around, left, texts)
     kinds = {span.kind for lane in rows for span in lane.spans}
-    return SvgChart(title, caption, tuple((colour(kind), word) for kind, word in legend.items() if kind in kinds), svg)
+    named = {kind: word for kind, word in legend.items() if kind in kinds}
+    named |= {mark.role: _MARK_LABELS[mark.role] for mark in marks if mark.role in _MARK_LABELS}
+    return SvgChart(title, caption, tuple((colour(role), word) for role, word in named.items()), svg)
 
 
 def _span_rect(span: Span, x: Axis, y: float) -> Markup:
@@ -235,7 +233,9 @@ def _draw_span_label(span: Span, next_start_s: float, x: Axis, left_margin: floa
     beside = span.kind == "no-writes"
     start, end = (span.end_s, next_start_s) if beside else (span.start_s, span.end_s)
     fits = (x.position(end) - x.position(start)) * WIDTH >= len(span.label) * 7 + 8
-    fill = RED if beside else None if colour(span.kind) == GRID_COLOUR else "#ffffff"
+    fill = None if is_translucent(colour(span.kind)) else "#ffffff"
+    if beside:
+        fill = colour(span.kind)
     place = {"data_t": start, "data_end": end, "x": left_margin + x.position(start) * WIDTH + 5, "y": y}
     return tag("text", span.label, fill=fill, visibility=None if fits else "hidden", **place)
 
@@ -248,7 +248,7 @@ def _draw_event_labels(flags: Sequence[tuple[float, str, str]], x: Axis, left: f
     for at_s, label, role in sorted(flags):
         at = x.position(at_s) * WIDTH
         text = f"⚑ {one_line(label, 70)}"
-        length = (len(text) + 2) * _LETTER_WIDTH
+        length = (len(text) + 2) * _BOLD_LETTER_WIDTH
         turned = at + length > WIDTH + RIGHT
         start = at - length if turned else at
         row = next((row for row, end in enumerate(ends) if end <= start), None)
@@ -259,6 +259,6 @@ def _draw_event_labels(flags: Sequence[tuple[float, str, str]], x: Axis, left: f
             "x": left + at + (-3 if turned else 3),
             "y": TOP + (row or 0) * _EVENT_LABEL_ROW_HEIGHT + 11,
         }
-        look = {"fill": RED if role == "fault" else None, "visibility": "hidden" if row is None else None}
+        look = {"font_weight": "bold" if role == "fault" else None, "visibility": "hidden" if row is None else None}
         texts.append(tag("text", text, class_="flag", text_anchor="end" if turned else None, **place, **look))
     return texts, (_MAX_EVENT_LABEL_ROWS - ends.count(-inf)) * _EVENT_LABEL_ROW_HEIGHT

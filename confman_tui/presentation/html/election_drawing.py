@@ -10,7 +10,8 @@ from confman_tui.presentation.graphs.election_lanes import ElectionLane, LaneSta
 from confman_tui.presentation.graphs.graph import Axis
 from confman_tui.presentation.graphs.of_election import ElectionPhaseKind, ElectionPicture, phase_text
 from confman_tui.presentation.html.drawing import LEFT, RIGHT, WIDTH, SvgChart
-from confman_tui.presentation.html.svg import GRID_COLOUR, colour, tag
+from confman_tui.presentation.html.palette import GRID_COLOUR, is_translucent
+from confman_tui.presentation.html.svg import colour, tag
 from confman_tui.presentation.page import one_line
 
 _ROW_HEIGHT = 38
@@ -23,27 +24,18 @@ _PHASE_BAR_WIDTH = 160
 
 _STATE_COLOURS = {
     LaneState.LEADER: colour("state-leader"),
-    LaneState.FOLLOWER: "#00795c48",
-    LaneState.FOLLOWS_OLD_LEADER: "#7f8a9958",
-    LaneState.NO_LEADER: colour("state-not_ready"),
-    LaneState.CANDIDATE: colour("state-elected"),
+    LaneState.FOLLOWER: colour("state-follower"),
+    LaneState.FOLLOWS_OLD_LEADER: colour("state-follower_of_dead"),
+    LaneState.NO_LEADER: colour("no-leader"),
+    LaneState.CANDIDATE: colour("candidate"),
     LaneState.DOWN: colour("state-refused"),
     LaneState.UNRESPONSIVE: colour("state-silent"),
-    LaneState.CUT_OFF: "#9a4a37",
-    LaneState.WRITES: "#2b7fc358",
-    LaneState.NO_WRITES: "#d2463c58",
-    LaneState.UNKNOWN: "#7f8a9918",
+    LaneState.CUT_OFF: colour("cut-off"),
+    LaneState.WRITES: colour("writes"),
+    LaneState.NO_WRITES: colour("no-writes"),
+    LaneState.UNKNOWN: colour("state-unknown"),
 }
-_PALE_STATES = frozenset(
-    {LaneState.FOLLOWER, LaneState.FOLLOWS_OLD_LEADER, LaneState.WRITES, LaneState.NO_WRITES, LaneState.UNKNOWN}
-)
-"""Their labels have the colour of the page's text, and all others are white."""
-_PHASE_COLOURS = {
-    ElectionPhaseKind.DETECTION: "#667283",
-    ElectionPhaseKind.VOTING: "#4f5fb3",
-    ElectionPhaseKind.ELECTION: "#75527a",
-    ElectionPhaseKind.FIRST_WRITE: "#1c8577",
-}
+_PHASE_COLOURS = {kind: colour(f"phase-{kind.name.lower()}") for kind in ElectionPhaseKind}
 
 
 def draw_election(picture: ElectionPicture) -> SvgChart:
@@ -98,22 +90,22 @@ def _state_bars(picture: ElectionPicture, lane: ElectionLane) -> Iterator[Markup
     for span in lane.spans:
         start = picture.share(span.start_s)
         end = picture.share(span.end_s)
-        yield from _bar(start, end, span.state.value, _STATE_COLOURS[span.state], is_pale=span.state in _PALE_STATES)
+        yield from _bar(start, end, span.state.value, _STATE_COLOURS[span.state])
 
 
 def _phase_bars(picture: ElectionPicture) -> Iterator[Markup]:
     for phase in picture.phases:
         start = picture.share(phase.start_s)
         end = picture.share(phase.end_s)
-        yield from _bar(start, end, phase_text(phase), _PHASE_COLOURS[phase.kind], is_pale=False)
+        yield from _bar(start, end, phase_text(phase), _PHASE_COLOURS[phase.kind])
 
 
-def _bar(start_share: float, end_share: float, label: str, fill: str, *, is_pale: bool) -> Iterator[Markup]:
+def _bar(start_share: float, end_share: float, label: str, fill: str) -> Iterator[Markup]:
     x = start_share * WIDTH
     width = (end_share - start_share) * WIDTH
     yield tag("rect", tag("title", label), fill=fill, x=x, width=max(width, 0.8), height=_BAR_HEIGHT)
     if width >= len(label) * _LETTER_WIDTH:
-        yield tag("text", label, x=x + width / 2, y=13, fill=None if is_pale else "#ffffff")
+        yield tag("text", label, x=x + width / 2, y=13, fill=None if is_translucent(fill) else "#ffffff")
 
 
 def _marks(picture: ElectionPicture, lane: ElectionLane) -> Iterator[Markup]:

@@ -25,11 +25,11 @@ def evidence_chart(check: str, evidence: Evidence) -> SvgChart:
     rows = []
     for bar in evidence.bars:
         label, end = one_line(bar.label, 28), max(bar.end, bar.start + length * _MIN_BAR_WIDTH_FRACTION)
-        span = Span(bar.start - zero, end - zero, "fault" if bar.violation else "ok", "", label)
+        span = Span(bar.start - zero, end - zero, "violation" if bar.violation else "context", "", label)
         rows.append(Lane(f"{one_line(bar.lane, 24)}: {label}", (span,)))
     axis = Axis(first - zero, first - zero + length * 1.02)
     digits = max(0, -floor(log10(length / _MAX_AXIS_TICKS)))
     ticks = [at for at, _ in axis.ticks(_MAX_AXIS_TICKS)]
     named = [(at, f"{at:.{digits}f} s" if evidence.unit == "s" else evidence.time_text(at + zero)) for at in ticks]
     axis = replace(axis, fixed_ticks=tuple(named))
-    return draw_lanes(title, about, rows, axis, {"fault": "violation", "ok": "context"}, left=300)
+    return draw_lanes(title, about, rows, axis, {"violation": "violation", "context": "context"}, left=300)

@@ -104,12 +104,8 @@ def _drawn(page: ResultPage, anchor: str) -> RunSection:
     charts = list[SvgChart]()
     shown = page.time_graphs
     if shown is not None:
-        # the top graph names the fault lines of all
-        charts = [
-            draw_graph(graph, height, () if at else shown.fault_flags)
-            for at, (graph, height) in enumerate(shown.graphs)
-        ]
-        charts.append(draw_swimlanes(shown.lanes))
+        # the lanes name the lines and the write downtime that run through all graphs
+        charts = [draw_swimlanes(shown.lanes), *(draw_graph(graph, height) for graph, height in shown.graphs)]
     return RunSection(anchor, page, tuple(charts), _script_safe_json(shown and shown.tooltips))
 
 
