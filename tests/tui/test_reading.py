@@ -96,7 +96,7 @@ async def test_a_small_screen_opens_all_events_whole(tmp_path, size):
     words = [f"word{number:02d}" for number in range(40)]
     async with open_screen(tmp_path, size) as board:
         await board.emit(NoticeGiven(Level.WARNING, " ".join(words), T + 4))
-        assert "l events" in board.text()
+        assert ("l events" if size[0] >= 80 else "tab nodes") in board.text()
         await board.press("l")
         await until(lambda: "word39" in board.text(), "the words on the screen")
         assert all(word in board.text() for word in words)

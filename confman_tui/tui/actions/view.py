@@ -37,7 +37,7 @@ class ViewActions(BaseApp):
 
     def action_maximise(self) -> None:
         dashboard = self.dashboard
-        if dashboard.maximised is None:
+        if dashboard.maximised is None and dashboard.panes:
             self.clear_notifications()
             dashboard.maximise(dashboard.focused_pane or Pane.EVENTS)
         else:

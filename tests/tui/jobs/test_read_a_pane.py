@@ -78,6 +78,8 @@ async def test_tab_reaches_the_nodes_on_a_screen_without_cards(tmp_path):
         await board.press("tab")
         await board.drawn()
         assert board.app.dashboard.selected_node == story.NODES[0]
+        await board.press("shift+tab")
+        assert board.app.dashboard.maximised is Pane.EVENTS
 
 
 @pytest.mark.parametrize(("letter", "action"), [("F", "failures"), ("M", "maximise"), ("W", "election")])
