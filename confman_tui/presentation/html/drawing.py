@@ -31,7 +31,12 @@ _EVENT_LABEL_ROW_HEIGHT, _MAX_EVENT_LABEL_ROWS = 15, 6
 _LETTER_WIDTH = 6.6
 _BOLD_LETTER_WIDTH = 7.2
 _MARK_LABELS = {"fault": "┆ fault", "election": "┆ election"}
-_BAND_LABELS = {"stall": "stall (shaded)", "no-load": "no load (shaded)", "not-observed": "not observed (shaded)"}
+_BAND_LABELS = {
+    "gap": "write downtime (shaded)",
+    "stall": "stall (shaded)",
+    "no-load": "no load (shaded)",
+    "not-observed": "not observed (shaded)",
+}
 
 
 @dataclass(frozen=True, slots=True)

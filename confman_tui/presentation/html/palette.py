@@ -37,14 +37,14 @@ FAILURES = {
 }
 WAITING = {
     "stall": "#c07516",
-    "election": "#b8a000",
+    "election": "#d99a00",
     "state-not_ready": "#a66a00",
-    "state-follower_of_dead": "#94803e",
+    "state-follower_of_dead": "#e8a02870",
     "state-former_leader": "#8a5a12",
-    "state-stale_leader": "#7a6200",
+    "state-stale_leader": "#945200",
     "state-throttled": "#a87c3c",
     "state-denied": "#80602e",
-    "candidate": "#997f00",
+    "candidate": "#ad7518",
 }
 LEADERSHIP = {
     "state-leader": "#00795c",

@@ -104,7 +104,7 @@ def _drawn(page: ResultPage, anchor: str) -> RunSection:
     charts = list[SvgChart]()
     shown = page.time_graphs
     if shown is not None:
-        # the lanes name the lines and the write downtime that run through all graphs
+        # the lanes name the lines that run through all graphs
         charts = [draw_swimlanes(shown.lanes), *(draw_graph(graph, height) for graph, height in shown.graphs)]
     return RunSection(anchor, page, tuple(charts), _script_safe_json(shown and shown.tooltips))
 
