@@ -240,9 +240,9 @@ def _run_experiment(resolved: ResolvedSettings, flags: Flags) -> int:
     plan = checked_experiment_plan(resolved, flags, os.environ)
     settings = resolved.settings
     if _shows_live_view(settings):
-        from confman_tui.tui.experiment.app import run_live_experiment
+        from confman_tui.tui.interactive import run_live_runner
 
-        return run_live_experiment(plan, make_demo)
+        return run_live_runner(plan, make_demo)
     from confman_tui.headless import run_experiment
 
     return run_experiment(plan, make_demo)
@@ -267,9 +267,9 @@ def _plan_hunt_of_form(dashboard_flags: Flags, texts: Mapping[str, str]) -> Hunt
 def _run_hunt(resolved: ResolvedSettings) -> int:
     plan = checked_hunt_plan(resolved)
     if _shows_live_view(resolved.settings):
-        from confman_tui.tui.hunt.app import run_live_hunt
+        from confman_tui.tui.interactive import run_live_runner
 
-        return run_live_hunt(plan, make_demo)
+        return run_live_runner(plan, make_demo)
     from confman_tui.headless import run_hunt
 
     return run_hunt(plan, make_demo)

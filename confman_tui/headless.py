@@ -285,7 +285,7 @@ def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer |
     output.print_line(plan.announcement)
     runner = ExperimentRunner(plan, make_demo, print_progress)
     return _run_until_signal(
-        runner, output, "the finished pairs", lambda result: finish_experiment(plan, result, output)
+        runner, output, "the finished pairs", lambda result: report_experiment(plan, result, output)
     )
 
 
@@ -302,11 +302,11 @@ def run_hunt(plan: HuntPlan, make_demo: MakeDemo, printer: Printer | None = None
 
     output.print_line(plan.announcement)
     runner = HuntRunner(plan, make_demo, print_progress)
-    return _run_until_signal(runner, output, "the result so far", lambda result: finish_hunt(plan, result, output))
+    return _run_until_signal(runner, output, "the result so far", lambda result: report_hunt(plan, result, output))
 
 
 def _run_until_signal(
-    runner: StoppableRunner[_Result], printer: Printer, what_is_kept: str, finish: Callable[[_Result], int]
+    runner: StoppableRunner[_Result], printer: Printer, what_is_kept: str, report: Callable[[_Result], CommandResult]
 ) -> int:
     def stop(name: str) -> None:
         runner.stop(interrupted=True)
@@ -320,26 +320,28 @@ def _run_until_signal(
     with signals.handle_exit_signals(stop, leave):
         with progress_without_blocking():
             result = event_loop.run(runner.run())
-        return finish(result)
+        verdict = report(result).verdict
+        printer.print_exit_reasons(verdict)
+        return verdict.exit_code
 
 
-def finish_experiment(plan: ExperimentPlan, result: ExperimentResult, printer: Printer) -> int:
-    """Print an experiment's result, write its reports, and return the exit code."""
-    return _finish(plan, result, result.document(), experiment_page(result), printer)
+def report_experiment(plan: ExperimentPlan, result: ExperimentResult, printer: Printer) -> CommandResult:
+    """Write an experiment's reports and print its result."""
+    return _report(plan, result, result.document(), experiment_page(result), printer)
 
 
-def finish_hunt(plan: HuntPlan, result: HuntResult, printer: Printer) -> int:
-    """Print a hunt's result, write its reports, and return the exit code."""
-    return _finish(plan, result, hunt_document(result), hunt_page(result), printer)
+def report_hunt(plan: HuntPlan, result: HuntResult, printer: Printer) -> CommandResult:
+    """Write a hunt's reports and print its result."""
+    return _report(plan, result, hunt_document(result), hunt_page(result), printer)
 
 
-def _finish(
+def _report(
     plan: ExperimentPlan | HuntPlan,
     result: PartWithVerdict,
     document: dict[str, Any],
     page: ResultPage,
     printer: Printer,
-) -> int:
+) -> CommandResult:
     command = CommandResult((result,))
     lines: list[str] = []
     if result.run_id:
@@ -353,8 +355,7 @@ def _finish(
     printer.print_result(output, as_json=plan.settings.json)
     for line in lines:
         printer.print_line(line)
-    printer.print_exit_reasons(command.verdict)
-    return command.verdict.exit_code
+    return command
 
 
 def run_watch(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _run_task) -> int:

@@ -6,8 +6,10 @@ from collections.abc import Sequence
 from typing import Protocol
 
 from confman_tui.cluster.elections import FaultKind
+from confman_tui.core.clock import Clock
+from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
-from confman_tui.session.events import Sink
+from confman_tui.session.events import Level, NoticeGiven, Sink
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
 
@@ -101,3 +103,43 @@ class SessionCommands(Protocol):
 
     def join(self, timeout_s: float) -> bool:
         """Wait until the session has ended; False if it has not within the time."""
+
+
+class RefusingSession:
+    """Implements `SessionCommands` for a dashboard that only looks on."""
+
+    refusal_text: str
+    clock: Clock
+    sink: Sink | None = None
+
+    def _refuse_command(self, *_: object, **__: object) -> None:
+        if self.sink is not None:
+            self.sink(NoticeGiven(Level.WARNING, self.refusal_text, self.clock()))
+
+    run_scenarios = stop = choose_tier = configure = change_rate = change_users = sweep = _refuse_command
+    confirm_seeding = remove_leftovers = retry = start_demo = cause_fault = revive = drill = _refuse_command
+    find_capacity = reset_data = compare_data = skip_checks = _refuse_command
+
+    def start(self, sink: Sink) -> None:
+        self.sink = sink
+
+    def report_tui_lag(self, seconds: float) -> None:
+        """Do nothing: no run takes it."""
+
+    def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
+        raise FaultRefusedError(self.refusal_text)
+
+    def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
+        raise FaultRefusedError(self.refusal_text)
+
+    def quit(self, *, finish_checks: bool = False) -> None:
+        """Do nothing: the app ends what it shows."""
+
+    def is_finishing_checks(self) -> bool:
+        return False
+
+    def leftover_data_text(self) -> str:
+        return ""
+
+    def join(self, timeout_s: float) -> bool:
+        return True

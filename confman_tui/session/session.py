@@ -99,6 +99,8 @@ class Session:
         self.late_check: LateWriteCheck | None = None
         """Re-reads rejected writes to find any that were applied later; None before connecting."""
         self.saver = RunSaver(self)
+        self.uses_local_cluster = False
+        """Whether the latest cluster was a demo or launched one; the dashboard can start one without ``--demo``."""
         self.is_sample = False
         """Whether the runs are an experiment's sample, which leaves the latest results in the output folder alone."""
         self.what_stays_text = ""
@@ -300,6 +302,7 @@ class Session:
 
     async def _connect(self, *, demo: bool) -> ClusterConnection:
         await self._close_connection()
+        self.uses_local_cluster = demo
         processes = None
         if demo:
             self.report_phase(Phase.STARTING, self.settings.local_cluster_text)

@@ -78,6 +78,21 @@ class SessionThread:
         self._is_interrupted = False
         self._sink: Sink = lambda event: None
         self._crash: BaseException | None = None
+        self._first_activity = _FIND_CLUSTER_ACTIVITY
+        self._confirmed_bytes = 0
+
+    def successor(self) -> SessionThread:
+        """Return a new session with the cluster and the settings that the user had in this one, which has ended."""
+        ended = self._session
+        assert ended is not None
+        settings = ended.settings
+        if ended.uses_local_cluster:  # it starts again, and may issue another key
+            settings = replace(settings, api_key=self._settings.api_key)
+        successor = SessionThread(settings, self._make_demo)
+        successor._confirmed_bytes = ended.confirmed_bytes
+        if ended.uses_local_cluster:
+            successor._first_activity = _START_DEMO_ACTIVITY
+        return successor
 
     @property
     def crash(self) -> BaseException | None:
@@ -131,8 +146,9 @@ class SessionThread:
         self._loop = asyncio.get_running_loop()
         self._quit_event_on_loop = asyncio.Event()
         command = self._command
-        first = _FIND_CLUSTER_ACTIVITY
+        first = self._first_activity
         session = self._session = session_for(self._settings, self._sink, self._make_demo, interactive=command is None)
+        session.confirmed_bytes = self._confirmed_bytes
         if command is not None:
             first = Activity(self._settings.command, partial(self._run_command, command))
         activities = self._activities = ActivityRunner(session, session.emit, first)

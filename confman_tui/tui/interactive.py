@@ -1,10 +1,13 @@
-"""The TUI front end: connects the app to a session on another thread, and makes sure that both end."""
+"""The TUI front end: connects the app to a session on another thread, and makes sure that both end. A hunt or an
+experiment runs between two sessions, so that nothing else polls or writes meanwhile."""
 
 from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from confman_tui.core import errors, signals
@@ -12,16 +15,25 @@ from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.streams import print_last_line
 from confman_tui.history.finding import Finding
 from confman_tui.load.locust_support.locust_setup import prepare_locust
+from confman_tui.presentation.building.headline import badge_of
+from confman_tui.results.command import CommandResult
+from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.events import Level, NoticeGiven
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import ResolvedSettings, check_key_bindings, themes
 from confman_tui.settings.command_table import CAPACITY_TRIAL_S, FrontEnd
+from confman_tui.tui.runners.outcomes import StageOutcome, overall_verdict, print_results
 from confman_tui.tui.terminal.restoring import terminal_restorer
+from confman_tui.wording.verdicts import reason_text
 
 if TYPE_CHECKING:
+    from confman_tui.session.experiment.plan import ExperimentPlan
+    from confman_tui.session.hunt.plan import HuntPlan
     from confman_tui.tui.app import ConfmanApp
-    from confman_tui.tui.start_options import PlanExperiment, PlanHunt
+    from confman_tui.tui.runners.app import RunnerApp
+    from confman_tui.tui.start_options import PlanExperiment, PlanHunt, UiOptions
 
 SESSION_JOIN_TIMEOUT_S = 8.0
 """Longest wait for the session's thread after the TUI has closed; more than the session's own shutdown timeouts."""
@@ -40,80 +52,169 @@ def run_interactive(
     plan_experiment: PlanExperiment | None = None,
     plan_hunt: PlanHunt | None = None,
 ) -> int:
-    """Run the TUI until the user quits, a signal arrives or the terminal closes, and then the experiment or hunt that
-    the user has started, if any. Return the exit code."""
-    code, app = run_dashboard(
-        resolved, SessionThread(resolved.settings, make_demo), plan_experiment, plan_hunt=plan_hunt
-    )
-    if app.quit_without_waiting or code in (errors.EXIT_INTERRUPTED, errors.EXIT_CRASH):
-        return code
-    next_code = errors.EXIT_OK
-    if app.next_experiment is not None:
-        from confman_tui.tui.experiment.app import run_live_experiment
-
-        next_code = run_live_experiment(app.next_experiment, make_demo)
-    elif app.next_hunt is not None:
-        from confman_tui.tui.hunt.app import run_live_hunt
-
-        next_code = run_live_hunt(app.next_hunt, make_demo)
-    return code or next_code
+    """Run the TUI until the user quits, a signal arrives or the terminal closes. Return the exit code of all its
+    sessions, hunts and experiments."""
+    options = replace(_prepare_dashboard(resolved), plan_experiment=plan_experiment, plan_hunt=plan_hunt)
+    outcomes: list[StageOutcome] = []
+    try:
+        # Each stage has its own handlers. Between two stages nothing runs, but the results must still be printed.
+        with signals.handle_exit_signals(_raise_interrupt, _raise_interrupt):
+            _run_stages(SessionThread(resolved.settings, make_demo), options, make_demo, outcomes)
+    except KeyboardInterrupt:
+        outcomes.append(StageOutcome("", CommandResult((), (INTERRUPTION,)).verdict))
+    except Exception:
+        print_results(outcomes)
+        raise
+    return _finish(outcomes)
 
 
-def _make_app(
-    resolved: ResolvedSettings,
-    session: SessionThread,
-    plan_experiment: PlanExperiment | None,
-    plan_hunt: PlanHunt | None,
-) -> ConfmanApp:
+def run_dashboard(resolved: ResolvedSettings, session: SessionThread, print_result: Callable[[], None]) -> int:
+    """Show a command's session until both have ended, call ``print_result``, and return the exit code."""
+    options = _prepare_dashboard(resolved)
+    from confman_tui.tui.app import ConfmanApp
+
+    return _finish([_run_session(ConfmanApp(session, options), session, (), print_result)])
+
+
+def run_live_runner(plan: HuntPlan | ExperimentPlan, make_demo: MakeDemo) -> int:
+    """Run ``hunt`` or ``ab`` on the dashboard's screen, print the result, and return the exit code."""
+    prepare_locust()
+    from confman_tui.tui.runners.run import make_runner_app, run_to_end
+
+    app = make_runner_app(plan, make_demo, plan.settings.theme)
+    sys.stderr.write(f"{plan.announcement}\n")
+    return _finish([run_to_end(app, lambda: None)])
+
+
+def _raise_interrupt(signal_name: str) -> None:
+    raise KeyboardInterrupt
+
+
+def _run_stages(session: SessionThread, options: UiOptions, make_demo: MakeDemo, outcomes: list[StageOutcome]) -> None:
+    """Run a session, the hunt or experiment that it ends with, a new session, and so on. Add each to ``outcomes``."""
+    from confman_tui.tui.app import ConfmanApp
+
+    app = ConfmanApp(session, options)
+    while True:
+        outcomes.append(_run_session(app, session, outcomes))
+        if app.next_plan is None or outcomes[-1].ends_program:
+            return
+        from confman_tui.tui.runners.run import make_runner_app, run_to_end
+
+        runner_app = make_runner_app(app.next_plan, make_demo, app.theme)
+        outcomes.append(run_to_end(runner_app, partial(_print_earlier_failure, outcomes)))
+        if outcomes[-1].ends_program:
+            return
+        session = session.successor()
+        app = _app_after(runner_app, app, session, options)
+
+
+def _app_after(runner_app: RunnerApp, before: ConfmanApp, session: SessionThread, options: UiOptions) -> ConfmanApp:
+    """Return the dashboard that shows the runner's result, or why it has none, with the choices made in ``before``."""
+    from confman_tui.tui.app import ConfmanApp
+    from confman_tui.tui.runners.app import ReturnedApp
+
+    options = replace(options, theme=runner_app.theme)
+    follower = runner_app.follower
+    app: ConfmanApp
+    if (error := runner_app.runner_thread.error) is None:
+        app = ReturnedApp(session, options, follower)
+    else:
+        app = ConfmanApp(session, options)
+        app.mailbox.put(NoticeGiven(Level.ERROR, f"the {follower.status.name} could not run: {error}", options.clock()))
+    app.needs_cluster = False
+    app.drill_plan = before.drill_plan
+    app.sweep_sizes = before.sweep_sizes
+    app.last_capacity_choice = before.last_capacity_choice
+    return app
+
+
+def _finish(outcomes: Sequence[StageOutcome]) -> int:
+    from confman_tui.tui.run_app import print_exit_reasons
+
+    verdict = overall_verdict(outcomes)
+    names = {url: name for outcome in outcomes for url, name in outcome.names.by_url.items()}
+    print_results(outcomes)
+    print_exit_reasons(verdict, NodeNames(names))
+    if any(outcome.is_abandoned for outcome in outcomes):
+        sys.stderr.flush()
+        os._exit(verdict.exit_code)
+    return verdict.exit_code
+
+
+def _print_earlier_failure(outcomes: Sequence[StageOutcome]) -> None:
+    """Name the worst failure so far before a forced exit, which has no time for the summary."""
+    if failures := overall_verdict(outcomes).failures:
+        print_last_line(f"confman-tui: earlier (by itself exit code {failures[0].code}): {reason_text(failures[0])}")
+
+
+def _prepare_dashboard(resolved: ResolvedSettings) -> UiOptions:
     # Before the app, and on the main thread: importing Locust registers a signal handler.
     prepare_locust()
-    from confman_tui.tui.app import ConfmanApp
     from confman_tui.tui.keys.table import binding_ids
-    from confman_tui.tui.start_options import QUIT_TIMEOUT_S, UiOptions
+    from confman_tui.tui.start_options import QUIT_TIMEOUT_S, UiOptions, runs_check_reads
 
     check_key_bindings(resolved, binding_ids())
     settings = resolved.settings
     command = settings.command if settings.traits.front_end is FrontEnd.LIVE_VIEW else ""
-    return ConfmanApp(
-        session,
-        UiOptions(
-            output_dir=settings.output_dir,
-            theme=settings.theme,
-            keymap=settings.keys,
-            remember_theme=themes.save_chosen_theme,
-            drill_fault=settings.fault,
-            drill_rounds=settings.rounds,
-            workload=settings.workload_scenario,
-            locustfiles=settings.locustfile_scenarios,
-            thresholds=settings.thresholds,
-            max_rate=settings.max_rate,
-            launches=settings.launch_spec is not None,
-            launch=settings.launch or "",
-            plan_experiment=plan_experiment,
-            plan_hunt=plan_hunt,
-            trial_s=settings.step_s if resolved.origins["step"].rank else CAPACITY_TRIAL_S,
-            sweep_sizes=settings.entries,
-            checks_reads=settings.check_reads != "off" if settings.check_reads else settings.traits.runs_fault_rounds,
-            verbose=settings.verbose,
-            max_unavailable_s=settings.max_unavailable_s,
-            read_only=settings.traits.only_monitors,
-            ends_after_s=settings.watch_s,
-            command=command,
-            quit_timeout_s=COMMAND_QUIT_TIMEOUT_S if command else QUIT_TIMEOUT_S,
-        ),
+    return UiOptions(
+        output_dir=settings.output_dir,
+        theme=settings.theme,
+        keymap=settings.keys,
+        remember_theme=themes.save_chosen_theme,
+        drill_fault=settings.fault,
+        drill_rounds=settings.rounds,
+        workload=settings.workload_scenario,
+        locustfiles=settings.locustfile_scenarios,
+        thresholds=settings.thresholds,
+        max_rate=settings.max_rate,
+        launches=settings.launch_spec is not None,
+        launch=settings.launch or "",
+        trial_s=settings.step_s if resolved.origins["step"].rank else CAPACITY_TRIAL_S,
+        sweep_sizes=settings.entries,
+        checks_reads=runs_check_reads(settings),
+        verbose=settings.verbose,
+        max_unavailable_s=settings.max_unavailable_s,
+        read_only=settings.traits.only_monitors,
+        ends_after_s=settings.watch_s,
+        command=command,
+        quit_timeout_s=COMMAND_QUIT_TIMEOUT_S if command else QUIT_TIMEOUT_S,
     )
 
 
-def run_dashboard(
-    resolved: ResolvedSettings,
+def _run_session(
+    app: ConfmanApp,
     session: SessionThread,
-    plan_experiment: PlanExperiment | None = None,
-    print_result: Callable[[], None] = lambda: None,
-    plan_hunt: PlanHunt | None = None,
-) -> tuple[int, ConfmanApp]:
-    """Show the session until both have ended, and call ``print_result``. Return the exit code and the closed app."""
-    app = _make_app(resolved, session, plan_experiment, plan_hunt)
-    from confman_tui.tui.run_app import print_exit_reasons, print_summary, run_and_report
+    earlier: Sequence[StageOutcome],
+    print_command_result: Callable[[], None] = lambda: None,
+) -> StageOutcome:
+    from confman_tui.tui.run_app import print_summary
+
+    has_ended = _show_until_closed(app, session, earlier)
+    result = session.conclude([*app.findings(), *_findings_on_the_session(session, has_ended=has_ended)])
+    verdict = result.verdict
+
+    def print_result() -> None:
+        print_summary(app, result, session.watch_page)
+        print_command_result()
+        _print_how_the_session_ended(app, session, has_ended=has_ended)
+        if not has_ended:
+            _print_impaired_nodes(session)
+
+    return StageOutcome(
+        "session",
+        verdict,
+        badge_of(verdict) if result.parts or verdict.reasons else None,
+        print_result,
+        NodeNames(app.state.chosen_names),
+        ends_program=app.quit_without_waiting or verdict.exit_code in (errors.EXIT_INTERRUPTED, errors.EXIT_CRASH),
+        is_abandoned=not has_ended,
+    )
+
+
+def _show_until_closed(app: ConfmanApp, session: SessionThread, earlier: Sequence[StageOutcome]) -> bool:
+    """Run the app, and return whether its session has ended too."""
+    from confman_tui.tui.run_app import run_and_report
 
     restore = terminal_restorer()
     tui_closed = False
@@ -121,9 +222,11 @@ def run_dashboard(
     def before_forced_exit() -> None:
         session.abandon(DEMO_SHUTDOWN_TIMEOUT_S / 2)
         restore()
+        _print_earlier_failure(earlier)
         _print_impaired_nodes(session)
 
     def on_first_signal(name: str) -> None:
+        app.next_plan = None
         quit_at = app.quit_started_at
         # A terminal that closes makes the app quit, and sends a signal too.
         if tui_closed if quit_at is None else app.options.clock() - quit_at >= signals.SAME_REQUEST_S:
@@ -144,18 +247,7 @@ def run_dashboard(
             ended = session.join(SHORT_JOIN_TIMEOUT_S if app.quit_without_waiting else SESSION_JOIN_TIMEOUT_S)
             if not ended:
                 session.abandon(DEMO_SHUTDOWN_TIMEOUT_S)
-    result = session.conclude([*app.findings(), *_findings_on_the_session(session, has_ended=ended)])
-    print_summary(app, result, session.watch_page)
-    print_result()
-    _print_how_the_session_ended(app, session, has_ended=ended)
-    print_exit_reasons(result.verdict, NodeNames(app.state.chosen_names))
-    code = result.verdict.exit_code
-    if not ended:
-        # without waiting for its thread
-        sys.stderr.flush()
-        _print_impaired_nodes(session)
-        os._exit(code)
-    return code, app
+    return ended
 
 
 def _print_impaired_nodes(session: SessionThread) -> None:

@@ -75,6 +75,8 @@ class Contents:
     reads_lane: bool = False
     node_metrics: bool = False
     thresholds: bool = False
+    step_line: bool = False
+    """Whether the header has a line on the running trial or sample."""
     read_only: bool = False
     members: int = 0
     """In read-only monitoring, the rows of the member table; while 0, node cards replace it."""
@@ -160,7 +162,7 @@ def _fixed_panes(width: int, height: int, nodes: int, contents: Contents) -> Lay
     framed = height >= 24
     lanes = nodes + 1 + (not contents.read_only) + contents.reads_lane
     return LayoutPlan(
-        header=2,
+        header=3 if contents.step_line else 2,
         key_bar=1 if height < 32 or width >= SIDE_BY_SIDE_WIDTH else 2,
         timeline=lanes + 1 + (2 if framed else 0),
         framed=framed,

@@ -11,6 +11,7 @@ from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import clock
 from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.session.hunt.plan import HuntPlan
+from confman_tui.settings import Settings
 from confman_tui.settings.command_table import CAPACITY_TRIAL_S
 from confman_tui.settings.scenarios import Scenario
 
@@ -19,6 +20,12 @@ PlanExperiment = Callable[[Mapping[str, str]], ExperimentPlan]
 """Takes the experiment form's texts by field name. Raises UsageError."""
 PlanHunt = Callable[[Mapping[str, str]], HuntPlan]
 """The same for the hunt's form."""
+
+
+def runs_check_reads(settings: Settings) -> bool:
+    if settings.check_reads:
+        return settings.check_reads != "off"
+    return settings.traits.runs_fault_rounds
 
 
 @dataclass(frozen=True, slots=True)

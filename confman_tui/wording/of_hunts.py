@@ -79,7 +79,7 @@ def trial_title(trial: HuntTrial) -> str:
     return f"{counted(trial.setup.fault_count, 'fault')}, {load}{', unsynced' if trial.setup.lose_unsynced else ''}"
 
 
-def _stage_and_title(trial: HuntTrial) -> str:
+def stage_and_title(trial: HuntTrial) -> str:
     return trial.pattern or f"shrinking: {trial_title(trial)}"
 
 
@@ -89,13 +89,12 @@ def outcome_text(trial: HuntTrial) -> str:
     return "does not count" if trial.why_not_counted else "no violation"
 
 
+def explained_outcome_text(trial: HuntTrial) -> str:
+    return ": ".join(filter(None, (outcome_text(trial), trial.why_not_counted)))
+
+
 def trial_line(trial: HuntTrial) -> str:
-    outcome = ": ".join(filter(None, (outcome_text(trial), trial.why_not_counted)))
-    return f"trial {trial.number} ({_stage_and_title(trial)}), {trial.seconds:.0f} s: {outcome}"
-
-
-def running_trial_text(trial: HuntTrial, activity: str) -> str:
-    return f"trial {trial.number} ({_stage_and_title(trial)}): {activity}"
+    return f"trial {trial.number} ({stage_and_title(trial)}), {trial.seconds:.0f} s: {explained_outcome_text(trial)}"
 
 
 def aim_text(trial: HuntTrial) -> str:
@@ -105,10 +104,10 @@ def aim_text(trial: HuntTrial) -> str:
 
 
 def so_far_text(result: HuntResult) -> str:
-    """Return the answer of a hunt that is still running."""
-    if result.violation is not None:
-        return f"✗ {answer_text(result)}"
-    return " · ".join(filter(None, ("… no violation so far", extent_text(result))))
+    """Return the answer of a search that goes on. It says nothing of the running trial."""
+    if result.counted_trials:
+        return f"no violation in {counted(len(result.counted_trials), 'finished trial')}"
+    return "no trial counts yet" if result.hunt.trials else "no trial has ended yet"
 
 
 def announcement_text(hunt: Hunt, limit_s: float | None, random_until_s: float | None) -> str:

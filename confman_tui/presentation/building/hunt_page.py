@@ -9,7 +9,7 @@ from confman_tui.core.text.shell_line import shell_line
 from confman_tui.presentation.building.ci_cases import cases_of_failures, verdict_properties
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
-from confman_tui.presentation.page import NO_TABLE, Headline, Remark, ResultPage, Section, Table, TestCase, Tone
+from confman_tui.presentation.page import NO_TABLE, Badge, Headline, Remark, ResultPage, Section, Table, TestCase, Tone
 from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.hunt.model import HuntTrial
@@ -46,6 +46,14 @@ def hunt_page(result: HuntResult) -> ResultPage:
     )
 
 
+def page_so_far(result: HuntResult) -> ResultPage:
+    """Return the page of a running hunt, which has no verdict until it finds a violation."""
+    page = hunt_page(result)
+    if result.violation is not None:
+        return replace(page, repeat_title="Still shrinking. The smallest command so far:")
+    return replace(page, head=Headline(Badge("…", words.so_far_text(result), "plain")), warnings=())
+
+
 def _notes(result: HuntResult) -> Iterator[str]:
     hunt = result.hunt
     if (shown := result.shown_trial) is not None:
@@ -73,8 +81,8 @@ def _happenings_section(trial: HuntTrial | None) -> Section:
     return Section(table, table.first(_BRIEF_HAPPENINGS))
 
 
-def trials_table(result: HuntResult, *, latest_first: bool = False) -> Table:
-    trials = result.hunt.trials[::-1] if latest_first else result.hunt.trials
+def trials_table(result: HuntResult) -> Table:
+    trials = result.hunt.trials
     rows = [
         (
             f"{trial.number:>2}: {words.trial_title(trial)}",
@@ -85,12 +93,16 @@ def trials_table(result: HuntResult, *, latest_first: bool = False) -> Table:
         )
         for trial in trials
     ]
-    tones: list[Tone] = [
-        "bad" if trial.violations else "warn" if trial.why_not_counted else "plain" for trial in trials
-    ]
+    tones = [trial_tone(trial) for trial in trials]
     notes = [f"{trial.number}: {trial.why_not_counted}" for trial in trials if trial.why_not_counted]
     heading = ("trial", "outcome", "run", "writes", "time")
     return Table("Trials", heading, rows, notes, 3, tones, ("run", "writes", "time"), long_columns=("outcome",))
+
+
+def trial_tone(trial: HuntTrial) -> Tone:
+    if trial.violations:
+        return "bad"
+    return "warn" if trial.why_not_counted else "plain"
 
 
 def _test_cases(result: HuntResult) -> tuple[TestCase, ...]:

@@ -9,12 +9,10 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.clock import Clock, now
-from confman_tui.faults.control import FaultRefusedError
-from confman_tui.faults.injector import FaultPlan
 from confman_tui.results.model import DrillEnded
 from confman_tui.results.timeline.cluster_events import HealthChanged, WindowClosed, WindowRevised
+from confman_tui.session.commands import RefusingSession
 from confman_tui.session.event_log.event_codec import EventLineError
 from confman_tui.session.event_log.event_reader import EventsReader, RawEventLine
 from confman_tui.session.events import (
@@ -22,11 +20,8 @@ from confman_tui.session.events import (
     ElectionAdvanced,
     ElectionMeasured,
     Event,
-    Level,
-    NoticeGiven,
     ScenarioEnded,
     ScenarioStarted,
-    Sink,
 )
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.early_elections import EarlyElections
@@ -163,14 +158,15 @@ class ReplayClock:
         return True
 
 
-class ReplaySession:
+class ReplaySession(RefusingSession):
     """Implements `SessionCommands` for a replay: supplies the recorded events, and refuses all commands."""
+
+    refusal_text = REFUSAL_TEXT
 
     def __init__(self, recording: RecordedEvents, clock: ReplayClock) -> None:
         self.recording = recording
-        self.clock = clock
+        self.clock: ReplayClock = clock
         self._next_index = 0
-        self._sink: Sink | None = None
 
     def pop_due_events(self) -> Iterator[tuple[float, Event]]:
         """Yield (time, event) for the events that the clock has reached since the last call."""
@@ -183,37 +179,3 @@ class ReplaySession:
         self.clock.seek(at)
         self._next_index = self.recording.event_count_until(self.clock())
         return self._next_index
-
-    def _refuse_command(self, *_: object, **__: object) -> None:
-        if self._sink is not None:
-            self._sink(NoticeGiven(Level.WARNING, REFUSAL_TEXT, self.clock()))
-
-    # -- commands of the TUI
-
-    run_scenarios = stop = choose_tier = configure = change_rate = change_users = sweep = _refuse_command
-    confirm_seeding = remove_leftovers = retry = start_demo = cause_fault = revive = drill = _refuse_command
-    find_capacity = reset_data = compare_data = skip_checks = _refuse_command
-
-    def start(self, sink: Sink) -> None:
-        self._sink = sink
-
-    def report_tui_lag(self, seconds: float) -> None:
-        """Do nothing: a replay measures nothing."""
-
-    def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
-        raise FaultRefusedError(REFUSAL_TEXT)
-
-    def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
-        raise FaultRefusedError(REFUSAL_TEXT)
-
-    def quit(self, *, finish_checks: bool = False) -> None:
-        """Do nothing: a replay has nothing to stop."""
-
-    def is_finishing_checks(self) -> bool:
-        return False
-
-    def leftover_data_text(self) -> str:
-        return ""
-
-    def join(self, timeout_s: float) -> bool:
-        return True

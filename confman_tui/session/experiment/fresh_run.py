@@ -27,7 +27,12 @@ _Result_co = TypeVar("_Result_co", covariant=True)
 class StoppableRunner(ABC, Generic[_Result_co]):
     """Runs one `FreshRun` after another on an event loop. `stop` and `abandon` may be called from any thread."""
 
+    result: _Result_co
+    """Of the runs so far."""
+
     def __init__(self) -> None:
+        self.event_sink: Sink = lambda event: None
+        """Gets the events of each run's session."""
         self._is_over = False
         """Whether no further run may begin: after `stop`, or because the subclass gives up."""
         self._was_stopped = False

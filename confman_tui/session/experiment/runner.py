@@ -17,12 +17,12 @@ from confman_tui.core.errors import (
     ExitReason,
     Reason,
 )
+from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison import experiment_text as words
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.comparison.experiment_model import SIDES, ExperimentSample, LogMention, RetakenPair, SideName
-from confman_tui.results.formatting import rate
 from confman_tui.session.cluster_access.demo_start import MakeDemo
-from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, SampleRecorded, ScenarioStarted
+from confman_tui.session.events import Event, Level, NoticeGiven
 from confman_tui.session.experiment.fresh_run import StoppableRunner
 from confman_tui.session.experiment.pause_watch import PauseWatch
 from confman_tui.session.experiment.plan import ExperimentPlan
@@ -37,17 +37,17 @@ _DISTURBED, _SIDE_CHANGED, _NOT_MEASURED = map(Reason, ("disturbed", "a side cha
 
 @dataclass(frozen=True, slots=True)
 class ExperimentProgress:
-    """The state of a running experiment."""
+    """The state of an experiment at the start or the end of a sample, or at a notice."""
 
     result: ExperimentResult
     """Of the samples so far. It stays the same object until the next sample has ended."""
     pair: int
     side: SideName
-    activity: str
-    """What the sample is doing, such as ``warming up write-10u, 12 of 60 s: 1,204 req/s``."""
     left_s: float
     notice: str = ""
     """A warning or error that the sample has just reported."""
+    ended_runs: CommandResult | None = None
+    """At a sample's end, what its session has found."""
 
     @property
     def place(self) -> str:
@@ -72,8 +72,6 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         self._chance = chance or Random()
         self._pair = 1
         self._side = SIDES[0]
-        self._activity = ""
-        self._scenario: ScenarioStarted | None = None
         self._sample_began = now()
         self._sample_times: list[float] = []
 
@@ -123,8 +121,6 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
     async def _take_sample(self, folder: ExperimentFolder) -> bool:
         """Take the present sample and add it to the experiment. Return False if it was disturbed."""
         self._sample_began = now()
-        self._activity = "starting"
-        self._scenario = None
         settings = self._plan.sides[self._side].settings
         name = f"{self._side}{self._pair}"
         taker = SampleTaker(self._plan.experiment, settings, self._on_event, self._make_demo, folder.path / name)
@@ -146,7 +142,7 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         if is_valid:
             self._sample_times.append(now() - self._sample_began)
         self._sample_began = now()
-        self._report_progress()
+        self._report_progress(ended_runs=taker.session.result)
         if pause is None or self._is_over:
             return True
         retaken = RetakenPair(self._pair, self._side, *pause)
@@ -228,39 +224,14 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         self.result = ExperimentResult(replace(self.result.experiment, **fields))
 
     def _on_event(self, event: Event) -> None:
-        match event:
-            case PhaseChanged(phase=phase) if phase not in (Phase.IDLE, Phase.RUNNING, Phase.CLOSED):
-                self._activity = str(phase)
-            case PhaseChanged(phase=Phase.RUNNING):
-                self._activity = event.detail
-            case ScenarioStarted():
-                self._scenario = event
-            case SampleRecorded() if self._scenario is not None:
-                self._activity = self._load_text(self._scenario, event)
-            case NoticeGiven(level=level) if level is not Level.INFO:
-                self._report_progress(f"{level}: {self._place}: {event.text}")
-                return
-            case _:
-                return
-        self._report_progress()
+        self.event_sink(event)
+        if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
+            self._report_progress(f"{event.level}: {self._place}: {event.text}")
 
-    def _load_text(self, scenario: ScenarioStarted, event: SampleRecorded) -> str:
-        sample = event.sample
-        warmup_s = scenario.warmup_s
-        since = sample.end - scenario.at
-        speed = f"{rate(sample.ok / max(sample.end - sample.start, 1e-3))} req/s"
-        if sample.warmup:
-            return f"warming up, {min(since, warmup_s):.0f} of {warmup_s:g} s: {speed}"
-        if scenario.duration_s is None:
-            return f"{'drill round' if self._plan.experiment.fault else scenario.name}: {speed}"
-        return (
-            f"{scenario.name}, {min(since - warmup_s, scenario.duration_s):.0f} of {scenario.duration_s:g} s: {speed}"
-        )
-
-    def _report_progress(self, notice: str = "") -> None:
+    def _report_progress(self, notice: str = "", ended_runs: CommandResult | None = None) -> None:
         times = self._sample_times or [self._plan.estimated_sample_s]
         done = sum(sample.finished for sample in self.result.experiment.samples)
         sample_s = sum(times) / len(times)
         samples_left = 0 if self._is_over else 2 * self._plan.experiment.planned_pairs - done
         left_s = max(0.0, samples_left * sample_s - min(sample_s, now() - self._sample_began))
-        self._report(ExperimentProgress(self.result, self._pair, self._side, self._activity, left_s, notice))
+        self._report(ExperimentProgress(self.result, self._pair, self._side, left_s, notice, ended_runs))

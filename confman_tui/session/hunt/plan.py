@@ -80,6 +80,11 @@ class HuntPlan:
         return not self.settings.pattern_names or RANDOM in self.settings.pattern_names
 
     @property
+    def search_s(self) -> float:
+        """The time after which no random trial begins."""
+        return self.settings.watch_s or DEFAULT_SEARCH_S
+
+    @property
     def announcement(self) -> str:
         return announcement_text(self.hunt, self.settings.watch_s, DEFAULT_SEARCH_S if self.has_random_trials else None)
 

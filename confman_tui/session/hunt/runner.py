@@ -10,21 +10,18 @@ from msgspec.structs import replace
 
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ExitReason, Reason
-from confman_tui.presentation.graphs.of_trial import TrialLoad
+from confman_tui.results.command import CommandResult
 from confman_tui.results.hunt.model import Hunt, HuntTrial, ShrinkingEnd, TrialSetup
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.session.cluster_access.demo_start import MakeDemo
-from confman_tui.session.events import Event
 from confman_tui.session.experiment.fresh_run import FreshRun, MakeSession, StoppableRunner
 from confman_tui.session.experiment.pause_watch import PauseWatch
-from confman_tui.session.hunt.activity import TrialActivity
 from confman_tui.session.hunt.plan import HuntPlan
 from confman_tui.session.hunt.saving import HuntFolder
 from confman_tui.session.hunt.shrinking import Shrinker
 from confman_tui.session.hunt.trial import concluded_trial
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.patterns import RANDOM
-from confman_tui.settings.options.hunt import DEFAULT_SEARCH_S
 from confman_tui.settings.repeat_command import repeat_command
 from confman_tui.storage.files.output_folder import ResultsError, check_writable
 
@@ -33,14 +30,13 @@ MAX_ERRORS_IN_A_ROW = 3
 
 @dataclass(frozen=True, slots=True)
 class HuntProgress:
-    """The state of a running hunt."""
+    """The state of a hunt at the start or the end of a trial."""
 
     result: HuntResult
     """Of the trials so far. It stays the same object until the next trial has ended."""
     trial: HuntTrial
-    """The present trial, without its outcome."""
-    activity: str
-    load: TrialLoad
+    ended_runs: CommandResult | None = None
+    """What the trial's session has found; None at its start."""
 
 
 class HuntRunner(StoppableRunner[HuntResult]):
@@ -93,7 +89,7 @@ class HuntRunner(StoppableRunner[HuntResult]):
                     return
                 yield name, named[name]
         for setup in self._plan.random_setups() if self._plan.has_random_trials else ():
-            if self._has_searched_for(limit_s or DEFAULT_SEARCH_S):
+            if self._has_searched_for(self._plan.search_s):
                 return
             yield RANDOM, setup
 
@@ -123,18 +119,12 @@ class HuntRunner(StoppableRunner[HuntResult]):
             return
         trial = HuntTrial(number=len(self._hunt.trials) + 1, pattern=pattern, setup=setup, started=self._clock())
         settings = self._plan.settings_of_trial(setup, folder.workload_file(setup))
-        activity = TrialActivity()
-
-        def on_event(event: Event) -> None:
-            if activity.take(event):
-                self._report(HuntProgress(self.result, trial, activity.text, activity.load))
-
         logs = folder.path / f"trial-{trial.number}"
-        fresh = FreshRun(settings, on_event, self._make_demo, logs, self._make_session)
+        fresh = FreshRun(settings, self.event_sink, self._make_demo, logs, self._make_session)
         fresh.session.saver.run_fields = {"parent": folder.id, "sample": f"{trial.number} {pattern or 'shrinking'}"}
         fresh.session.saver.node_data.is_enabled = keeps_data
         self._session = fresh.session
-        self._report(HuntProgress(self.result, trial, activity.text, activity.load))
+        self._report(HuntProgress(self.result, trial))
         try:
             with PauseWatch() as watch:
                 await fresh.take()
@@ -147,7 +137,7 @@ class HuntRunner(StoppableRunner[HuntResult]):
         if ended.violations and self._hunt.smallest is None:
             self._change(smallest=setup)
         self._save(folder, has_ended=False)
-        self._report(HuntProgress(self.result, trial, activity.text, activity.load))
+        self._report(HuntProgress(self.result, ended, fresh.session.result))
 
     def _count_error(self, fresh: FreshRun) -> None:
         """Raise the error of the first trial, and give up after several later ones in a row."""

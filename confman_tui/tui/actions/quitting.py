@@ -38,9 +38,10 @@ class QuitActions(BaseApp):
     skipped_cleanup = ""
     """Describes the cleanup that `quit_now` left undone; empty if there is none."""
     signal_exit_code: int | None = None
-    next_experiment: ExperimentPlan | None = None
-    next_hunt: HuntPlan | None = None
-    """What runs once the dashboard has closed."""
+    next_plan: ExperimentPlan | HuntPlan | None = None
+    """What runs once this session has ended."""
+    needs_cluster = True
+    """False before and after a hunt or an experiment, which starts its own: finding no cluster is then no failure."""
     _last_progress_event: ProgressMade | None = None
     _last_progress_at = float("-inf")
 
@@ -97,24 +98,19 @@ class QuitActions(BaseApp):
             self.pop_screen()
 
     def action_experiment(self) -> None:
-        """Open the form of an experiment. The session ends first, so that no other cluster or poll disturbs it."""
-
-        def on_chosen(plan: ExperimentPlan | None) -> None:
-            if plan is not None:
-                self.next_experiment = plan
-                self.begin_quit()
-
         if self.options.plan_experiment is not None:
-            self.push_screen(ExperimentForm(self.options.plan_experiment, self.options.launch), on_chosen)
+            self.push_screen(ExperimentForm(self.options.plan_experiment, self.options.launch), self._make_way_for)
 
     def action_hunt(self) -> None:
-        def on_chosen(plan: HuntPlan | None) -> None:
-            if plan is not None:
-                self.next_hunt = plan
-                self.begin_quit()
-
         if self.options.plan_hunt is not None:
-            self.push_screen(HuntForm(self.options.plan_hunt, self.options.launch), on_chosen)
+            self.push_screen(HuntForm(self.options.plan_hunt, self.options.launch), self._make_way_for)
+
+    def _make_way_for(self, plan: ExperimentPlan | HuntPlan | None) -> None:
+        """End the session, so that no other cluster or poll disturbs the plan's runs."""
+        if plan is not None:
+            self.next_plan = plan
+            self.needs_cluster = False
+            self.begin_quit()
 
     def begin_quit(self) -> None:
         """Ask the session to finish its checks, clean up and end, and return to the dashboard meanwhile."""
@@ -159,6 +155,6 @@ class QuitActions(BaseApp):
             findings.append(Finding.of_reason(EXIT_CRASH, Reason.ABORTED, f"{type(self.crash).__name__}: {self.crash}"))
         if self.signal_exit_code is not None:
             findings.append(INTERRUPTION)
-        if self.state.misses_cluster and self.next_experiment is None and self.next_hunt is None:
+        if self.state.misses_cluster and self.needs_cluster:
             findings.append(Finding.of_reason(EXIT_NO_CLUSTER, Reason.ABORTED, "no cluster was found"))
         return findings

@@ -20,7 +20,7 @@ RATE_STEP = 1.1
 
 
 class RunActions(BaseApp):
-    _last_capacity_choice: CapacityChoice | None = None
+    last_capacity_choice: CapacityChoice | None = None
 
     def action_run(self, *scenario_names: str) -> None:
         if self.state.phase is Phase.IDLE:
@@ -72,7 +72,7 @@ class RunActions(BaseApp):
 
         def on_chosen(choice: CapacityChoice | None) -> None:
             if choice is not None:
-                self._last_capacity_choice = choice
+                self.last_capacity_choice = choice
                 self.session.find_capacity(*choice)
                 self.window.go_live()
 
@@ -82,7 +82,7 @@ class RunActions(BaseApp):
         distinct = [one for one in (*CATALOGUE, *scenarios.PRESETS) if one.users > 1 and one.name not in left_out]
         offered = distinct if own is None else [*(one for one in distinct if one.name != own.name), own]
         first = CapacityChoice(own.name if own else CAPACITY_SCENARIO, options.thresholds, options.trial_s)
-        self.push_screen(CapacityDialog(offered, self._last_capacity_choice or first, options.max_rate), on_chosen)
+        self.push_screen(CapacityDialog(offered, self.last_capacity_choice or first, options.max_rate), on_chosen)
 
     def action_sweep(self) -> None:
         """Prompt for key counts, and benchmark the cluster at each count in turn."""

@@ -1,1 +1,1 @@
-"""The live view of ``confman-tui ab``, which also shows a saved experiment."""
+"""The dialog of an experiment's result."""

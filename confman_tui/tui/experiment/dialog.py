@@ -55,11 +55,9 @@ class ExperimentDialog(ResultDialog):
             yield Static(id="verdict", markup=False)
             yield Static(id="rest", markup=False)
 
-    def shown_page(self) -> ResultPage:
-        return self.shown.page
-
     def update_content(self) -> None:
-        page, (load, name) = self.shown_page(), self._chosen_metric()
+        page = self.shown.page
+        load, name = self._chosen_metric()
         self.write("verdict", head_block(replace(page, notes=())))
         steps = [one.metric(name) for comparisons in self.shown.history for one in comparisons if one.name == load]
         self.write(

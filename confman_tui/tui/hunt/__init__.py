@@ -1,1 +1,1 @@
-"""The live view of ``confman-tui hunt``, and the dialog of a saved hunt."""
+"""The dialog of a hunt's result."""

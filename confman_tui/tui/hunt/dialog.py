@@ -1,21 +1,20 @@
-"""The dialog of a hunt that has ended."""
+"""The dialog of a hunt."""
 
 from __future__ import annotations
 
 from textual.app import ComposeResult
 from textual.widgets import Static
 
-from confman_tui.presentation.building.hunt_page import hunt_page
-from confman_tui.results.hunt.result import HuntResult
+from confman_tui.presentation.page import ResultPage
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, closing_blocks, head_block
 
 
 class HuntDialog(ResultDialog):
-    def __init__(self, result: HuntResult, title: str, renderer: ChartRenderer) -> None:
+    def __init__(self, page: ResultPage, title: str, renderer: ChartRenderer) -> None:
         super().__init__(renderer)
-        self._page = hunt_page(result)
+        self.page = page
         self._title = title
 
     def compose(self) -> ComposeResult:
@@ -24,6 +23,6 @@ class HuntDialog(ResultDialog):
             yield Static(id="rest", markup=False)
 
     def update_content(self) -> None:
-        page = self._page
+        page = self.page
         self.write("verdict", head_block(page))
         self.write("rest", page.events, *page.sections, *closing_blocks(page))

@@ -9,6 +9,7 @@ from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Phase
+from confman_tui.settings.command_table import AB
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
 from confman_tui.tui.layout import Pane
@@ -79,6 +80,13 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
         return _why_unavailable_while_quitting(action, state)
     if state.watch_summary is not None and action in LOAD_AND_FAULT_ACTIONS:
         return READ_ONLY_TEXT
+    if state.runner is not None and action == "rounds":
+        return None
+    if state.runner is not None and state.is_step_of_runner:
+        if action == "stop" or (action == "forward" and state.command == AB):
+            return None
+        if action in _ACTIONS_BESIDE_A_COMMAND or action in ("history", "series"):
+            return f"Not during the {state.runner.name}; {shown_key('stop', state.keymap)} stops it."
     if state.command and action in _ACTIONS_BESIDE_A_COMMAND:
         return f"`confman-tui {state.command}` runs nothing else; start without `{state.command}` for that."
     if action in _TIME_ACTIONS and state.is_offline:
@@ -107,7 +115,7 @@ def _why_control_unavailable(action: str, state: UiState) -> str | None:
             return "It is already stopping, and waits for requests in flight."
         case "experiment" | "hunt" if state.running_scenario is not None:
             what = "A hunt" if action == "hunt" else "An experiment"
-            return f"{what} closes the dashboard; {shown_key('stop', state.keymap)} first stops the run."
+            return f"{what} needs the machine to itself; {shown_key('stop', state.keymap)} first stops the run."
         case "demo" if state.launches:
             return f"This is a launch of your own build; {shown_key('retry', state.keymap)} starts it again."
         case "demo" if state.phase is Phase.FINDING and _all_connections_refused(state):

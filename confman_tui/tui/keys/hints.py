@@ -55,6 +55,8 @@ def key_bar_label(action: Action, context: KeyContext) -> str:
         # the word that the event log will use, such as "heal" for an isolation
         undoings = {UNDONE_BY[one.kind] for one in context.state.last_fault_by_node.values() if one.kind in UNDONE_BY}
         return "undo faults" if len(undoings) > 1 else str(next(iter(undoings), action.label))
+    if action.id == "rounds" and (runner := context.state.runner) is not None:
+        return f"{runner.name} result" if runner.has_ended else "result so far"
     if action.id == "filter":
         return action.label if context.log_shown else "events"
     if action.id == "history" and context.state.last_result is not None:
@@ -93,6 +95,8 @@ def _rank_now(action: Action, context: KeyContext) -> int:
         return {**_RANKS_WITH_ANY_FOCUS, **_RANKS_WITH_FOCUS[context.focused_pane]}.get(action.id, RARE_RANK)
     if context.state.watch_summary is not None and action.id in ("zoom_in", "back"):
         return RARE_RANK - 1
+    if action.id == "rounds" and context.state.runner is not None:
+        return 1
     has_result = context.state.last_result is not None
     if action.id == "filter" and not context.log_shown:
         return 5

@@ -95,7 +95,7 @@ ACTIONS: tuple[Action, ...] = (
         "drill", "e", "election drill", "Measure failover or a rolling restart under load, in rounds", "Elections", 5
     ),
     Action("election", "W", "last election", "Open the latest election: who won, and why", "Elections", 2),
-    Action("rounds", "v", "drill results", "Rounds, small graphs and verdict of the drill", "Elections", 10),
+    Action("rounds", "v", "drill results", "The result of the drill, hunt or experiment", "Elections", 10),
     _changing("kill", "k", "kill leader", "Kill the leader's process (SIGKILL)", "Elections", 4),
     _changing("pause", "p", "pause leader", "Pause the leader's process (SIGSTOP); again: resume it", "Elections", 6),
     _changing("isolate", "i", "isolate leader", "Cut the leader's Raft links, its HTTP stays up", "Elections", 9),

@@ -16,6 +16,7 @@ from textual.events import Resize
 from textual.widgets import Static
 
 from confman_tui.core.event_loop import in_daemon_thread
+from confman_tui.presentation.building.hunt_page import hunt_page
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.commands import run_listing as listing
 from confman_tui.results.comparison.experiment import ExperimentResult
@@ -225,7 +226,7 @@ class SavedExperimentDialog(ExperimentDialog, SavedRunDialog):
 
 class SavedHuntDialog(HuntDialog, SavedRunDialog):
     def __init__(self, run: OpenedRun, hunt: Hunt, renderer: ChartRenderer, actions: SavedRunActions) -> None:
-        super().__init__(HuntResult(hunt), dialog_title(run.stored.manifest), renderer)
+        super().__init__(hunt_page(HuntResult(hunt)), dialog_title(run.stored.manifest), renderer)
         self.saved_run = run
         self.run_actions = actions
 

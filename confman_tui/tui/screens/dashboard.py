@@ -338,11 +338,14 @@ class Dashboard(ScreenUnderDialogs[None]):
         self.timeline.lanes.expects_reads |= state.is_replay and history.reads.has_reads
         self._table_rows = state.table_row_count
         self._results_to_show = _results_to_show(state)
+        # no pane moves while the cluster of the next trial or sample starts
+        earlier = self._contents if state.is_step_of_runner else Contents(0)
         self._contents = Contents(
-            nodes=len(history.nodes),
-            name_width=max(map(cell_len, state.names.values()), default=0),
+            nodes=len(history.nodes) or earlier.nodes,
+            step_line=state.is_step_of_runner,
+            name_width=max(map(cell_len, state.names.values()), default=earlier.name_width),
             reads_lane=self.timeline.lanes.expects_reads,
-            node_metrics=history.metrics.has_metrics,
+            node_metrics=history.metrics.has_metrics or earlier.node_metrics,
             thresholds=self._contents.thresholds or (state.is_replay and bool(state.thresholds)),
             read_only=self._read_only,
             members=members,

@@ -222,7 +222,7 @@ class ExperimentForm(FormDialog[ExperimentPlan]):
 
     def compose(self) -> ComposeResult:
         with Box("did my change help?", (("tab", ""), *ENTER_OR_ESCAPE)):
-            about = "Closes the dashboard, then measures A and B in turn, on new local clusters."
+            about = "Cleans up, measures A and B in turn on new local clusters, and returns here."
             yield Static(about, id="about", markup=False)
             yield from self.compose_field("A", self._launch, "a SPEC of --launch", "the demo cluster")
             yield from self.compose_field("B", "", "another SPEC, or:")
@@ -251,7 +251,7 @@ class HuntForm(FormDialog[HuntPlan]):
 
     def compose(self) -> ComposeResult:
         with Box("does it break a rule of Raft?", (("tab", ""), *ENTER_OR_ESCAPE)):
-            about = "Closes the dashboard, then tries faults on new local clusters."
+            about = "Cleans up, tries faults on new local clusters, and returns here."
             yield Static(about, id="about", markup=False)
             yield from self.compose_field("launch", self._launch, "a SPEC of --launch", "the demo cluster")
             yield from self.compose_field("for", "", "limit of the search", "5m or more")

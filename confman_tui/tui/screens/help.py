@@ -63,6 +63,13 @@ _BENCHMARK_STEPS: FirstSteps = (
     ("palette", "Find any command by name"),
     ("quit", "Quit, and print the summary"),
 )
+_RUNNER_STEPS: FirstSteps = (
+    ("rounds", "Show the result so far"),
+    ("details", "Open the finished trial or sample that ↑ ↓ select"),
+    ("election", "Open the last election: who won, and why"),
+    ("stop", "Stop, and keep the result so far"),
+    ("quit", "The same, and quit"),
+)
 _WATCH_STEPS: FirstSteps = (
     ("members", "Members, their health, and what to do"),
     ("election", "Open the last election: who won, and why"),
@@ -114,6 +121,8 @@ KEY_INDENT, GLOSSARY_INDENT = 11, 26
 def first_steps_of(state: UiState) -> FirstSteps:
     if state.is_replay:
         return _REPLAY_STEPS
+    if state.is_step_of_runner:
+        return _RUNNER_STEPS
     return _BENCHMARK_STEPS if state.watch_summary is None else _WATCH_STEPS
 
 

@@ -28,6 +28,7 @@ from confman_tui.session.events import (
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.tui.state.event_log import EventLog
 from confman_tui.tui.state.rows import DRILL_SCENARIO, Row, RowStatus
+from confman_tui.tui.state.runner_status import RunnerStatus
 from confman_tui.tui.state.steps import Steps
 
 BUSY_PHASES = frozenset(
@@ -144,6 +145,8 @@ class UiState:
     series: RunSeries | None = None
     steps: Steps | None = None
     """The rounds, trials or samples of the running or last long command."""
+    runner: RunnerStatus | None = None
+    """The running hunt or experiment, or the one that ended before this session until something else runs."""
     leftovers: tuple[str, ...] = ()
     """The namespaces that an earlier run did not clean up."""
     log: EventLog = field(default_factory=EventLog)
@@ -155,6 +158,11 @@ class UiState:
     def misses_cluster(self) -> bool:
         """Whether no cluster was found, and no command says why."""
         return not (self.cluster_found or self.command)
+
+    @property
+    def is_step_of_runner(self) -> bool:
+        """Whether the session is a hunt's trial or an experiment's sample."""
+        return self.runner is not None and not self.runner.has_ended
 
     @property
     def is_offline(self) -> bool:
@@ -236,6 +244,8 @@ class UiState:
     @property
     def shown_rows(self) -> tuple[Row, ...]:
         """The results table's rows: the scenarios that have run, are running or are queued, and likewise the drill."""
+        if self.is_step_of_runner:
+            return ()
         return tuple(
             row
             for row in (*self.supported_rows, self.drill_row)

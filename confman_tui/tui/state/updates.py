@@ -248,6 +248,8 @@ def _start_run(state: UiState, event: ScenarioStarted) -> None:
     name = state.running_scenario = event.name
     state.rate = event.rate
     state.last_result = None
+    if not state.is_step_of_runner:
+        state.runner = None
     if state.batch.finished:
         state.batch = Batch()
     state.thresholds = ()

@@ -1,4 +1,4 @@
-"""The two header lines: program, cluster and data; then write status, leader and current activity."""
+"""The header's lines: program, cluster and data; what a trial or sample tries; write status, leader and activity."""
 
 from __future__ import annotations
 
@@ -12,7 +12,8 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.numbers import counted
 from confman_tui.tui.state.frame import Frame
-from confman_tui.tui.text import Part, fit_line
+from confman_tui.tui.state.runner_status import RunnerStatus
+from confman_tui.tui.text import GAP, Part, clean, fit, fit_line
 from confman_tui.tui.widgets import header_parts
 from confman_tui.tui.widgets.lines import FrameLines
 
@@ -45,7 +46,22 @@ class Header(FrameLines):
         if height == 1 and frame.replay is not None:
             left = [name, *left]
         second = fit_line(width, left, right)
+        if state.runner is not None and height > 2:
+            return first, fit_line(width, _step_parts(state.runner, width, look)), second
         return (first, second) if height > 1 else (second,)
+
+
+def _step_parts(runner: RunnerStatus, width: int, look: ThemeStyles) -> list[Part]:
+    name = Part(f" {runner.name.upper()} ", look.badge(look.accent))
+    if runner.is_stopping:
+        return [
+            name,
+            Part("stopping the cluster and saving", f"bold {look.warn}"),
+            Part("^C quits at once", look.dim, 1),
+        ]
+    title = clean(runner.step_title)
+    room = width - len(f"{name.text}{GAP}{title}{GAP}")
+    return [name, Part(title, look.strong), Part(fit(clean(runner.aim), room), look.text, 1)]
 
 
 def _health_parts(health: ClusterHealth | None, look: ThemeStyles) -> list[Part]:

@@ -401,7 +401,7 @@ def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
     if timing := timing_text(config.election_timeout_ms, config.heartbeat_ms):
         timeout = timeout_range_text(config.election_timeout_ms)
         parts.append(Part(timing, look.dim, 7, timeout and f"timeout {timeout} ms", 9))
-    if state.watch_summary is not None:
+    if state.watch_summary is not None or state.is_step_of_runner:
         return parts
     if state.verbose or config.tier != DEFAULT_TIER or config.payload_bytes != KB:
         parts.append(_data_part(config, look))

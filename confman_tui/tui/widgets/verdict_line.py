@@ -16,6 +16,7 @@ from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row
+from confman_tui.tui.state.runner_status import RunnerStatus
 from confman_tui.tui.state.steps import Step
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part, clean, fit, fit_line
@@ -127,6 +128,13 @@ def _selected_parts(frame: Frame, selected: Row | Step, look: ThemeStyles) -> li
     return parts
 
 
+def _runner_parts(runner: RunnerStatus, look: ThemeStyles) -> list[Part]:
+    answer, *phrases = verdict_parts(runner.answer, f"{runner.name}:" if runner.has_ended else "", look)
+    if runner.answer.badge.tone == "plain":
+        answer = replace(answer, style=look.text)
+    return [answer, *phrases]
+
+
 def verdict_line_parts(frame: Frame, look: ThemeStyles) -> list[Part]:
     if frame.selected is not None:
         return _selected_parts(frame, frame.selected, look)
@@ -134,6 +142,8 @@ def verdict_line_parts(frame: Frame, look: ThemeStyles) -> list[Part]:
     incidents = incident_parts(frame, look)
     if state.watch_summary is not None:
         return incidents or [Part("no election yet", look.dim)]
+    if (runner := state.runner) is not None and (state.is_step_of_runner or not incidents):
+        return _runner_parts(runner, look)
     if state.drill_is_running:
         return [*drill_progress_parts(state, look), *incidents, _unchecked_writes_part("not checked yet", look)]
     if state.running_scenario is not None:
@@ -157,6 +167,7 @@ class VerdictLine(FrameLines):
             state.ongoing_election,
             tuple(state.names.values()),
             frame.selected,
+            state.runner,
         )
         is_counting = state.open_downtime is not None or state.ongoing_election is not None
         if is_counting or stamp != self._last_drawn_inputs:

@@ -7,6 +7,7 @@ import pytest
 from confman_tui.core.errors import ClusterError
 from confman_tui.results.hunt.model import ShrinkingEnd, ViolationKind
 from confman_tui.results.hunt.result import HuntResult
+from confman_tui.session.events import SampleRecorded
 from confman_tui.session.hunt import plan
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.runs.run_store import RunStore
@@ -73,12 +74,13 @@ async def test_a_violation_ends_the_search_and_is_shrunk_to_its_cause():
 
 
 async def test_an_interruption_of_the_shrinking_gives_the_best_so_far_with_the_violations_exit_code():
-    def interrupt_second_trial(progress):
-        if progress.trial.number == 2 and progress.load.seconds and progress.activity == "running":
+    def interrupt_second_trial(event):
+        if len(runner.result.hunt.trials) == 1 and isinstance(event, SampleRecorded):
             runner.stop(interrupted=True)
 
     async with Forgetful() as cluster:
-        runner = simulated_runner("--pattern power-cuts", cluster, interrupt_second_trial)
+        runner = simulated_runner("--pattern power-cuts", cluster)
+        runner.event_sink = interrupt_second_trial
         result = await runner.run()
     assert (result.verdict.exit_code, result.hunt.shrinking_end) == (5, ShrinkingEnd.STOPPED)
     assert (result.hunt.smallest, len(result.final_trials)) == (result.hunt.trials[0].setup, 1)
@@ -86,7 +88,7 @@ async def test_an_interruption_of_the_shrinking_gives_the_best_so_far_with_the_v
 
 async def test_an_interruption_of_the_search_is_no_pass():
     def interrupt_second_trial(progress):
-        if progress.trial.number == 2 and progress.activity == "starting":
+        if progress.trial.number == 2:
             runner.stop(interrupted=True)
 
     async with SimulatedCluster() as cluster:
@@ -151,13 +153,14 @@ async def test_a_cluster_that_does_not_start_is_an_error_and_leaves_no_run():
 
 
 async def test_a_stopped_hunt_names_its_untried_patterns_together():
-    def stop_second_trial(progress):
-        if progress.trial.number == 2 and progress.load.seconds and progress.activity == "running":
+    def stop_second_trial(event):
+        if len(runner.result.hunt.trials) == 1 and isinstance(event, SampleRecorded):
             runner.stop(interrupted=False)
 
     patterns = "--pattern graceful-stops --pattern power-cuts --pattern restarted-leader"
     async with SimulatedCluster() as cluster:
-        runner = simulated_runner(patterns, cluster, stop_second_trial)
+        runner = simulated_runner(patterns, cluster)
+        runner.event_sink = stop_second_trial
         result = await runner.run()
     [untried] = result.verdict.reasons
     assert len(result.hunt.trials) == 2

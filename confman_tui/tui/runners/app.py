@@ -1,0 +1,204 @@
+"""The dashboard while a hunt or an experiment runs, and the dashboard to which it returns."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import replace
+from typing import ClassVar
+
+from textual.binding import Binding, BindingType
+from textual.command import CommandPalette
+from textual.message import Message
+
+from confman_tui.core import event_loop
+from confman_tui.core.clock import now
+from confman_tui.session.commands import RefusingSession, SessionCommands
+from confman_tui.session.events import Event, Sink
+from confman_tui.session.experiment.fresh_run import StoppableRunner
+from confman_tui.settings.command_table import AB
+from confman_tui.tui.app import ConfmanApp
+from confman_tui.tui.base_app import Panes
+from confman_tui.tui.mailbox import EventsArrived
+from confman_tui.tui.runners.dialogs import FinishedStepDialog, LiveExperiment, LiveHunt
+from confman_tui.tui.runners.follower import RunnerAdvanced, RunnerFollower, StepResult
+from confman_tui.tui.screens.help import HelpDialog
+from confman_tui.tui.start_options import UiOptions
+from confman_tui.tui.state import updates
+from confman_tui.tui.state.steps import Step
+from confman_tui.tui.state.ui_state import UiState
+
+_OUTLIVE_A_CLUSTER = (FinishedStepDialog, LiveExperiment, LiveHunt, HelpDialog, CommandPalette)
+
+
+class RunnerEnded(Message):
+    pass
+
+
+class RunnerThread(RefusingSession):
+    """Runs the runner in place of a session. No command reaches the session of a step."""
+
+    refusal_text = "Not during a hunt or an experiment: it would disturb the measurement."
+
+    def __init__(self, runner: StoppableRunner[object], post: Callable[[Message], object]) -> None:
+        self.clock = now
+        self.error: BaseException | None = None
+        self._runner = runner
+        self._post = post
+        self._thread = threading.Thread(target=self._run_to_end, name="runner", daemon=True)
+
+    def start(self, sink: Sink) -> None:
+        super().start(sink)
+        self._thread.start()
+
+    def _run_to_end(self) -> None:
+        try:
+            event_loop.run(self._runner.run())
+        except BaseException as error:
+            self.error = error
+        with suppress(RuntimeError):  # the app's loop has closed
+            self._post(RunnerEnded())
+
+    def join(self, timeout_s: float) -> bool:
+        if self._thread.is_alive():
+            self._thread.join(timeout_s)
+        return not self._thread.is_alive()
+
+
+class AppWithRunner(ConfmanApp):
+    """A dashboard that lists a runner's steps, and opens them and its result."""
+
+    def __init__(self, session: SessionCommands, options: UiOptions, follower: RunnerFollower) -> None:
+        self.follower = follower
+        super().__init__(session, options)
+
+    def initial_state(self) -> UiState:
+        state = super().initial_state()
+        state.runner = self.follower.status
+        state.steps = self.follower.steps
+        return state
+
+    def action_rounds(self) -> None:
+        if self.state.runner is None:
+            super().action_rounds()
+        elif self.screen is self.dashboard:
+            self.push_screen(self.follower.result_dialog(self.renderer))
+
+    def open_step(self, step: Step) -> None:
+        if isinstance(step.result, StepResult):
+            self.push_screen(FinishedStepDialog(step, step.result, self.renderer))
+        else:
+            super().open_step(step)
+
+
+class ReturnedApp(AppWithRunner):
+    """The dashboard of the session after a runner, which opens with that runner's result."""
+
+    def on_mount(self) -> None:
+        self.call_after_refresh(self.action_rounds)
+
+
+class RunnerApp(AppWithRunner):
+    """Shows each step's session in turn, and closes when the runner has ended."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("ctrl+q", "quit", show=False, priority=True)]
+
+    def __init__(self, follower: RunnerFollower, options: UiOptions) -> None:
+        self.runner_thread = RunnerThread(follower.runner, self.post_message)
+        super().__init__(self.runner_thread, options, follower)
+        self.ends_program = False
+        """Whether the user has quit or a signal has arrived, so that no dashboard follows."""
+        self.was_interrupted = False
+        self._is_stopping = False
+        follower.post = self.post_message
+
+    def initial_state(self) -> UiState:
+        state = super().initial_state()
+        state.cluster_found = True  # the panes stay while a step's cluster starts
+        state.phase_since = self.options.clock()
+        return state
+
+    def on_runner_advanced(self, message: RunnerAdvanced) -> None:
+        self.on_events_arrived(EventsArrived())  # the last events of a step belong to its own history
+        if message.mailbox is not self.mailbox:
+            self._show_new_session(message)
+        self.state.runner = replace(message.status, is_stopping=self._is_stopping)
+        self.state.steps = message.steps
+        self.on_events_arrived(EventsArrived())
+        self.draw(Panes.ALL)
+
+    def _show_new_session(self, message: RunnerAdvanced) -> None:
+        history = message.steps.entries[-1].history
+        assert history is not None
+        self._close_views_of_the_cluster()
+        before = self.state
+        self.state = self.initial_state()
+        # the panes redraw when these counters change
+        self.state.event_count = before.event_count
+        self.state.log.revision = before.log.revision
+        for notice in message.notices:
+            updates.apply(self.state, notice, notice.at)
+        self.history = history
+        self.mailbox = message.mailbox
+        self.runner_thread.sink = self.mailbox.put
+        self.frozen_frame = None
+        self.window.unfreeze()
+        self.window.current_run = None
+        if not self.window.shows_selection:
+            self.window.go_live()
+            self.dashboard.timeline.action_drop_cursor()
+
+    def _close_views_of_the_cluster(self) -> None:
+        while len(self.screen_stack) > 1 and not isinstance(self.screen_stack[1], _OUTLIVE_A_CLUSTER):
+            self.pop_screen()
+
+    def on_runner_ended(self) -> None:
+        self.close_app()
+
+    @property
+    def session_ended(self) -> bool:
+        """Always False: the end of a step's session is not the runner's."""
+        return False
+
+    def announce(self, event: Event) -> None:
+        """Show no toast and open no dialog: both would delay the step's requests. The event log has the news."""
+
+    def action_earlier(self) -> None:
+        if self.state.command == AB:
+            self.action_rounds()  # there, the arrows choose the metric
+        else:
+            super().action_earlier()
+
+    def action_later(self) -> None:
+        if self.state.command == AB:
+            self.action_rounds()
+        else:
+            super().action_later()
+
+    def action_stop(self) -> None:
+        self._is_stopping = True
+        self.follower.runner.stop(interrupted=self.was_interrupted)
+        self.state.runner = replace(self.follower.status, is_stopping=True)
+        self.draw()
+
+    async def action_quit(self) -> None:
+        self.begin_quit()
+
+    async def action_interrupt(self) -> None:
+        self.was_interrupted = True
+        if self._is_stopping:
+            self.quit_now()
+        else:
+            self.begin_quit()
+
+    def begin_quit(self) -> None:
+        self.ends_program = True
+        self.action_stop()
+
+    def request_quit(self, exit_code: int | None = None) -> None:
+        """Stop the runner directly too, since a terminal that accepts no output blocks the app."""
+        self.ends_program = True
+        self.was_interrupted = True
+        self.follower.runner.stop(interrupted=True)
+        super().request_quit(exit_code)

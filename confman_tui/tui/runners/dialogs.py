@@ -1,0 +1,94 @@
+"""The dialogs of a hunt or an experiment on the dashboard: its result so far, and one finished step."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import ClassVar
+
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.widgets import Static
+
+from confman_tui.presentation.building.command_pages import command_pages
+from confman_tui.presentation.page import ResultPage
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
+from confman_tui.tui.hunt.dialog import HuntDialog
+from confman_tui.tui.keys.border import BorderKeys
+from confman_tui.tui.runners.follower import StepResult
+from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.screens.result_dialog import Block, closing_blocks, head_block, text_block
+from confman_tui.tui.screens.result_with_elections import ResultWithElections
+from confman_tui.tui.state.steps import Step
+from confman_tui.tui.state.ui_state import UiState
+
+_STOP = Binding("s", "app.stop", "Stop", show=False, id="stop")
+
+
+class LiveHunt(HuntDialog):
+    BINDINGS: ClassVar[list[BindingType]] = [_STOP]
+
+    def __init__(self, latest: Callable[[], ResultPage], renderer: ChartRenderer) -> None:
+        super().__init__(latest(), latest().title, renderer)
+        self._latest = latest
+
+    def content_version(self) -> object:
+        return self._latest()
+
+    def update_content(self) -> None:
+        self.page = self._latest()
+        super().update_content()
+
+
+class LiveExperiment(ExperimentDialog):
+    BINDINGS: ClassVar[list[BindingType]] = [_STOP]
+
+    def __init__(self, latest: Callable[[], ShownExperiment], renderer: ChartRenderer) -> None:
+        super().__init__(latest(), latest().page.title, renderer)
+        self._latest = latest
+
+    @property
+    def border_keys(self) -> BorderKeys:
+        return ("← →", "metric"), *super().border_keys
+
+    def content_version(self) -> object:
+        return self._latest()
+
+    def update_content(self) -> None:
+        self.shown = self._latest()
+        super().update_content()
+
+
+class FinishedStepDialog(ResultWithElections):
+    """Shows what a trial or sample means for its command, and then the results of its runs. It reads no file."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [_STOP]
+
+    def __init__(self, step: Step, result: StepResult, renderer: ChartRenderer) -> None:
+        super().__init__(renderer)
+        self._step = step
+        self._result = result
+        self._pages = command_pages(result.runs)
+
+    def compose(self) -> ComposeResult:
+        with Box(self._step.name, self.border_keys, wide=True):
+            yield Static(id="verdict", markup=False)
+            yield Static(id="rest", markup=False)
+
+    def saved_elections(self) -> UiState:
+        runs = self._result.runs
+        names = dict(runs.node_names)
+        for run in runs.runs:
+            names.update(run.node_names)
+        return UiState({}, names=names, elections=list(self.elections))
+
+    def update_content(self) -> None:
+        step = self._step
+        self.write("verdict", text_block((step.summary, step.tone), (self._result.aim, "plain")))
+        run_id = self._result.runs.id_to_show
+        blocks: list[Block] = [text_block((f"Its run, saved as {run_id}:" if run_id else "", "plain"))]
+        for page in map(self.as_shown, self._pages):
+            sections = (section for section in page.sections if section.place != "wide" or section.in_details)
+            blocks += head_block(page), page.events, *sections, *closing_blocks(page)
+        self.write("rest", *blocks)
+        self.offer_elections([election for page in self._pages for election in page.elections])

@@ -1,0 +1,116 @@
+"""Turns a runner's progress into what the dashboard shows. This is computed on the runner's thread between two steps,
+so it never competes with a step's load."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass, replace
+
+from textual.message import Message
+
+from confman_tui.core.clock import now
+from confman_tui.presentation.page import ResultPage, Tone
+from confman_tui.results.command import CommandResult, PartWithVerdict
+from confman_tui.results.timeline.incidents import first_request_at
+from confman_tui.session.event_printer import Printer
+from confman_tui.session.events import Event, Level, NoticeGiven
+from confman_tui.session.experiment.fresh_run import StoppableRunner
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.mailbox import Mailbox
+from confman_tui.tui.screens.result_dialog import ResultDialog
+from confman_tui.tui.state.runner_status import RunnerStatus
+from confman_tui.tui.state.steps import Step, Steps
+from confman_tui.tui.time_series.store import History
+
+STEPS_WITH_GRAPHS = 40
+"""Earlier steps lose their graphs unless they failed, so that a night's hunt does not fill the memory."""
+MAX_NOTICES = 50
+_LEVEL_BY_TONE: dict[Tone, Level] = {"bad": Level.ERROR, "warn": Level.WARNING}
+
+
+@dataclass(frozen=True, slots=True)
+class StepResult:
+    aim: str
+    runs: CommandResult
+
+
+@dataclass
+class RunnerAdvanced(Message):
+    status: RunnerStatus
+    steps: Steps
+    mailbox: Mailbox
+    """Has the events of the latest step's session, and of no other."""
+    notices: tuple[NoticeGiven, ...]
+    """The lines on earlier steps, with which a step's event log begins."""
+
+
+class RunnerFollower(ABC):
+    """Subclasses take their runner's progress, and call `begin_step`, `end_step` and `publish`."""
+
+    def __init__(
+        self,
+        announcement: str,
+        runner: StoppableRunner[PartWithVerdict],
+        status: RunnerStatus,
+        steps: Steps,
+    ) -> None:
+        self.runner = runner
+        self.status = status
+        self.steps = steps
+        self.post: Callable[[Message], object] = lambda message: None
+        """Sends a message to the app."""
+        self._mailbox = Mailbox(self.post)
+        self._notices: tuple[NoticeGiven, ...] = ()
+        runner.event_sink = self._pass_on
+        self.note(announcement)
+
+    @abstractmethod
+    def final_page(self) -> ResultPage: ...
+
+    @abstractmethod
+    def report(self, printer: Printer) -> CommandResult:
+        """Write the reports of the runner's result, and print it."""
+
+    @abstractmethod
+    def result_dialog(self, renderer: ChartRenderer) -> ResultDialog:
+        """Return the dialog of the result, which follows a runner that has not ended."""
+
+    def note(self, text: str, tone: Tone = "plain") -> None:
+        notice = NoticeGiven(_LEVEL_BY_TONE.get(tone, Level.INFO), text, now())
+        self._notices = (*self._notices, notice)[-MAX_NOTICES:]
+
+    def begin_step(self, title: str, aim: str, cells: dict[str, str]) -> None:
+        name = f"{self.steps.noun} {len(self.steps.entries) + 1}"
+        self.steps = self.steps.with_step(Step(name, cells, now(), history=History()))
+        self.status = replace(self.status, step_title=title, aim=aim)
+        self._mailbox = Mailbox(self.post)
+
+    def end_step(self, runs: CommandResult, summary: str, tone: Tone, cells: dict[str, str]) -> None:
+        step = self.steps.entries[-1]
+        ended = replace(
+            step,
+            cells={**step.cells, **cells},
+            start=min(map(first_request_at, runs.runs), default=step.start),
+            end=now(),
+            tone=tone,
+            summary=summary,
+            result=StepResult(self.status.aim, runs),
+        )
+        self.steps = self.steps.with_step(ended)
+        self.note(f"{step.name}: {summary}", tone)
+        oldest = len(self.steps.entries) - STEPS_WITH_GRAPHS - 1
+        if oldest >= 0 and self.steps.entries[oldest].tone != "bad":
+            self.replace_step(oldest, replace(self.steps.entries[oldest], history=History()))
+
+    def replace_step(self, index: int, step: Step) -> None:
+        entries = self.steps.entries
+        self.steps = replace(self.steps, entries=(*entries[:index], step, *entries[index + 1 :]))
+
+    def publish(self) -> None:
+        with suppress(RuntimeError):  # the app's loop has closed
+            self.post(RunnerAdvanced(self.status, self.steps, self._mailbox, self._notices))
+
+    def _pass_on(self, event: Event) -> None:
+        self._mailbox.put(event)

@@ -1,0 +1,100 @@
+"""Lists a hunt's trials for the dashboard."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from math import ceil
+from statistics import fmean
+
+from confman_tui.core.clock import now
+from confman_tui.headless import report_hunt
+from confman_tui.presentation.building.hunt_page import hunt_page, page_so_far, trial_tone
+from confman_tui.presentation.page import ResultPage
+from confman_tui.results.command import CommandResult
+from confman_tui.results.hunt.model import HuntTrial
+from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.event_printer import Printer
+from confman_tui.session.hunt.plan import HuntPlan
+from confman_tui.session.hunt.runner import HuntProgress, HuntRunner
+from confman_tui.settings.command_table import HUNT
+from confman_tui.settings.faults.patterns import RANDOM
+from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
+from confman_tui.tui.runners.dialogs import LiveHunt
+from confman_tui.tui.runners.follower import RunnerFollower
+from confman_tui.tui.screens.result_dialog import ResultDialog
+from confman_tui.tui.state.runner_status import RunnerStatus
+from confman_tui.tui.state.steps import StepColumn, Steps
+from confman_tui.wording import of_hunts as words
+
+_COLUMNS = (
+    StepColumn("tries", left_aligned=True),
+    StepColumn("outcome", left_aligned=True),
+    StepColumn("writes", 2),
+    StepColumn("time", 1),
+)
+_USUAL_TRIAL_S = 17.0
+"""For the estimate until the first trial has ended."""
+
+
+class HuntFollower(RunnerFollower):
+    def __init__(self, plan: HuntPlan, make_demo: MakeDemo) -> None:
+        self._plan = plan
+        self._hunt_runner = HuntRunner(plan, make_demo, self.take)
+        self._page = page_so_far(self._hunt_runner.result)
+        steps = Steps(HUNT, "trial", _COLUMNS, now(), step_s=_USUAL_TRIAL_S)
+        super().__init__(plan.announcement, self._hunt_runner, RunnerStatus(HUNT, self._page.head), steps)
+
+    def take(self, progress: HuntProgress) -> None:
+        trial = progress.trial
+        if progress.ended_runs is None:
+            self.steps = self._steps_with_outlook(progress)
+            self.begin_step(words.stage_and_title(trial), words.aim_text(trial), {"tries": words.trial_title(trial)})
+        else:
+            self._end_trial(trial, progress.ended_runs)
+            self._page = page_so_far(progress.result)
+            self.status = replace(self.status, answer=self._page.head)
+        self.publish()
+
+    def _end_trial(self, trial: HuntTrial, runs: CommandResult) -> None:
+        cells = {
+            "outcome": words.outcome_text(trial),
+            "writes": f"{trial.acknowledged_writes:,}",
+            "time": f"{trial.seconds:.0f} s",
+        }
+        summary = f"{words.stage_and_title(trial)} · {words.explained_outcome_text(trial)}"
+        self.end_step(runs, summary, trial_tone(trial), cells)
+
+    def _steps_with_outlook(self, progress: HuntProgress) -> Steps:
+        """Return the steps with what is known of the hunt's end. Only the named patterns have a number of trials;
+        random ones and the shrinking have a time."""
+        plan = self._plan
+        hunt = progress.result.hunt
+        unplanned = replace(self.steps, planned=None, expected=None)
+        if (found := hunt.finding_trial) is not None:
+            deadline = found.started + found.seconds + plan.settings.shrink_s
+            return replace(unplanned, title=f"{HUNT}, shrinking", deadline=deadline)
+        search_ends_at = hunt.started + plan.search_s
+        if progress.trial.pattern == RANDOM:
+            return replace(unplanned, title=f"{HUNT}, random patterns", deadline=search_ends_at)
+        first_attempts = hunt.trials[: len(hunt.planned_patterns)]
+        retries = sum(bool(trial.why_not_counted) for trial in first_attempts)
+        planned = len(hunt.planned_patterns) + retries
+        steps = replace(unplanned, planned=planned)
+        if plan.settings.watch_s is not None:
+            steps = replace(steps, deadline=search_ends_at)
+        if not plan.has_random_trials:
+            return steps
+        trial_s = fmean([trial.seconds for trial in hunt.trials] or [_USUAL_TRIAL_S])
+        expected = max(planned, ceil(plan.search_s / max(trial_s, 1.0)))
+        return replace(steps, title=f"{HUNT}, named patterns", expected=expected)
+
+    def final_page(self) -> ResultPage:
+        return hunt_page(self._hunt_runner.result)
+
+    def report(self, printer: Printer) -> CommandResult:
+        return report_hunt(self._plan, self._hunt_runner.result, printer)
+
+    def result_dialog(self, renderer: ChartRenderer) -> ResultDialog:
+        if self.status.has_ended:
+            self._page = self.final_page()
+        return LiveHunt(lambda: self._page, renderer)

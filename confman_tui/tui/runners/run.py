@@ -1,0 +1,105 @@
+"""Runs a hunt or an experiment on the dashboard's screen, and makes sure that its cluster ends with it."""
+
+from __future__ import annotations
+
+import sys
+import threading
+from collections.abc import Callable
+from dataclasses import replace
+
+from confman_tui.core import errors, signals
+from confman_tui.history.finding import Finding
+from confman_tui.presentation.building.command_pages import led_by_verdict
+from confman_tui.presentation.building.headline import badge_of
+from confman_tui.presentation.printed_summary import CommandOutput
+from confman_tui.results.command import CommandResult
+from confman_tui.results.reasons.own_findings import INTERRUPTION
+from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.session.event_printer import Printer
+from confman_tui.session.experiment.plan import ExperimentPlan
+from confman_tui.session.hunt.plan import HuntPlan
+from confman_tui.settings import themes
+from confman_tui.tui.runners.app import RunnerApp
+from confman_tui.tui.runners.experiment import ExperimentFollower
+from confman_tui.tui.runners.follower import RunnerFollower
+from confman_tui.tui.runners.hunt import HuntFollower
+from confman_tui.tui.runners.outcomes import DeferredPrinter, StageOutcome
+from confman_tui.tui.start_options import UiOptions, runs_check_reads
+from confman_tui.tui.terminal.restoring import terminal_restorer
+
+
+def make_runner_app(plan: HuntPlan | ExperimentPlan, make_demo: MakeDemo, theme: str | None) -> RunnerApp:
+    settings = plan.settings
+    options = UiOptions(
+        output_dir=settings.output_dir,
+        theme=theme,
+        keymap=settings.keys,
+        remember_theme=themes.save_chosen_theme,
+        verbose=settings.verbose,
+        command=settings.command,
+    )
+    if isinstance(plan, HuntPlan):
+        return RunnerApp(HuntFollower(plan, make_demo), replace(options, checks_reads=settings.check_reads != "off"))
+    side = plan.sides["A"].settings
+    options = replace(options, checks_reads=runs_check_reads(side), thresholds=side.thresholds)
+    return RunnerApp(ExperimentFollower(plan, make_demo), options)
+
+
+def run_to_end(app: RunnerApp, on_forced_exit: Callable[[], None]) -> StageOutcome:
+    """Show the app until its runner has ended or the user leaves at once. Raises an unexpected error of either."""
+    runner = app.follower.runner
+    restore = terminal_restorer()
+
+    def before_forced_exit() -> None:
+        restore()
+        on_forced_exit()
+
+    def leave_at_once(signal_name: str) -> None:
+        runner.abandon()
+        app.request_quit_now(errors.EXIT_INTERRUPTED)
+
+    with signals.handle_exit_signals(lambda name: app.request_quit(), leave_at_once, before_forced_exit):
+        try:
+            app.run()
+        finally:
+            runner.stop(interrupted=True)  # it has ended already, unless the app has failed or was left at once
+            if app.quit_without_waiting:
+                runner.abandon()
+            else:
+                app.runner_thread.join(threading.TIMEOUT_MAX)
+        error = app.crash or app.runner_thread.error
+        if error is None:
+            outcome = _outcome_of(app)
+        elif isinstance(error, errors.ConfmanTuiError):
+            outcome = _outcome_of_error(app.follower, error)
+        else:
+            raise error
+    return replace(outcome, ends_program=app.ends_program or app.quit_without_waiting)
+
+
+def _outcome_of(app: RunnerApp) -> StageOutcome:
+    follower = app.follower
+    printer = DeferredPrinter()
+    page = follower.final_page()
+    if app.quit_without_waiting:
+        result = CommandResult((follower.runner.result,), (INTERRUPTION,))
+        printer.print_result(CommandOutput.of_pages(dict, lambda: led_by_verdict(result, [page])), as_json=False)
+    else:
+        result = follower.report(printer)
+    head = led_by_verdict(result, [page])[0].head
+    follower.status = replace(follower.status, answer=head, has_ended=True)
+    follower.steps = replace(follower.steps.ended(), title=follower.status.name)
+    return StageOutcome(
+        follower.status.name,
+        result.verdict,
+        head.badge,
+        lambda: printer.flush(result),
+        is_abandoned=app.quit_without_waiting,
+    )
+
+
+def _outcome_of_error(follower: RunnerFollower, error: errors.ConfmanTuiError) -> StageOutcome:
+    finding = Finding.of_reason(error.exit_code, errors.Reason.ABORTED, str(error))
+    verdict = CommandResult((), (finding,)).verdict
+    line = f"confman-tui: {error}"
+    return StageOutcome(follower.status.name, verdict, badge_of(verdict), lambda: Printer(sys.stderr).print_line(line))
