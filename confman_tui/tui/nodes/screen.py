@@ -32,14 +32,14 @@ _SHARED_ACTIONS = ("logs", "failures", "search", "fault", "revive", "kill", "pau
 _MIN_TIMELINE_ROWS = 2 + 2 * MIN_GRAPH_ROWS
 _TIMELINE_SHARE = 0.48
 _MIN_LOG_ROWS = 2
+_MARGINS = (4, 3)
+"""The columns and rows that the header and the box's border, padding and scrollbar take."""
 
 
 class NodeHost(DialogHost, Protocol):
     """What the node view needs from the app."""
 
     def why_unavailable(self, action: str) -> str | None: ...
-
-    def draw_soon(self) -> None: ...
 
 
 class _Text(Lines):
@@ -86,7 +86,7 @@ class NodeScreen(Dialog[None]):
             yield self._log
 
     def on_resize(self) -> None:
-        self.call_after_refresh(cast(NodeHost, self.app).draw_soon)
+        self.post_message(ClusterTimeline.ViewChanged())  # the app then draws everything
 
     def turn_to(self, node: str) -> None:
         self.node = node
@@ -97,10 +97,10 @@ class NodeScreen(Dialog[None]):
 
     def show(self, frame: Frame, live: Frame) -> None:
         """Update the texts from ``frame``, which may be frozen. The header shows ``live``."""
-        if not self._box.size:
+        if not self._box.is_mounted:
             return
         self._header.show(live)
-        width, height = self._box.scrollable_content_region.size
+        width, height = self.app.size - _MARGINS
         page = NodePage(frame, self.node, width, self.look)
         facts = page.facts()
         timeline_rows = max(_MIN_TIMELINE_ROWS, round(height * _TIMELINE_SHARE))

@@ -132,8 +132,9 @@ class NodeCard(Lines):
             self.styles.border = border
 
     def _node_view(self, frame: Frame) -> NodeView:
-        known = frame.state.view.node(self.node) if frame.state.view is not None else None
-        return known or NodeView(self.node)
+        """Return the node's state. The frame lacks a node that has just left, or joined while the view is held."""
+        views = frame.state.view.nodes if frame.state.view is not None else ()
+        return next((view for view in views if view.node == self.node), None) or NodeView(self.node)
 
     def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         frame = self._frame

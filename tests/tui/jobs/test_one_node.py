@@ -1,0 +1,173 @@
+"""Seeing which node is slow, looking at that node, and injecting a fault on it."""
+
+from dataclasses import replace
+
+import pytest
+
+from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.cluster.node_usage import NodeUsage
+from confman_tui.core.text.log_lines import LogLevel
+from confman_tui.load.run_model import Cause, NodeSample, ServerReply
+from confman_tui.session.events import (
+    ClusterChanged,
+    FaultCaused,
+    NodesSampled,
+    Phase,
+    PhaseChanged,
+    SampleRecorded,
+    ScenarioStarted,
+)
+from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
+from confman_tui.tui.keys.availability import FAULTS_NOT_ALLOWED_TEXT
+from confman_tui.tui.nodes.faults import fault_offers
+from confman_tui.tui.widgets.cards import NodeCard
+from tests.support import screen_story
+from tests.support.screen import open_screen
+from tests.support.screen_story import NODES
+
+pytestmark = pytest.mark.heavy
+A, B, C = NODES
+FAST = NodeSample(800, 0, p50_us=900, p99_us=2_500)
+SLOW = NodeSample(7, 0, p50_us=300_000, p99_us=419_000)
+
+
+async def run_a_second(board, **fields):
+    now = board.clock.now
+    started = next(event for _, event in screen_story.election_run(now) if isinstance(event, ScenarioStarted))
+    sample = screen_story.sample(now, 800)
+    sample = replace(sample, per_node={A: sample.ok}, **fields)
+    await board.emit(PhaseChanged(Phase.RUNNING, now), replace(started, at=now))
+    await board.play([(sample.end, SampleRecorded(started.name, sample, A, 6))])
+    await board.drawn()
+
+
+def card_texts(board):
+    return [card.render().plain for card in board.app.dashboard.query(NodeCard)]
+
+
+async def click_on(board, text):
+    assert text in board.text(), board.text()
+    row, line = next((row, line) for row, line in enumerate(board.lines()) if text in line)
+    await board.pilot.click(offset=(line.index(text), row))
+    await board.drawn()
+
+
+async def injected(board):
+    await board.app.workers.wait_for_complete()
+    await board.drawn()
+    return [call[1:] for call in board.asked("cause_fault")]
+
+
+@pytest.mark.parametrize("size", [(80, 24), (80, 32), (80, 40), (120, 40), (200, 50)])
+async def test_the_cards_show_which_node_is_slow_fails_or_hangs(tmp_path, size):
+    async with open_screen(tmp_path, size) as board:
+        await board.emit(FaultCaused(Fault(FaultKind.SLOW, B, board.clock.now, "you")))
+        await run_a_second(board, by_node={A: FAST, B: SLOW})
+        fast, slow, unused = (text.replace(" req/s", "/s") for text in card_texts(board))
+        assert "800/s" in fast
+        assert "p99 2.5" in fast
+        assert "7/s" in slow
+        assert "p99 419" in slow
+        assert "0/s" in unused
+        assert "p99" not in unused
+        await run_a_second(board, by_node={A: replace(FAST, failed=90), B: replace(FAST, waiting_s=3.0), C: SLOW})
+        signs = [("90 failed" in text, "wait" in text) for text in card_texts(board)]
+        assert signs == [(True, False), (False, True), (False, False)]
+        board.clock.now += 10
+        await board.drawn()
+        assert "/s" not in "".join(card_texts(board)), "the samples have stopped"
+
+
+@pytest.mark.parametrize("size", [(80, 24), (120, 40)])
+async def test_enter_shows_all_of_one_node_and_nothing_of_the_others(tmp_path, size):
+    async with open_screen(tmp_path, size) as board:
+        now = board.clock.now
+        lines = tuple(NodeLogLine(now, node, LogLevel.INFO, f"[b]hello {node[-4:]}") for node in NODES)
+        await board.emit(NodesSampled(at=now, usage=(NodeUsage(B, 40 << 20, 20 << 20),), lines=lines))
+        await board.press("tab", "right", "enter")
+        reply = ServerReply(Cause.ERROR_STATUS, B, 500, "[red]disk full", 3, now, now)
+        await run_a_second(board, by_node={A: FAST, B: SLOW}, failed={reply.cause: 3}, server_replies=(reply,))
+        own = ("6: follower", "7 req/s", "p99 419 ms", "500 [red]disk full", "mem 40 MB", "hello 6200")
+        assert [text for text in own if text not in board.text()] == []
+        await board.press("left")
+        assert [text for text in own if text in board.text()] == []
+        await board.press("L")
+        assert "log of :6100" in board.text()
+        await board.press("escape", "escape")
+        assert board.at_home()
+        assert board.app.selected_node == A
+
+
+async def test_what_an_outside_cluster_or_an_old_recording_lacks_is_not_zero(tmp_path):
+    async with open_screen(tmp_path) as board:
+        await board.emit(screen_story.configuration(demo=False))
+        await run_a_second(board)
+        assert "/s" not in "".join(card_texts(board))
+        await board.press("tab", "enter", "f")
+        await board.drawn()
+        assert "not known by node" in board.text()
+        assert board.text().count("only known for a demo or launched cluster") == 2
+        assert board.toasts() == [FAULTS_NOT_ALLOWED_TEXT]
+
+
+async def test_the_mouse_opens_a_node_and_injects_a_fault(tmp_path):
+    async with open_screen(tmp_path, (80, 24)) as board:
+        for text in ("○ :6200", "○ :6200", "→ node", "f fault", "link with :6100"):
+            await click_on(board, text)
+        assert await injected(board) == [(FaultKind.PARTITION, C, A)]
+        await click_on(board, "esc close")
+        assert board.at_home()
+
+
+async def test_the_fault_hits_the_selected_node_after_a_leader_change_and_k_the_leader(tmp_path):
+    async with open_screen(tmp_path) as board:
+        await board.press("tab", "f")
+        assert all(f" {kind} " in board.text() for kind in ALL_FAULTS)
+        await board.emit(ClusterChanged(screen_story.view(board.clock.now, leader=2, term=7), 0.0))
+        await board.press("2")
+        assert await injected(board) == [(FaultKind.PAUSE, A)]
+        await board.press("k")
+        assert (await injected(board))[1:] == [(FaultKind.KILL, C)]
+        assert not board.asked("run_scenarios")
+
+
+async def test_the_guards_hold_for_a_selected_node(tmp_path):
+    async with open_screen(tmp_path) as board:
+        board.session.needs_confirmation = True
+        await board.press("tab", "f", "1")
+        assert not await injected(board)
+        assert "kill :6100?" in board.text()
+        await board.press("escape")
+        await board.emit(PhaseChanged(Phase.DRILL, board.clock.now))
+        await board.press("f")
+        assert board.at_home()
+        assert not await injected(board)
+
+
+@pytest.mark.parametrize(
+    ("done", "links_end_with_process", "undos"),
+    [
+        ("slow pause", True, ["heal", "resume"]),
+        ("slow pause resume", True, ["heal"]),
+        ("pause kill", True, ["restart"]),
+        ("isolate kill restart", True, []),
+        ("isolate kill restart", False, ["heal"]),
+    ],
+)
+async def test_each_fault_in_effect_can_be_undone(tmp_path, done, links_end_with_process, undos):
+    async with open_screen(tmp_path) as board:
+        await board.emit(
+            replace(screen_story.configuration(), link_faults_end_with_process=links_end_with_process),
+            *(FaultCaused(Fault(FaultKind(kind), B, board.clock.now, "you")) for kind in done.split()),
+        )
+        assert [one.kind for one in fault_offers(board.app.current_frame(), B) if one.kind not in ALL_FAULTS] == undos
+
+
+async def test_a_partition_is_healed_from_either_end_and_not_offered_again(tmp_path):
+    async with open_screen(tmp_path) as board:
+        await board.emit(FaultCaused(Fault(FaultKind.PARTITION, A, board.clock.now, "you", peer=B)))
+        for node, other_link in ((A, (C, A)), (B, (B, C))):
+            offers = fault_offers(board.app.current_frame(), node)
+            found = [(one.kind, one.nodes) for one in offers if one.kind in ("heal", "partition")]
+            assert found == [("heal", (A,)), ("partition", other_link)]
