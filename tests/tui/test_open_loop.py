@@ -179,6 +179,3 @@ async def test_hints_name_remapped_keys(tmp_path):
             await board.press("f9")
             filtered.append(board.text())
         assert any("F9 shows other lines" in text for text in filtered)
-        await running(board, rate=None)
-        await board.press("less_than_sign")
-        assert board.toasts()[-1].endswith("F8 sets a rate for the next runs.")

@@ -13,6 +13,7 @@ from confman_tui.results.model import DrillRound, ScenarioResult
 from confman_tui.settings import Settings
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.failures.dialog import FailuresDialog
 from confman_tui.tui.keys.availability import why_unavailable
 from confman_tui.tui.keys.search import match_score
 from confman_tui.tui.keys.table import RUN_ACTION_PREFIX, Action
@@ -92,6 +93,10 @@ class DialogActions(BaseApp):
     def _open_row(self, row: Row, step_name: str = "") -> None:
         dialog = DetailsDialog if self.state.is_replay else SessionDetailsDialog
         self.push_screen(dialog(row, self.state.names, self.renderer, step_name))
+
+    def action_failures(self) -> None:
+        if (row := self.key_context().failures_row) is not None:
+            self.push_screen(FailuresDialog(row, self.state.names))
 
     def action_help(self) -> None:
         unavailable = {action.id for action in self.KEY_TABLE.actions if self.why_unavailable(action.id)}

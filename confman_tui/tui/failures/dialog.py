@@ -82,7 +82,7 @@ class FailuresDialog(Dialog[None]):
     def _scope_text(self) -> str:
         """Names the run, and which part of it the list covers."""
         row = self._row
-        parts = [row.scenario.name]
+        parts = [row.name]
         if row.start_event is not None and row.start_event.runs > 1:
             parts.append(f"run {row.start_event.run} of {row.start_event.runs}")
         if row.result is not None and row.result.warmup_s:

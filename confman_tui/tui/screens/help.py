@@ -107,6 +107,7 @@ _PANE_KEYS = (
     ("n N", "in an election: the next, the previous; enter: an event's log line; fault keys work"),
     ("← →", "in the timeline: move the cursor; esc hides it"),
     ("░ ┆ │", "through the timeline and its graphs: downtime, a fault, a new leader"),
+    ("⇅", "the users or the rate were changed"),
     ("▒ · /", "other gaps in the graphs: a stall of the users, no load, not observed"),
     ("◦", "in the lane of writes: only the probe wrote, and no user"),
     ("esc", "back: to all panes, to no selection, to the present"),

@@ -48,13 +48,19 @@ _MIN_TEXT_WIDTH = 16
 
 
 def columns_for(
-    width: int, *, open_loop: bool = False, with_change: bool = False, names: Iterable[str] = ()
+    width: int,
+    *,
+    open_loop: bool = False,
+    with_change: bool = False,
+    names: Iterable[str] = (),
+    users: Iterable[str] = (),
 ) -> tuple[ScenarioColumn, ...]:
-    """Return the columns that fit in ``width`` cells beside the whole ``names``. ``with_change`` adds
+    """Return the columns that fit in ``width`` cells beside the whole ``names`` and ``users``. ``with_change`` adds
     `CHANGE_COLUMN`."""
-    name_column, *others = COLUMNS
+    name_column, users_column, *others = COLUMNS
     name_width = max([name_column.width, *(cell_len(RUNNING_MARKER + name) for name in names)])
-    chosen = [replace(name_column, width=name_width), *others]
+    users_width = max([users_column.width, *map(len, users)])
+    chosen = [replace(name_column, width=name_width), replace(users_column, width=users_width), *others]
     for wanted, columns in ((open_loop, OPEN_LOOP_COLUMNS), (with_change, CHANGE_COLUMN)):
         for before, column in columns.items() if wanted else ():
             chosen.insert(next(place for place, other in enumerate(chosen, 1) if other.title == before), column)

@@ -34,7 +34,7 @@ from confman_tui.tui.table.step_lines import progress_parts, step_line
 from confman_tui.tui.text import GAP, Part, clean, fit_line
 from confman_tui.tui.verdict import verdict_style
 from confman_tui.tui.widgets.lines import FrameLines
-from confman_tui.tui.widgets.row_fields import change_style, pace_text, row_fields, throughput_change_of
+from confman_tui.tui.widgets.row_fields import change_style, pace_text, row_fields, throughput_change_of, users_text
 
 MORE = ""
 """In place of a scenario's name: the entry that opens the list of all scenarios."""
@@ -173,6 +173,7 @@ class ScenarioTable(FrameLines, can_focus=True):
             open_loop=any(row.rate is not None for row in state.rows.values()),
             with_change=any(throughput_change_of(row.result) is not None for row in state.rows.values()),
             names=(row.name for row in state.shown_rows),
+            users=map(users_text, state.shown_rows),
         )
         step_columns = () if state.steps is None else step_columns_for(width, state.steps)
         lines = []

@@ -109,15 +109,16 @@ def test_a_change_follows_from_its_two_numbers_and_lies_in_its_interval(seed):
 
 
 @pytest.mark.parametrize(
-    ("changes", "said"),
+    ("changes", "said", "if_on_both_sides"),
     [
-        ({"faults": (RunFault(FaultKind.KILL, NODES[0], 3.0, "you"),)}, "none against kill"),
-        ({"rate_changes": (RateChange(2.0, 50.0),)}, "none against rate change"),
+        ({"faults": (RunFault(FaultKind.KILL, NODES[0], 3.0, "you"),)}, "none against kill", ()),
+        ({"rate_changes": (RateChange(2.0, 50.0),)}, "none against rate change", ("rate change during a run",)),
     ],
 )
-def test_a_quiet_run_is_no_baseline_for_one_with_a_key_pressed(tmp_path, changes, said):
+def test_a_quiet_run_is_no_baseline_for_one_with_a_key_pressed(tmp_path, changes, said, if_on_both_sides):
     quiet, hit = keep(tmp_path, "quiet"), keep(tmp_path, "hit", result_of_seed(2, **changes))
     with pytest.raises(NotComparableError, match=said):
         compare_runs([quiet], [hit])
     assert "not comparable" in comparison_text([compare_runs([quiet], [hit], anyway=True)]).splitlines()[0]
-    assert not compare_runs([keep(tmp_path, "hit too", result_of_seed(3, **changes))], [hit]).not_comparable
+    hit_too = keep(tmp_path, "hit too", result_of_seed(3, **changes))
+    assert compare_runs([hit_too], [hit], anyway=True).not_comparable == if_on_both_sides
