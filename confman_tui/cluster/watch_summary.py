@@ -22,6 +22,7 @@ class WatchSummary:
         self.view: ClusterView | None = None
         self.started_at: float | None = None
         self.leader_ever_seen = False
+        self.node_ever_responded = False
         self.longest_leaderless_s = 0.0
         """Counts only the periods without a leader that have ended."""
         self.last_spurious_evidence = ""
@@ -76,6 +77,7 @@ class WatchSummary:
         return Counter(self._cause_labels[origin] for origin in origins)
 
     def _track_leader(self, view: ClusterView) -> None:
+        self.node_ever_responded = self.node_ever_responded or bool(view.responding)
         if view.leader is not None:
             self._is_leaderless |= self._last_leader_and_term not in (None, (view.leader, view.term))
             self._end_leaderless_period(view.leader_since or view.at)

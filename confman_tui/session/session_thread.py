@@ -109,6 +109,14 @@ class SessionThread:
         """The result of a watch that has been closed; None in any other session."""
         return self._session.final_page if isinstance(self._session, WatchSession) else None
 
+    def discard_empty_watch(self) -> bool:
+        """Delete the saved run of an ended watch to which no node ever responded; return whether this was one."""
+        session = self._session
+        if not isinstance(session, WatchSession) or session.watched.node_ever_responded:
+            return False
+        session.saver.discard_watch()
+        return True
+
     def conclude(self, findings: Sequence[Finding]) -> CommandResult:
         """Add what the front end has found, save the command's findings, and return the final result. How a dashboard
         without a command was closed says nothing of its last run, so it is not saved with that."""

@@ -233,11 +233,14 @@ def _resolve_cluster(draft: SettingsDraft) -> None:
 
 
 def _add_url_schemes(draft: SettingsDraft) -> None:
+    draft.settings = with_url_schemes(draft.settings)
+
+
+def with_url_schemes(settings: Settings) -> Settings:
     """Prefix ``HOST:PORT`` with https if any TLS setting or https endpoint is given, and otherwise with http."""
-    settings = draft.settings
     has_tls_setting = any((settings.ca_file, settings.cert_file, settings.tls_server_name, settings.insecure))
     tls = has_tls_setting or any("https://" in text.lower() for text in (settings.host, settings.nodes or ""))
-    draft.settings = replace(
+    return replace(
         settings,
         host=values.add_missing_url_schemes(settings.host, tls=tls),
         nodes=None if settings.nodes is None else values.add_missing_url_schemes(settings.nodes, tls=tls),

@@ -203,7 +203,7 @@ class ConfmanApp(
     def announce(self, event: Event) -> None:
         """Show a toast for an important event, or open the dialog that the event calls for."""
         if isinstance(event, NoticeGiven) and self.quit_started_at is not None:
-            self.shutdown_problems.append(event.text)
+            self.shutdown_problems.append(event)
         if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
             self.toast(event.text, "error" if event.level is Level.ERROR else "warning")
         elif isinstance(event, VerificationEnded) and event.result.failed:
@@ -298,6 +298,12 @@ class ConfmanApp(
         if reason is not None:
             self.toast(reason, "warning")
         return True
+
+    def action_details(self) -> None:
+        if self.key_context().opens_endpoints:
+            self.ask_for_endpoints()
+        else:
+            super().action_details()
 
     async def on_key_bar_pressed(self, message: KeyBar.Pressed) -> None:
         if message.action == CHOOSE_RUN:

@@ -108,6 +108,7 @@ class BaseApp(CrashRecordingApp):
         state = initial_state(catalogue)
         state.keymap = self.options.keymap
         state.launches = self.options.launches
+        state.takes_endpoints = self.options.cluster_settings is not None
         state.verbose = self.options.verbose
         state.downtime_limit_s = self.options.max_unavailable_s
         state.command = self.options.command

@@ -97,6 +97,14 @@ def _run_stages(session: SessionThread, options: UiOptions, make_demo: MakeDemo,
     app = ConfmanApp(session, options)
     while True:
         outcomes.append(_run_session(app, session, outcomes))
+        if app.next_settings is not None and not outcomes[-1].ends_program:
+            has_no_result = outcomes[-1].badge is None and not app.state.cluster_found
+            if has_no_result or session.discard_empty_watch():
+                outcomes.pop()
+            options = replace(options, cluster_settings=app.next_settings, theme=app.theme)
+            session = SessionThread(app.next_settings, make_demo)
+            app = ConfmanApp(session, options)
+            continue
         if app.next_plan is None or outcomes[-1].ends_program:
             return
         from confman_tui.tui.runners.run import make_runner_app, run_to_end
@@ -168,6 +176,7 @@ def _prepare_dashboard(resolved: ResolvedSettings) -> UiOptions:
         locustfiles=settings.locustfile_scenarios,
         thresholds=settings.thresholds,
         max_rate=settings.max_rate,
+        cluster_settings=None if settings.demo or command else settings,
         launches=settings.launch_spec is not None,
         launch=settings.launch or "",
         trial_s=settings.step_s if resolved.origins["step"].rank else CAPACITY_TRIAL_S,
@@ -227,6 +236,7 @@ def _show_until_closed(app: ConfmanApp, session: SessionThread, earlier: Sequenc
 
     def on_first_signal(name: str) -> None:
         app.next_plan = None
+        app.next_settings = None
         quit_at = app.quit_started_at
         # A terminal that closes makes the app quit, and sends a signal too.
         if tui_closed if quit_at is None else app.options.clock() - quit_at >= signals.SAME_REQUEST_S:

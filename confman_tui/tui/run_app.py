@@ -33,11 +33,13 @@ def run_and_report(app: ConfmanApp) -> None:
 def print_summary(app: ConfmanApp, result: CommandResult, watch_page: ResultPage | None = None) -> None:
     """Print the result of a session that has ended, and what went wrong in ending it. ``watch_page`` is the result of
     a watch that was closed in order."""
+    summarized = CommandResult()
     if app.state.command:
         app.shutdown_problems.clear()  # the command prints them, and its result
     elif summary := app.summary(result, watch_page):
         try_print(summary)
-    if message := app.exit_message(has_verdict=watch_page is not None):
+        summarized = result
+    if message := app.exit_message(summarized, has_verdict=watch_page is not None):
         try_print(f"confman-tui: {message}")
     if app.skipped_cleanup:
         sys.stderr.write(f"confman-tui: left at once; {clean(app.skipped_cleanup, 1000)}\n")

@@ -57,6 +57,8 @@ class UiOptions:
     """Whether runs check reads, and so need a lane for them."""
     read_only: bool = False
     """Whether the TUI only monitors the cluster, as in ``confman-tui watch``."""
+    cluster_settings: Settings | None = None
+    """The session's settings, if the user may replace their endpoints."""
     launches: bool = False
     """Whether the cluster is that of ``--launch``, so that the demo cluster is not offered in its place."""
     launch: str = ""

@@ -72,6 +72,7 @@ class RunSaver:
         self._latest_state_events = StateEvents()
         self._run_recording: Recording | None = None
         self._series_recording: Recording | None = None
+        self._watch_folder: RunFolder | None = None
         self._series_folders: dict[str, RunFolder] = {}
         self._first_repeat_series_id = self._first_repeat_run_id = ""
 
@@ -189,8 +190,12 @@ class RunSaver:
         """Create the folder of a ``confman-tui watch`` session (read-only monitoring), and record its events."""
         at = self._session.clock()
         more = {"id": id_for(at, WATCH), "tier": "", "payload_bytes": None}
-        folder = self._new_folder("watch", WATCH, settings, more, self._report_error)
-        self._series_recording = self._start_recording(folder, sparse=True)
+        self._watch_folder = self._new_folder("watch", WATCH, settings, more, self._report_error)
+        self._series_recording = self._start_recording(self._watch_folder, sparse=True)
+
+    def discard_watch(self) -> None:
+        if self._watch_folder is not None:
+            self._watch_folder.discard()
 
     def end_watch(self, summary: WatchSummary, verdict: Verdict) -> str:
         """Save the watch's verdict, and return its ID; empty if it has no folder."""

@@ -17,14 +17,17 @@ from confman_tui.results.command import CommandResult
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.session.commands import SessionCommands
-from confman_tui.session.events import Phase, ProgressMade
+from confman_tui.session.events import NoticeGiven, Phase, ProgressMade
 from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.session.hunt.plan import HuntPlan
+from confman_tui.settings import Settings
 from confman_tui.settings.command_table import RUNS
+from confman_tui.tui.actions.shutdown_notices import is_in_summary
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.dialog import Dialog
+from confman_tui.tui.screens.endpoints import EndpointsForm
 from confman_tui.tui.screens.forms import ExperimentForm, HuntForm
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
@@ -40,6 +43,8 @@ class QuitActions(BaseApp):
     signal_exit_code: int | None = None
     next_plan: ExperimentPlan | HuntPlan | None = None
     """What runs once this session has ended."""
+    next_settings: Settings | None = None
+    """The settings of the session that replaces this one, because the user has given other endpoints."""
     needs_cluster = True
     """False before and after a hunt or an experiment, which starts its own: finding no cluster is then no failure."""
     _last_progress_event: ProgressMade | None = None
@@ -47,7 +52,7 @@ class QuitActions(BaseApp):
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
         super().__init__(session, options, lag=lag)
-        self.shutdown_problems: list[str] = []
+        self.shutdown_problems: list[NoticeGiven] = []
 
     def summary(self, result: CommandResult, watch_page: ResultPage | None = None) -> str:
         """Return a row for each run; of a single run, what it would print headless; or the verdict of a watch."""
@@ -62,15 +67,16 @@ class QuitActions(BaseApp):
             return session_text(session_page(result), details_in, terminal)
         return brief_text(command_pages(result), details_in, terminal)
 
-    def exit_message(self, *, has_verdict: bool = False) -> str:
+    def exit_message(self, summarized: CommandResult, *, has_verdict: bool = False) -> str:
         """Return a line to print after the summary: where a watch's files are, what it saw unless its verdict has said
-        that, and shutdown problems, if any."""
+        that, and the shutdown problems that the summary of ``summarized`` lacks."""
         parts = []
         if (watched := self.state.watch_summary) is not None:
             if not has_verdict:
                 parts.append(f"no verdict: {monitoring_headline_text(watched, self.options.clock())}")
             parts.append(f"files in {self.options.output_dir}")
-        return clean("; ".join([*parts, *self.shutdown_problems]), 2000)
+        parts += (notice.text for notice in self.shutdown_problems if not is_in_summary(notice, summarized))
+        return clean("; ".join(dict.fromkeys(parts)), 2000)
 
     async def action_quit(self) -> None:
         """Quit, after a confirmation if something is running. The second time, quit immediately."""
@@ -112,6 +118,17 @@ class QuitActions(BaseApp):
             self.needs_cluster = False
             self.begin_quit()
 
+    def ask_for_endpoints(self) -> None:
+        """Open the form. Other endpoints get a new session, so that nothing of the old ones carries over."""
+
+        def on_chosen(settings: Settings | None) -> None:
+            if settings is not None:
+                self.next_settings = settings
+                self.begin_quit()
+
+        if self.options.cluster_settings is not None:
+            self.push_screen(EndpointsForm(self.options.cluster_settings), on_chosen)
+
     def begin_quit(self) -> None:
         """Ask the session to finish its checks, clean up and end, and return to the dashboard meanwhile."""
         if self.quit_started_at is not None:
@@ -141,6 +158,7 @@ class QuitActions(BaseApp):
     def quit_now(self) -> None:
         """Close the TUI without waiting for the session's cleanup."""
         self.quit_without_waiting = True
+        self.next_settings = None
         self.skipped_cleanup = self.session.leftover_data_text()
         self.close_app()
 
@@ -155,6 +173,6 @@ class QuitActions(BaseApp):
             findings.append(Finding.of_reason(EXIT_CRASH, Reason.ABORTED, f"{type(self.crash).__name__}: {self.crash}"))
         if self.signal_exit_code is not None:
             findings.append(INTERRUPTION)
-        if self.state.misses_cluster and self.needs_cluster:
+        if self.state.misses_cluster and self.needs_cluster and self.next_settings is None:
             findings.append(Finding.of_reason(EXIT_NO_CLUSTER, Reason.ABORTED, "no cluster was found"))
         return findings

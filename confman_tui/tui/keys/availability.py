@@ -65,6 +65,11 @@ class KeyContext:
     """Whether the event log's cursor is on an election, which enter then opens."""
 
     @property
+    def opens_endpoints(self) -> bool:
+        """Whether the key that opens a selection opens the form of the endpoints instead."""
+        return self.state.can_change_endpoints and self.selected_node is None and self.selected_row is None
+
+    @property
     def failures_row(self) -> Row | None:
         """The run whose failed requests are listed: the selected one, or else the running or the last one."""
         if isinstance(self.selected_row, Step) and isinstance(self.selected_row.result, ScenarioResult):
@@ -89,6 +94,8 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
             return f"Not during the {state.runner.name}; {shown_key('stop', state.keymap)} stops it."
     if state.command and action in _ACTIONS_BESIDE_A_COMMAND:
         return f"`confman-tui {state.command}` runs nothing else; start without `{state.command}` for that."
+    if action == "details" and context.opens_endpoints:
+        return None
     if action in _TIME_ACTIONS and state.is_offline:
         return "No cluster is connected."
     if action.startswith(RUN_ACTION_PREFIX) or action in _LOAD_ACTIONS:

@@ -48,6 +48,8 @@ _ARROWS = {
 def key_bar_label(action: Action, context: KeyContext) -> str:
     if context.quitting:
         return {"stop": "skip checks", "quit": "quit at once"}.get(action.id, action.label)
+    if action.id == "details" and context.opens_endpoints:
+        return "change the endpoints"
     if action.id == "pause":
         paused = context.state.nodes_with_fault(FaultKind.PAUSE)
         return f"resume {name_of(paused[0], context.state.names)}" if paused else action.label
@@ -89,7 +91,7 @@ class KeyHint:
 
 def _rank_now(action: Action, context: KeyContext) -> int:
     """Return the action's rank in the key bar, which is higher if the user is likely to need it next."""
-    if action.id == "hold" and context.frozen:
+    if (action.id == "hold" and context.frozen) or (action.id == "details" and context.opens_endpoints):
         return 0
     if context.focused_pane is not None:
         return {**_RANKS_WITH_ANY_FOCUS, **_RANKS_WITH_FOCUS[context.focused_pane]}.get(action.id, RARE_RANK)

@@ -106,7 +106,9 @@ ACTIONS: tuple[Action, ...] = (
     Action("members", "m", "members", "Members, their health, and what to do about each finding", "Cluster", 6),
     Action("retry", "r", "try again", "Look for the cluster again", "Cluster", 0),
     Action("demo", "d", "start the demo cluster", "Start a cluster on this machine and use it", "Cluster", 0),
-    Action("details", "enter", "details", "Open the selected node, or the selected results", "View", 3),
+    Action(
+        "details", "enter", "details", "Open the selected node or results; without a cluster, the endpoints", "View", 3
+    ),
     Action("failures", "F", "failures", "Why requests fail: by cause and node, with the replies", "View", 12),
     Action("history", "h", "history", "Run history: open, replay, compare, label, delete, report", "View", 10),
     Action("hold", "space", "hold view", "Freeze the view, not the collection; press again to resume", "View", 7),

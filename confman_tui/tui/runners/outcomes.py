@@ -18,7 +18,7 @@ from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.verdict import Verdict, verdict_of_reasons
 from confman_tui.session.event_printer import Printer
 from confman_tui.session.events import Event, Level, NoticeGiven
-from confman_tui.tui.shutdown_notices import is_in_summary
+from confman_tui.tui.actions.shutdown_notices import is_in_summary
 from confman_tui.tui.text import clean
 
 

@@ -52,7 +52,7 @@ from confman_tui.tui.widgets.scenario_table import ScenarioTable
 from confman_tui.tui.widgets.threshold_row import ThresholdRow
 from confman_tui.tui.widgets.verdict_line import VerdictLine
 
-_OFFLINE_ACTIONS = ("demo", "retry", "stop", "quit")
+_OFFLINE_ACTIONS = ("details", "demo", "retry", "stop", "quit")
 
 
 class Dashboard(ScreenUnderDialogs[None]):

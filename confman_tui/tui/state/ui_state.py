@@ -85,6 +85,8 @@ class UiState:
     """The write downtime that a round of a drill may have."""
     launches: bool = False
     """Whether the cluster is that of ``--launch``."""
+    takes_endpoints: bool = False
+    """Whether the cluster is given by addresses, which the user may replace."""
     command: str = ""
     """The command, such as ``drill``, that the session runs and ends with; empty if the user starts the runs."""
     is_replay: bool = False
@@ -163,6 +165,13 @@ class UiState:
     def is_step_of_runner(self) -> bool:
         """Whether the session is a hunt's trial or an experiment's sample."""
         return self.runner is not None and not self.runner.has_ended
+
+    @property
+    def can_change_endpoints(self) -> bool:
+        """Whether the endpoints may be wrong. A watch is never offline just because no node responds."""
+        watched = self.watch_summary
+        has_watched_nothing = watched is not None and not watched.node_ever_responded
+        return self.takes_endpoints and (self.is_offline or has_watched_nothing)
 
     @property
     def is_offline(self) -> bool:

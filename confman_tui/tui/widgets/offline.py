@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from textual.content import Content
+from textual.events import Click
 
 from confman_tui.cluster.states import STATE_TEXT, NodeState
 from confman_tui.results.formatting import node_display_name
@@ -12,6 +13,7 @@ from confman_tui.session.events import Phase
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.keys.keymap import name_of_shown_key
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
@@ -25,12 +27,23 @@ def is_offline(state: UiState) -> bool:
 
 
 _HINT = "To use your own cluster, give --nodes URL,URL,URL (or --from-env, for etcdctl's or Consul's variables)."
+_HINT_WITH_FORM = (
+    "To use your own cluster, change the endpoints here, or give --nodes URL,URL,URL (or --from-env, for etcdctl's or "
+    "Consul's variables)."
+)
 
 
 class OfflinePanel(FrameLines):
     """Says what is wrong and what to do. Nodes that fail in the same way share one entry."""
 
     keys_and_labels: tuple[tuple[str, str], ...] = ()
+    _first_key_row = 0
+
+    def on_click(self, event: Click) -> None:
+        spot = event.get_content_offset(self)
+        if spot is not None and 0 <= (index := spot.y - self._first_key_row) < len(self.keys_and_labels):
+            key, _ = self.keys_and_labels[index]
+            self.app.simulate_key(name_of_shown_key(key))
 
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
@@ -46,7 +59,9 @@ class OfflinePanel(FrameLines):
         room = max(0, height - len(keys) - 2)
         if len(middle) > room:
             middle = [line for line in middle if line.plain][:room]
-        return [heading, *middle, Content(""), *keys]
+        above = [heading, *middle, Content("")]
+        self._first_key_row = len(above)
+        return [*above, *keys]
 
 
 def _heading(frame: Frame) -> str:
@@ -61,10 +76,11 @@ def _heading(frame: Frame) -> str:
 def _paragraphs(state: UiState, look: ThemeStyles) -> Iterator[tuple[str, str]]:
     """Yield (text, style) of what is known about the nodes, the most important first."""
     view = state.view
+    hint = _HINT_WITH_FORM if state.can_change_endpoints else _HINT
     if view is not None and view.nodes and all(node.state is NodeState.REFUSED for node in view.nodes):
         addresses = ", ".join(node_display_name(node.node) for node in view.nodes)
         yield clean(f"Nothing listens at {addresses} (connection refused)."), look.text
-        yield _HINT, look.text
+        yield hint, look.text
         return
     if state.phase_detail:
         yield clean(state.phase_detail), look.text
@@ -77,4 +93,4 @@ def _paragraphs(state: UiState, look: ThemeStyles) -> Iterator[tuple[str, str]]:
         note = f" · {detail}" if detail and detail not in state.phase_detail else ""
         yield f"{STATE_GLYPHS[node_state]} {', '.join(names)}  {STATE_TEXT[node_state]}{note}", look.state(node_state)
     if view is None and state.phase is Phase.OFFLINE:
-        yield _HINT, look.dim
+        yield hint, look.dim
