@@ -15,11 +15,9 @@ from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.statement import Quote
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.presentation.building.command_pages import command_pages
 from confman_tui.presentation.printed_summary import MAX_LINES, brief_text
 from confman_tui.presentation.renderers.plain_text import head_lines
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal, terminal_of
-from confman_tui.results.command import CommandResult
 from confman_tui.results.disruptions import Outage, RunFault
 from confman_tui.results.model import Change, DrillEnded, DrillRound, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.results.reasons.own_findings import INTERRUPTION
@@ -159,7 +157,7 @@ def test_repeats_show_their_median_and_the_failures_of_all_runs():
         assert (row[1], row[2], row[5], row[8]) == ("13,507", "7", "200.0", "3.00")
     assert tiles(merged)["failed"] == ("7", "warn")
     assert "indented rows" not in in_pipe(merged)
-    assert "indented rows: the last run" in in_pipe(as_repeats(result(), result()))
+    assert "indented rows: the last run" in in_pipe(as_repeats(result(), result()), verbose=False)
 
 
 @pytest.mark.parametrize(
@@ -280,17 +278,6 @@ def test_a_run_or_drill_that_passed_fits_24_lines_and_says_what_it_leaves_out(ki
         assert kills < 30 or re.search(r"\n\d+ more: --verbose", text)
 
 
-def test_a_session_has_every_run_with_its_number():
-    calm = result(elections=(), outcome=outcome(started=START + 60))
-    parts = (result(), calm, replace(drill(True), load=result("drill")), result_samples.user_series({1: 9}))
-    text = brief_text(command_pages(CommandResult(parts), numbered=True), "runs show", PLAIN)
-    assert re.findall(r"(?m)^(#\d write-10u) ", text) == ["#1 write-10u", "#2 write-10u"]
-    assert "s  write downtime 1.62 ± 0.02 s" in text
-    assert "#3 drill: 1 of 1 rounds checked" in text
-    assert "#4 read-10u against users: " in text
-    assert text.count("files in") == 1
-
-
 def suite(**changes):
     """Five healthy scenarios; the changes apply to write-10u."""
     healthy = {"outcome": OUTCOME, "verification": VERIFIED, "elections": (), "outages": (), "fsync": False}
@@ -305,8 +292,8 @@ def first_line(results, *others):
 def test_a_healthy_run_has_verdict_table_checks_and_files():
     lines = in_pipe(*suite(), verbose=False).splitlines()
     assert lines[:2] == [
-        "passed: 5 scenarios, max 88.0 req/s, max p99 110 ms, no write downtime, client stall 0.05 s, 0",
-        "    failures in 6,600 requests, 0 of 6,600 acknowledged writes lost",
+        "passed: 5 scenarios, max 88.0 req/s at p99 110 ms (write-1u), no write downtime, client stall 0.05",
+        "    s, 0 failures in 6,600 requests, 0 of 6,600 acknowledged writes lost",
     ]
     assert lines[3].startswith("· think time caps ")
     assert [line.split()[0] for line in lines[5:11]] == ["scenario", *GROUPS["all"]]

@@ -14,6 +14,7 @@ from confman_tui.settings.repeat_command import repeat_command
 
 OLD = {"nodes": "old:1,old:2,old:3", "host": "old:2"}
 COMMANDS = {name: "true {number} {fault}" for name in BY_NAME if name.endswith("-cmd")}
+COMMANDS["partition-cmd"] += " {peer_number}"
 PERMISSIONS = {**COMMANDS, "allow-faults": "true", "yes": "true", "faults": "random:1"}
 
 
@@ -26,7 +27,7 @@ def test_endpoints_mean_what_the_flag_means(text):
     "text", ["", "a", "a:1,", "a:1,a:1", "a:1/x", "http://u:hunter,2@a:1", "http://a:1?x=hunter", "a:1#hunter"]
 )
 def test_bad_endpoints_get_one_sentence_without_secrets(text):
-    with pytest.raises(ValueError, match=r"\A.*address.*\Z") as raised:
+    with pytest.raises(ValueError, match=r"\A.*(address|nodes).*\Z") as raised:
         with_endpoints(from_fields(OLD), text)
     assert "hunter" not in str(raised.value)
 

@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 
 from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.core.errors import Reason
+from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.presentation.building.headline import headline_of
 from confman_tui.results.command import CommandResult
@@ -22,6 +24,8 @@ from confman_tui.session.events import (
     ScenarioEnded,
     ScenarioStarted,
 )
+from confman_tui.session.session import Session
+from confman_tui.settings import from_fields
 from confman_tui.tui import verdict
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.colours import ThemeStyles
@@ -216,9 +220,19 @@ def farewell(tmp_path, capsys, monkeypatch):
 
 def test_leaving_prints_the_summary_table(farewell):
     text = farewell(ran=True)
-    assert text.startswith("✓ passed · 2 scenarios: 1.62 s write downtime, 0 lost, 1 election (killed by you)\n\n┃ ")
-    assert "┃ of 6,200" in text
-    assert re.findall(r"(?m)^(#\d \S+)  ", text) == ["#1 read-1u", "#2 write-10u"]
+    assert text.startswith("✓ passed · 2 runs\n")
+    assert re.findall(r"(?m)^✓ (#\d \S+)  ", text) == ["#1 read-1u", "#2 write-10u"]
+
+
+@pytest.mark.parametrize("has_run", [True, False])
+def test_a_warning_while_quitting_is_printed_once(tmp_path, capsys, has_run):
+    app = make_app(tmp_path, FakeSession(), TestClock())
+    session = Session(from_fields({}), app.shutdown_problems.append, make_demo=None)
+    if has_run:
+        session.tree.add_part(ended().result)
+    session.report_finding(Finding.of_reason(0, Reason.ERROR, "5 keys stay"))
+    print_summary(app, session.result)
+    assert capsys.readouterr().out.count("5 keys stay") == 1
 
 
 @pytest.mark.parametrize(("folder", "flag"), [("results", ""), ("my runs", " '--output-dir=my runs'")])

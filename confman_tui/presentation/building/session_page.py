@@ -11,7 +11,7 @@ from confman_tui.presentation.building.remarks import RemarkContext, of_run, rem
 from confman_tui.presentation.building.run_pages import drill_page, names_of, scenarios_page, series_page
 from confman_tui.presentation.building.tiles import drill_tiles, impact_tiles
 from confman_tui.presentation.page import Headline, Remark, ResultPage, Section, Table, Tile
-from confman_tui.results.command import CommandResult, Part
+from confman_tui.results.command import CommandResult
 from confman_tui.results.formatting import UNKNOWN_TEXT, counted, milliseconds, rate
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.shown_names import NodeNames
@@ -28,10 +28,10 @@ _NO_SPEED = (UNKNOWN_TEXT, UNKNOWN_TEXT)
 
 def session_page(command: CommandResult) -> ResultPage:
     names = NodeNames({**names_of(command.runs).by_url, **command.node_names})
-    pages = [_page_of(part, names) for part in command.parts]
+    pages = [_page_of(part) for part in command.results]
     remarks: list[Remark] = []
     rows = []
-    for number, (part, page) in enumerate(zip(command.parts, pages, strict=True), 1):
+    for number, (part, page) in enumerate(zip(command.results, pages, strict=True), 1):
         remarks += of_run(f"#{number}", page.warnings)
         rows.append((f"{page.head.badge.glyph} #{number} {_name_of(part, page)}", *_cells_of(part)))
     remarks += _remarks_outside_runs(command, names)
@@ -49,7 +49,7 @@ def session_page(command: CommandResult) -> ResultPage:
     )
 
 
-def _page_of(part: Part, names: NodeNames) -> ResultPage:
+def _page_of(part: AnyResult) -> ResultPage:
     match part:
         case ScenarioResult():
             return scenarios_page([part], [part.shown_name])
@@ -57,20 +57,17 @@ def _page_of(part: Part, names: NodeNames) -> ResultPage:
             return drill_page(part)
         case RunSeries():
             return series_page(part)
-        case _:
-            remarks = remarks_of(part.verdict.reasons, (), RemarkContext(names), with_parts=True)
-            return ResultPage(part.run_id, Headline(badge_of(part.verdict)), **remark_fields(remarks))
 
 
-def _name_of(part: Part, page: ResultPage) -> str:
-    if isinstance(part, AnyResult) and was_stopped(part):
+def _name_of(part: AnyResult, page: ResultPage) -> str:
+    if was_stopped(part):
         return f"{page.title}, stopped"
     if isinstance(part, ScenarioResult) and len(part.repeats) > 1:
         return f"{page.title}, medians of {len(part.repeats)}"
     return page.title
 
 
-def _cells_of(part: Part) -> tuple[str, ...]:
+def _cells_of(part: AnyResult) -> tuple[str, ...]:
     match part:
         case ScenarioResult():
             return *_speed_cells(part), *_impact_cells(impact_tiles([part]))
@@ -78,8 +75,6 @@ def _cells_of(part: Part) -> tuple[str, ...]:
             return *_speed_cells(part.load), *_impact_cells(drill_tiles(part))
         case RunSeries():
             return *_capacity_cells(part), *_impact_cells(impact_tiles(part.results))
-        case _:
-            return ("",) * len(_HEADING[1:])
 
 
 def _speed_cells(run: ScenarioResult | None) -> tuple[str, str]:

@@ -209,7 +209,7 @@ def lost_tile(v: Verification | None, results: Sequence[ScenarioResult]) -> Tile
         text = f"{lost} of {load:,} acknowledged writes lost"
     else:
         counts = "no load writes"
-        text = f"{lost} lost"
+        text = f"{lost} lost of {acknowledged_text(v, results)}" if own else f"{lost} lost"
     if not (v.conclusive or v.failed):
         of_load = f", of {counted(load, 'acknowledged write')}" if load else ""
         phrase = Phrase(Topic.OTHER, f"lost writes not measured{of_load}", "writes not checked")

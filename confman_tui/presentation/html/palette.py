@@ -71,7 +71,7 @@ LATENCIES = {
     "p95": "#6252e0",
     "p99": "#b23fd1",
     "p99.9": "#7f4a9e",
-    "max": "#a88fb8",
+    "max": "#a884bd",
     "uncorrected": "#a678e0",
     "member-0": "#5566f0",
     "member-1": "#d070e0",

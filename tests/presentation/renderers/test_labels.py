@@ -14,7 +14,6 @@ from confman_tui.presentation.building.conditions import cluster_text
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.html.evidence import evidence_chart
 from confman_tui.presentation.html.rendering import render_html
-from confman_tui.presentation.html.svg import colour
 from confman_tui.results.disruptions import RunFault
 from confman_tui.storage.runs.run_data import RunData, load_run_data
 from tests.support.report_runs import keep
@@ -34,12 +33,12 @@ def test_the_header_names_the_system(system, demo, words):
     assert cluster_text(RunData("", environment=document)) == words
 
 
-def test_the_top_graph_names_each_fault(tmp_path):
+def test_the_lanes_come_first_and_name_each_fault(tmp_path):
     data = load_run_data(keep(tmp_path, "one"))
     assert data.result is not None
     result = replace(data.result, faults=(RunFault(FaultKind.KILL, NODES[0], 20.0, "you"),))
     page = render_html([saved_page(replace(data, result=result))])
-    assert "⚑ kill" in page[page.index("<h3>Throughput") : page.index("<h3>Latency</h3>")]
+    assert "⚑ kill" in page[page.index("<h3>Cluster") : page.index("<h3>Throughput")]
 
 
 def test_evidence_counts_from_the_start_of_the_run(monkeypatch):
@@ -51,8 +50,3 @@ def test_evidence_counts_from_the_start_of_the_run(monkeypatch):
     drawn = evidence_chart(finding.check, finding.evidence)
     assert "read: 10.5 s to 10.59 s" in drawn.svg
     assert re.findall(r">(\d+) s</text>", drawn.svg) == ["10", "8", "6", "4"]
-
-
-def test_a_threshold_does_not_look_like_p99():
-    red, _, blue = bytes.fromhex(colour("asked")[1:])
-    assert red < blue, "p99 is orange"

@@ -44,7 +44,7 @@ def test_the_scenarios_fit_with_whole_names_and_aligned_columns(names, width):
 
 
 def test_the_least_important_column_goes_first():
-    table = scenarios_table([result()], ["write-10u"])
+    table = scenarios_table([result()], ["write-10u"], brief=True)
     headings = [lines_of(table, width)[0].split("  ") for width in (80, 79, 72)]
     assert [("keys" in "".join(titles), "p95 ms" in titles) for titles in headings] == [
         (True, True),

@@ -28,18 +28,29 @@ def test_the_table_of_a_series():
         result_samples.result("read-10u", outcome=reads, elections=(), verification=None),
     ]
     assert in_pipe(*series).splitlines() == [
-        "passed: 2 scenarios, max 531.0 req/s, max p99 110 ms, 1 election (killed by the drill), 1.62 ± 0.02",
-        "    s write downtime, 12 of 9,297 requests failed, 0 of 1,320 acknowledged writes lost",
+        "passed: 2 scenarios, max 531.0 req/s at p99 110 ms (read-10u), 1 election (killed by the drill),",
+        "    1.62 ± 0.02 s write downtime, 12 of 9,297 requests failed, 0 of 1,320 acknowledged writes lost",
         "",
         "✓ durability passed: 0 lost of 1,320 acknowledged writes",
         "· think time caps write-10u; `confman-tui capacity` finds the limit",
         "",
-        "scenario     requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
-        "write-10u       1,332  12 (0.90 %)   88.0    34.1    81.2     110   1,630  1,000",
-        "  refused               8 (0.60 %)",
-        "  no leader             4 (0.30 %)",
-        "read-10u        7,965            0  531.0    0.51    81.2     110   1,630  1,000",
+        "scenario   requests       failed  req/s  p50 ms  p95 ms  p99 ms  max ms   keys",
+        "write-10u     1,332  12 (0.90 %)   88.0    34.1    81.2     110   1,630  1,000",
+        "read-10u      7,965            0  531.0    0.51    81.2     110   1,630  1,000",
         "req/s and latency: successful requests only; keys: in the cluster when the scenario started",
+        "",
+        "Failed requests, write-10u",
+        "cause      node  reply           requests  first  last",
+        "refused    -     (not recorded)         8      -     -",
+        "no leader  -     (not recorded)         4      -     -",
+        "8 × connection refused",
+        "",
+        "Writes, read back",
+        "lost           0",
+        "acknowledged   1,320",
+        "read back      1,320 keys in 2.50 s",
+        "rejected       8",
+        "indeterminate  4, 1 applied",
         "",
         "What happened",
         "write-10u, 5.00 s  kill 127.0.0.1:6100 (drill)",
@@ -124,12 +135,14 @@ def test_writes_of_the_probe_and_of_the_warm_up_are_listed_separately():
     verified = Verification(acknowledged=1742, checked=1742, by_probe=7)
     outcome = result_samples.outcome(writes_ok=1735)
     table = unwrapped(in_pipe(result_samples.result(outcome=outcome, verification=verified)))
-    assert "0 lost of 1,735 acknowledged writes and 7 probe writes" in table
+    assert "0 lost of 1,735 acknowledged writes" in table
+    assert "probe writes 7 acknowledged" in table
+    assert table.count("probe") == 1
     assert "1,742 ack" not in table
     assert "warm-up" not in table
     outcome = result_samples.outcome(writes_ok=1700)
     table = unwrapped(in_pipe(result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)))
-    assert "1,700 acknowledged writes, 7 probe writes and 35 warm-up writes" in table
+    assert "0 lost of 1,700 acknowledged writes" in table
     page = scenarios_page([result_samples.result(outcome=outcome, verification=verified, warmup_s=1.0)])
     assert any(("acknowledged", "1,700 + 35 warm-up") in one.table.rows for one in page.sections)
 

@@ -76,11 +76,11 @@ async def test_the_form_says_what_carries_over(tmp_path):
 
 
 async def test_a_watch_offers_it_until_a_node_has_responded(tmp_path):
-    down = ClusterChanged(view((NodeState.REFUSED,) * 3))
+    down = ClusterChanged(view((NodeState.REFUSED,) * 3), 0.0)
     async with without_cluster(tmp_path, read_only=True) as screen:
         await screen.emit(down, PhaseChanged(Phase.IDLE, START))
         assert OFFER in screen.text()
-        await screen.emit(ClusterChanged(view()))
+        await screen.emit(ClusterChanged(view(), 0.0))
         await screen.emit(down)
         assert OFFER not in screen.text()
 

@@ -1,0 +1,144 @@
+"""A session's summary fits a terminal, each fact of a result has one place, and a stop is in the first line."""
+
+import re
+from dataclasses import replace
+
+import pytest
+
+from confman_tui.checks.reads.analysis import ReadsVerdict
+from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.write_verdict import Verification
+from confman_tui.load.run_model import Cause, ServerReply
+from confman_tui.presentation.building.command_pages import command_pages
+from confman_tui.presentation.building.session_page import session_page
+from confman_tui.presentation.html.rendering import render_html
+from confman_tui.presentation.printed_summary import MAX_LINES, brief_text, session_text
+from confman_tui.presentation.renderers.markdown import render_markdown
+from confman_tui.presentation.renderers.plain_text import render_text
+from confman_tui.presentation.tables.terminal import Terminal
+from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
+from confman_tui.results.command import CommandResult
+from confman_tui.results.model import DrillRound, SeriesKind
+from confman_tui.results.reasons.own_findings import INTERRUPTION
+from confman_tui.results.timeline.between_runs import CHECK, ElectionBetweenRuns, RecoveryBetweenRuns
+from confman_tui.settings.faults.kinds import FaultKind
+from tests.support.pages import page_of, unwrapped
+from tests.support.result_samples import NODES, START, drill_of, election, outcome, result, run, user_series
+
+TERMINAL = Terminal(80)
+STALE = ReadsVerdict(reads=900, stale=6, linearizable=False, enough=True, promised=False, promise="it is documented")
+
+
+def drill(reads=STALE, *, stopped=False, **changes):
+    rounds = [DrillRound(1, 1, election().fault, True, "", election())]
+    return drill_of(rounds, load=result("drill", reads_verdict=reads, **changes), stopped=stopped)
+
+
+def search(*outcomes, stopped=True):
+    trials = tuple(Trial(100 * number, ended) for number, ended in enumerate(outcomes, 1))
+    capacity = Capacity("p99 < 50 ms", "reads/s", trials, cut_short="the search was stopped" if stopped else "")
+    rates = {trial.rate: trial.rate for trial in trials}
+    return user_series(rates, kind=SeriesKind.CAPACITY, capacity=capacity, stopped_early=stopped)
+
+
+def summary(*parts, findings=()):
+    names = {node: f"node-{number}" for number, node in enumerate(NODES, 1)}
+    return session_text(session_page(CommandResult(parts, findings, names)), "runs show", TERMINAL)
+
+
+def in_full(page):
+    return [unwrapped(text) for text in (render_text([page]), render_markdown([page]), render_html([page]))]
+
+
+def test_a_long_session_fits_a_terminal():
+    killed = {"downtime_s": 1.0, "uncertainty_s": 0.05, "is_lasting": False, "cause": "", "fault": FaultKind.KILL}
+    elections = [ElectionBetweenRuns(nodes=NODES[:2], term=term, **killed) for term in (3, 4)]
+    between = Finding.of_check(CHECK, FindingStatus.WARNING, *elections, RecoveryBetweenRuns(1.0, nodes=NODES[:1]))
+    text = summary(*[run(500)] * 6, result(), drill(), search(TrialOutcome.SUSTAINED), findings=(between,))
+    assert len(text.splitlines()) < MAX_LINES
+    assert max(map(len, text.splitlines())) <= TERMINAL.width
+    assert text.startswith("▲ passed with warnings (stale reads) · 9 runs\n")
+    assert "\n· between runs: kill node-2 → node-1, term 4, write downtime 1.00 ± 0.05 s\n" in text
+    assert "#7 write-10u 88.0 110 12 1.62 ± 0.02 s 0" in unwrapped(text)
+    assert "#9 capacity of read-10u, stopped ≥ 100 9.00" in unwrapped(text)
+
+
+def test_a_session_of_any_length_keeps_its_violations_and_ends_with_the_verdict():
+    lossy = result(verification=Verification(acknowledged=9, checked=9, lost=3))
+    text = summary(lossy, *[run(500)] * 40, drill(replace(STALE, promised=True)))
+    assert text.count("3 acknowledged writes lost") == 1
+    assert "reads of #42 warning: not linearizable" in text
+    assert text.splitlines()[-1].startswith("✗ failed")
+
+
+def test_throughput_and_p99_are_of_one_run():
+    head = page_of(run(100, "write-1u", p99_us=70_000), run(900, p99_us=2000)).head
+    assert [tile.value for tile in head.tiles[:2]] == ["900.0 req/s", "2.00 ms"]
+    assert "max 900.0 req/s at p99 2.00 ms (read-10u)" in head.subject
+
+
+@pytest.mark.parametrize(
+    ("counts", "shown"),
+    [
+        ({"acknowledged": 647}, ("0", "of 600")),
+        ({"acknowledged": 47}, ("0", "no load writes")),
+        ({"acknowledged": 47, "lost": 3, "lost_seeded": 3}, ("3", "of 147 in all")),
+        ({"acknowledged": 48, "lost": 3}, ("3", "of 148 in all")),
+        ({"acknowledged": 647, "diverged": 2}, ("0", "of 600", "2 diverged")),
+    ],
+)
+def test_the_tile_counts_the_loads_writes_and_shows_any_loss(counts, shown):
+    verification = Verification(checked=counts["acknowledged"] + 100, by_probe=47, seeded=100, **counts)
+    tile = page_of(result(verification=verification)).head.tiles[-1]
+    assert (tile.value, *tile.detail_lines) == shown
+
+
+def test_failures_are_in_one_table_with_node_and_reply():
+    reply = ServerReply(Cause.TOO_LARGE, NODES[0], 413, "far beyond", 12, START, START + 1)
+    failed = outcome(failures_by_cause={Cause.TOO_LARGE: 12}, server_replies=(reply,))
+    for text in in_full(page_of(result(outcome=failed))):
+        assert text.count("too large") == 1
+        assert re.search("too large.{1,60}6100.{1,40}413 far beyond", text)
+
+
+def test_a_run_without_recorded_replies_keeps_its_error_texts():
+    failed = outcome(failures_by_cause={Cause.OTHER: 12}, error_texts={"no such thing": 12})
+    assert "12 × no such thing" in render_text([page_of(result(outcome=failed))])
+
+
+@pytest.mark.parametrize(
+    ("ended", "is_expected"),
+    [
+        (drill(), True),
+        (drill(strict_reads=True), False),
+        (drill(replace(STALE, promised=True)), False),
+        (drill(replace(STALE, promised=None)), False),
+        (drill(replace(STALE, wrong=1)), False),
+    ],
+)
+def test_only_expected_stale_reads_follow_the_rounds(ended, is_expected):
+    for text in in_full(page_of(ended)):
+        assert text.count("returned an overwritten value") == 1
+        assert (text.index("returned an overwritten value") > text.index("Rounds, in")) == is_expected
+
+
+@pytest.mark.parametrize("findings", [(), (INTERRUPTION,)])
+@pytest.mark.parametrize(
+    "parts",
+    [
+        (search(TrialOutcome.VOID),),
+        (search(TrialOutcome.OVERLOADED, TrialOutcome.VOID),),
+        (search(TrialOutcome.SUSTAINED, TrialOutcome.GENERATOR),),
+        (search(TrialOutcome.SUSTAINED, stopped=False), search(TrialOutcome.VOID)),
+        (user_series({1: 9}, wanted=(1, 2), stopped_early=True),),
+        (drill(stopped=True),),
+    ],
+)
+def test_a_stop_is_in_the_first_line(parts, findings):
+    pages = command_pages(CommandResult(parts, findings))
+    for text in (brief_text(pages, "", TERMINAL), brief_text(pages, "", None), render_markdown(pages)):
+        assert "stopped" in text.splitlines()[0]
+
+
+def test_what_ran_to_its_end_is_not_called_stopped():
+    assert "stopped" not in summary(drill(), search(TrialOutcome.SUSTAINED, stopped=False), user_series({1: 9}))
