@@ -242,9 +242,13 @@ class ConfmanApp(
             hint = f"{self.shown_key('put_back')} resets the data, {hint}"
         return f"{clean(event_text.sweep_refusal_text(event)).capitalize()}: {hint}."
 
+    @property
+    def draws_once_per_second(self) -> bool:
+        return self.state.steady and self.quit_started_at is None
+
     def _tick(self) -> None:
         self._ticks += 1
-        steady = self.state.steady and self.quit_started_at is None
+        steady = self.draws_once_per_second
         moving = not steady and (
             self.state.busy or self.state.open_downtime is not None or self.quit_started_at is not None
         )

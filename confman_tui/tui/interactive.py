@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
@@ -55,17 +56,14 @@ def run_interactive(
     """Run the TUI until the user quits, a signal arrives or the terminal closes. Return the exit code of all its
     sessions, hunts and experiments."""
     options = replace(_prepare_dashboard(resolved), plan_experiment=plan_experiment, plan_hunt=plan_hunt)
-    outcomes: list[StageOutcome] = []
+    stages = _Stages(options, make_demo)
     try:
-        # Each stage has its own handlers. Between two stages nothing runs, but the results must still be printed.
-        with signals.handle_exit_signals(_raise_interrupt, _raise_interrupt):
-            _run_stages(SessionThread(resolved.settings, make_demo), options, make_demo, outcomes)
-    except KeyboardInterrupt:
-        outcomes.append(StageOutcome("", CommandResult((), (INTERRUPTION,)).verdict))
+        with signals.handle_exit_signals(stages.on_signal, stages.on_signal):
+            stages.run(SessionThread(resolved.settings, make_demo))
     except Exception:
-        print_results(outcomes)
+        print_results(stages.outcomes)
         raise
-    return _finish(outcomes)
+    return _finish(stages.outcomes)
 
 
 def run_dashboard(resolved: ResolvedSettings, session: SessionThread, print_result: Callable[[], None]) -> int:
@@ -86,35 +84,59 @@ def run_live_runner(plan: HuntPlan | ExperimentPlan, make_demo: MakeDemo) -> int
     return _finish([run_to_end(app, lambda: None)])
 
 
-def _raise_interrupt(signal_name: str) -> None:
-    raise KeyboardInterrupt
+class _Stages:
+    """Runs a session, the hunt or experiment that it ends with, a new session, and so on."""
 
+    def __init__(self, options: UiOptions, make_demo: MakeDemo) -> None:
+        self.outcomes: list[StageOutcome] = []
+        self._options = options
+        self._make_demo = make_demo
+        self._latest_app: ConfmanApp | None = None
+        self._is_interrupted = False
 
-def _run_stages(session: SessionThread, options: UiOptions, make_demo: MakeDemo, outcomes: list[StageOutcome]) -> None:
-    """Run a session, the hunt or experiment that it ends with, a new session, and so on. Add each to ``outcomes``."""
-    from confman_tui.tui.app import ConfmanApp
+    def on_signal(self, name: str) -> None:
+        """Take a signal between two stages, which have their own handlers. The results so far are still printed."""
+        self._is_interrupted = True
+        if self._latest_app is not None:
+            self._latest_app.request_quit(errors.EXIT_INTERRUPTED)
 
-    app = ConfmanApp(session, options)
-    while True:
-        outcomes.append(_run_session(app, session, outcomes))
-        if app.next_settings is not None and not outcomes[-1].ends_program:
-            has_no_result = outcomes[-1].badge is None and not app.state.cluster_found
-            if has_no_result or session.discard_empty_watch():
-                outcomes.pop()
-            options = replace(options, cluster_settings=app.next_settings, theme=app.theme)
-            session = SessionThread(app.next_settings, make_demo)
-            app = ConfmanApp(session, options)
-            continue
-        if app.next_plan is None or outcomes[-1].ends_program:
-            return
-        from confman_tui.tui.runners.run import make_runner_app, run_to_end
+    def run(self, session: SessionThread) -> None:
+        from confman_tui.tui.app import ConfmanApp
 
-        runner_app = make_runner_app(app.next_plan, make_demo, app.theme)
-        outcomes.append(run_to_end(runner_app, partial(_print_earlier_failure, outcomes)))
-        if outcomes[-1].ends_program:
-            return
-        session = session.successor()
-        app = _app_after(runner_app, app, session, options)
+        app = ConfmanApp(session, self._options)
+        while self._run_stage(app, partial(_run_session, app, session, self.outcomes)):
+            if app.next_settings is not None:
+                self._drop_session_without_result(app, session)
+                self._options = replace(self._options, cluster_settings=app.next_settings, theme=app.theme)
+                session = SessionThread(app.next_settings, self._make_demo)
+                needs_cluster = app.needs_cluster
+                app = ConfmanApp(session, self._options)
+                app.needs_cluster = needs_cluster
+                continue
+            if app.next_plan is None:
+                return
+            from confman_tui.tui.runners.run import make_runner_app, run_to_end
+
+            runner_app = make_runner_app(app.next_plan, self._make_demo, app.theme)
+            on_forced_exit = partial(_print_earlier_failure, self.outcomes)
+            if not self._run_stage(runner_app, partial(run_to_end, runner_app, on_forced_exit)):
+                return
+            session = session.successor()
+            app = _app_after(runner_app, app, session, self._options)
+
+    def _drop_session_without_result(self, app: ConfmanApp, session: SessionThread) -> None:
+        has_no_result = self.outcomes[-1].badge is None and not app.state.cluster_found
+        if has_no_result or session.discard_empty_watch():
+            self.outcomes.pop()
+
+    def _run_stage(self, app: ConfmanApp, run: Callable[[], StageOutcome]) -> bool:
+        """Return whether another stage may follow."""
+        self._latest_app = app
+        if self._is_interrupted:
+            self.outcomes.append(StageOutcome("", CommandResult((), (INTERRUPTION,)).verdict))
+        else:
+            self.outcomes.append(run())
+        return not self.outcomes[-1].ends_program
 
 
 def _app_after(runner_app: RunnerApp, before: ConfmanApp, session: SessionThread, options: UiOptions) -> ConfmanApp:
@@ -142,10 +164,11 @@ def _finish(outcomes: Sequence[StageOutcome]) -> int:
 
     verdict = overall_verdict(outcomes)
     names = {url: name for outcome in outcomes for url, name in outcome.names.by_url.items()}
-    print_results(outcomes)
-    print_exit_reasons(verdict, NodeNames(names))
-    if any(outcome.is_abandoned for outcome in outcomes):
+    with suppress(OSError):  # the terminal has closed
+        print_results(outcomes)
+        print_exit_reasons(verdict, NodeNames(names))
         sys.stderr.flush()
+    if any(outcome.is_abandoned for outcome in outcomes):
         os._exit(verdict.exit_code)
     return verdict.exit_code
 
@@ -202,6 +225,7 @@ def _run_session(
     has_ended = _show_until_closed(app, session, earlier)
     result = session.conclude([*app.findings(), *_findings_on_the_session(session, has_ended=has_ended)])
     verdict = result.verdict
+    has_answer = result.parts or any(reason.finding != INTERRUPTION for reason in verdict.reasons)
 
     def print_result() -> None:
         print_summary(app, result, session.watch_page)
@@ -213,7 +237,7 @@ def _run_session(
     return StageOutcome(
         "session",
         verdict,
-        badge_of(verdict) if result.parts or verdict.reasons else None,
+        badge_of(verdict) if has_answer else None,
         print_result,
         NodeNames(app.state.chosen_names),
         ends_program=app.quit_without_waiting or verdict.exit_code in (errors.EXIT_INTERRUPTED, errors.EXIT_CRASH),
@@ -235,7 +259,8 @@ def _show_until_closed(app: ConfmanApp, session: SessionThread, earlier: Sequenc
         _print_impaired_nodes(session)
 
     def on_first_signal(name: str) -> None:
-        app.next_plan = None
+        if app.next_plan is not None:  # it must not begin, even if the app has closed and takes no more requests
+            app.signal_exit_code = errors.EXIT_INTERRUPTED
         app.next_settings = None
         quit_at = app.quit_started_at
         # A terminal that closes makes the app quit, and sends a signal too.

@@ -57,7 +57,8 @@ def test_the_live_view_stops_by_key_and_keeps_the_finished_pairs(tmp_path):
     program = TerminalProgram([*DEMO, "--demo-nodes", "1", "--duration", "0.5"], tmp_path)
     try:
         wait_for(lambda: saved(tmp_path).get("pairs"), program.said, LONG_S)
-        program.wait_shows("●")
+        program.press("v")
+        program.wait_shows("of each sample")
         assert RunStore(tmp_path / "results").find("latest").manifest.cluster.name == "demo"
         program.press("s")
         assert program.wait_end() == 0
@@ -191,7 +192,7 @@ def test_a_locustfile_and_a_scenario_in_each_sample(tmp_path):
     assert [(one["name"], len(one["metrics"][0]["new_values"])) for one in compared] == [("read-1u", 3), ("own", 3)]
 
 
-def test_a_key_closes_the_dashboard_and_starts_an_experiment(tmp_path):
+def test_a_key_starts_an_experiment_which_returns_to_the_dashboard(tmp_path):
     short = {"CONFMAN_BENCH_DURATION": "0.5", "CONFMAN_BENCH_PAIRS": "3"}
     program = TerminalProgram([*SCREEN_DEMO, "--demo-nodes", "1", "--label", "by key"], tmp_path, **short)
     try:
@@ -201,7 +202,10 @@ def test_a_key_closes_the_dashboard_and_starts_an_experiment(tmp_path):
         program.press("\r")
         wait_for(lambda: saved(tmp_path).get("a"), program.said, LONG_S)
         program.press("s")
-        assert program.wait_end() == 0
+        program.wait_shows("of each sample")
+        assert not program.shows("saved as ")
+        assert program.leave_from_dialog() == 0
+        program.wait_shows("saved as ")
         program.wait_restored()
         program.assert_nothing_left()
     finally:

@@ -2,13 +2,15 @@
 
 import json
 import os
+import signal
 
 import pytest
 
 from confman_tui import api
 from tests.support.launches import PATH_WITH_PYTHON, write_manual_files
-from tests.support.program import run
+from tests.support.program import run, runs
 from tests.support.terminal import SCREEN_DEMO, TerminalProgram
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
 
@@ -25,18 +27,52 @@ def test_a_store_without_a_journal_is_found_out_and_the_command_repeats_that(tmp
     assert json.loads(repeated.stdout)["scenarios"][0]["verification"]["lost"] > 0
 
 
-def test_the_dashboards_key_starts_a_live_hunt_which_a_key_stops(tmp_path):
+def start_hunt(program):
+    program.press("!")
+    program.wait_shows("start the hunt")
+    program.press("\r")
+    program.wait_shows("HUNT")
+
+
+@pytest.mark.parametrize(
+    ("end", "exit_codes"),
+    [
+        (lambda program: program.press("q"), (0, 11)),  # by whether the first trial has ended
+        (lambda program: program.press("\x03"), (130,)),
+        (lambda program: program.press("\x03\x03"), (130,)),
+        (lambda program: program.process.send_signal(signal.SIGTERM), (130,)),
+        (lambda program: program.hang_up(), (130,)),
+    ],
+    ids=["q", "interrupt", "two interrupts", "signal", "closed terminal"],
+)
+def test_quitting_a_hunt_does_not_return_to_the_dashboard_and_leaves_nothing(tmp_path, end, exit_codes):
     program = TerminalProgram(SCREEN_DEMO, tmp_path)
     try:
         program.wait_idle()
-        program.press("!")
-        program.wait_shows("start the hunt")
-        program.press("\r")
-        program.wait_shows("trial 1 (isolated-leader)")
-        program.wait_shows("throughput · req/s")
-        program.press("s")
-        assert program.wait_end() in (0, 11)  # by whether the first trial has ended
-        program.wait_restored()
+        dashboards_processes = [process for process in program.family() if process.pid != program.process.pid]
+        start_hunt(program)
+        wait_for(lambda: list(tmp_path.glob("results/runs/*-trial-*")), program.said)
+        assert not [process.cmdline() for process in dashboards_processes if runs(process.pid)]
+        end(program)
+        assert program.wait_end() in exit_codes
+        program.assert_nothing_left()
+    finally:
+        program.end()
+
+
+def test_a_violation_is_shown_on_return_and_outranks_a_later_signal(tmp_path):
+    write_manual_files(tmp_path)
+    short = {"CONFMAN_BENCH_PATTERN": "power-cuts", "CONFMAN_BENCH_SHRINK_FOR": "0"}
+    program = TerminalProgram(["--launch", "mykv.toml"], tmp_path, PATH=PATH_WITH_PYTHON, **short)
+    try:
+        program.wait_idle()
+        start_hunt(program)
+        wait_for(lambda: program.shows("Not shrunk"), program.said, 280)
+        assert not program.shows("saved as ")
+        program.process.send_signal(signal.SIGTERM)
+        assert program.wait_end() == 5
+        program.wait_shows("confman-tui: exit code 5")
+        assert program.written.count(b"saved as ") == 1
         program.assert_nothing_left()
     finally:
         program.end()

@@ -120,6 +120,13 @@ class TerminalProgram(StartedProgram):
                 self.press("y")
         return self.wait_end()
 
+    def leave_from_dialog(self) -> int:
+        """Close the dialog, and leave once the dashboard below it is drawn again; gives the exit code."""
+        self.written.clear()
+        self.press("q")
+        self.wait_shows("quit")
+        return self.leave()
+
     def stop_output(self) -> None:
         """Take no more of what it writes, as ^S does."""
         self._reading = False

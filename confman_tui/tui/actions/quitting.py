@@ -116,6 +116,7 @@ class QuitActions(BaseApp):
         if plan is not None:
             self.next_plan = plan
             self.needs_cluster = False
+            self.state.ends_only_session = True
             self.begin_quit()
 
     def ask_for_endpoints(self) -> None:

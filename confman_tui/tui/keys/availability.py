@@ -9,7 +9,6 @@ from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Phase
-from confman_tui.settings.command_table import AB
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
 from confman_tui.tui.layout import Pane
@@ -85,13 +84,6 @@ def why_unavailable(action: str, context: KeyContext) -> str | None:
         return _why_unavailable_while_quitting(action, state)
     if state.watch_summary is not None and action in LOAD_AND_FAULT_ACTIONS:
         return READ_ONLY_TEXT
-    if state.runner is not None and action == "rounds":
-        return None
-    if state.runner is not None and state.is_step_of_runner:
-        if action == "stop" or (action == "forward" and state.command == AB):
-            return None
-        if action in _ACTIONS_BESIDE_A_COMMAND or action in ("history", "series"):
-            return f"Not during the {state.runner.name}; {shown_key('stop', state.keymap)} stops it."
     if state.command and action in _ACTIONS_BESIDE_A_COMMAND:
         return f"`confman-tui {state.command}` runs nothing else; start without `{state.command}` for that."
     if action == "details" and context.opens_endpoints:

@@ -20,15 +20,19 @@ from confman_tui.session.experiment.fresh_run import StoppableRunner
 from confman_tui.settings.command_table import AB
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.base_app import Panes
+from confman_tui.tui.keys.availability import LOAD_AND_FAULT_ACTIONS, KeyContext, why_unavailable
+from confman_tui.tui.keys.hints import KeyHint, available_key_hints
 from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.runners.dialogs import FinishedStepDialog, LiveExperiment, LiveHunt
-from confman_tui.tui.runners.follower import RunnerAdvanced, RunnerFollower, StepResult
+from confman_tui.tui.runners.follower import RunnerAdvanced, RunnerFollower
 from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state import updates
+from confman_tui.tui.state.runner_status import StepResult
 from confman_tui.tui.state.steps import Step
 from confman_tui.tui.state.ui_state import UiState
 
+_NOT_BESIDE_A_RUNNER = LOAD_AND_FAULT_ACTIONS | {"demo", "retry", "history", "series"}
 _OUTLIVE_A_CLUSTER = (FinishedStepDialog, LiveExperiment, LiveHunt, HelpDialog, CommandPalette)
 
 
@@ -78,6 +82,26 @@ class AppWithRunner(ConfmanApp):
         state.runner = self.follower.status
         state.steps = self.follower.steps
         return state
+
+    def why_unavailable(self, action: str) -> str | None:
+        return self._why_unavailable_in(action, self.key_context())
+
+    def key_hints(self) -> tuple[KeyHint, ...]:
+        return available_key_hints(self.key_context(), self.options.keymap, self.KEY_TABLE, self._why_unavailable_in)
+
+    def _why_unavailable_in(self, action: str, context: KeyContext) -> str | None:
+        state = context.state
+        selected = context.selected_row
+        if action == "failures" and isinstance(selected, Step) and isinstance(selected.result, StepResult):
+            return f"The failures of {selected.name} are in its details: {self.shown_key('details')} opens them."
+        if action == "rounds" and state.runner is not None and not context.quitting:
+            return None
+        if state.is_step_of_runner:
+            if action == "stop" or (action == "forward" and state.command == AB):
+                return None
+            if action in _NOT_BESIDE_A_RUNNER:
+                return f"Not during the {self.follower.status.name}; {self.shown_key('stop')} stops it."
+        return why_unavailable(action, context)
 
     def action_rounds(self) -> None:
         if self.state.runner is None:
@@ -160,6 +184,19 @@ class RunnerApp(AppWithRunner):
     def session_ended(self) -> bool:
         """Always False: the end of a step's session is not the runner's."""
         return False
+
+    @property
+    def _is_measuring_a_sample(self) -> bool:
+        """Whether drawing must cost the same whatever happens, or a side with more events would be slowed more."""
+        return self.state.command == AB and self.state.loads_in_process
+
+    @property
+    def draws_once_per_second(self) -> bool:
+        return self._is_measuring_a_sample or super().draws_once_per_second
+
+    def draw_soon(self) -> None:
+        if not self._is_measuring_a_sample:
+            super().draw_soon()
 
     def announce(self, event: Event) -> None:
         """Show no toast and open no dialog: both would delay the step's requests. The event log has the news."""

@@ -15,10 +15,10 @@ from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
 from confman_tui.tui.hunt.dialog import HuntDialog
 from confman_tui.tui.keys.border import BorderKeys
-from confman_tui.tui.runners.follower import StepResult
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import Block, closing_blocks, head_block, text_block
 from confman_tui.tui.screens.result_with_elections import ResultWithElections
+from confman_tui.tui.state.runner_status import StepResult
 from confman_tui.tui.state.steps import Step
 from confman_tui.tui.state.ui_state import UiState
 

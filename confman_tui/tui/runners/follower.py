@@ -20,7 +20,7 @@ from confman_tui.session.experiment.fresh_run import StoppableRunner
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.mailbox import Mailbox
 from confman_tui.tui.screens.result_dialog import ResultDialog
-from confman_tui.tui.state.runner_status import RunnerStatus
+from confman_tui.tui.state.runner_status import RunnerStatus, StepResult
 from confman_tui.tui.state.steps import Step, Steps
 from confman_tui.tui.time_series.store import History
 
@@ -28,12 +28,6 @@ STEPS_WITH_GRAPHS = 40
 """Earlier steps lose their graphs unless they failed, so that a night's hunt does not fill the memory."""
 MAX_NOTICES = 50
 _LEVEL_BY_TONE: dict[Tone, Level] = {"bad": Level.ERROR, "warn": Level.WARNING}
-
-
-@dataclass(frozen=True, slots=True)
-class StepResult:
-    aim: str
-    runs: CommandResult
 
 
 @dataclass
@@ -102,7 +96,12 @@ class RunnerFollower(ABC):
         self.note(f"{step.name}: {summary}", tone)
         oldest = len(self.steps.entries) - STEPS_WITH_GRAPHS - 1
         if oldest >= 0 and self.steps.entries[oldest].tone != "bad":
-            self.replace_step(oldest, replace(self.steps.entries[oldest], history=History()))
+            self._drop_graphs(oldest)
+
+    def _drop_graphs(self, index: int) -> None:
+        step = self.steps.entries[index]
+        summary = f"{step.summary} · its graphs are in the run history"
+        self.replace_step(index, replace(step, history=History(), summary=summary))
 
     def replace_step(self, index: int, step: Step) -> None:
         entries = self.steps.entries

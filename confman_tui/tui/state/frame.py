@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from confman_tui.results.model import ScenarioResult
 from confman_tui.tui.state.rows import Row
+from confman_tui.tui.state.runner_status import StepResult
 from confman_tui.tui.state.steps import Step
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.time_series.store import History
@@ -39,4 +40,6 @@ class Frame:
     @property
     def selected_result(self) -> ScenarioResult | None:
         result = None if self.selected is None else self.selected.result
+        if isinstance(result, StepResult) and result.runs.runs:
+            return result.runs.runs[-1]
         return result if isinstance(result, ScenarioResult) else None

@@ -5,6 +5,15 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from confman_tui.presentation.page import Headline
+from confman_tui.results.command import CommandResult
+
+
+@dataclass(frozen=True, slots=True)
+class StepResult:
+    """What a finished trial or sample tried, and what its session found."""
+
+    aim: str
+    runs: CommandResult
 
 
 @dataclass(frozen=True, slots=True)

@@ -79,6 +79,8 @@ class UiState:
     keymap: Mapping[str, str] = field(default_factory=dict)
     are_checks_stopped: bool = False
     """Whether the program ends without its open checks: the user has skipped them, or a signal has arrived."""
+    ends_only_session: bool = False
+    """Whether the session is ending for a hunt or an experiment, and the program goes on."""
     verbose: bool = False
     """Whether usual states and this program's own diagnostics are shown too."""
     downtime_limit_s: float | None = None

@@ -229,7 +229,8 @@ def activity_parts(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
 def _quitting_parts(frame: Frame, elapsed_s: float, look: ThemeStyles, width: int) -> list[Part]:
     state = frame.state
     word = {Phase.IDLE: "stopping", Phase.VERIFYING: "checking"}.get(state.phase, _PHASE_LABELS[state.phase])
-    parts = [Part(f"quitting: {word}", f"bold {look.warn}", 1, "quitting")]
+    doing = "ending the session" if state.ends_only_session else "quitting"
+    parts = [Part(f"{doing}: {word}", f"bold {look.warn}", 1, doing)]
     if state.phase in (Phase.VERIFYING, Phase.CLEANING):
         parts += _phase_progress_parts(frame, look, width, bar_rank=2)
     else:

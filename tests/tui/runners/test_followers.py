@@ -1,0 +1,92 @@
+"""The rows, the progress and the answer so far of hunts and experiments."""
+
+import pytest
+from msgspec.structs import replace
+
+from confman_tui.cli import make_demo
+from confman_tui.core.errors import ExitReason, Reason
+from confman_tui.tui.runners.experiment import ExperimentFollower
+from confman_tui.tui.runners.follower import STEPS_WITH_GRAPHS
+from confman_tui.tui.runners.hunt import HuntFollower
+from confman_tui.tui.state.steps import progress_text, time_left
+from tests.support import experiments, hunts
+from tests.support.runner_steps import begin_sample, begin_trial, end_trial, take_samples
+
+
+def hunt_follower(hunt, running, flags=""):
+    follower = HuntFollower(hunts.plan_of(f"--demo --lose-unsynced=no {flags}"), make_demo)
+    for number in range(1, running):
+        begin_trial(follower, hunt, number)
+        end_trial(follower, hunt, number)
+    begin_trial(follower, hunt, running)
+    return follower
+
+
+def experiment_follower(experiment, finished):
+    follower = ExperimentFollower(experiments.plan_of("--demo --vary demo-rtt=0,20ms"), make_demo)
+    take_samples(follower, experiment, finished)
+    return follower
+
+
+@pytest.mark.parametrize(
+    ("running", "progress", "answer"),
+    [
+        (1, "trial 1 of 16", "no trial has ended yet"),
+        (2, "trial 2 of 16", "no violation in 1 finished trial"),
+        (3, "trial 3", "failed"),
+    ],
+)
+def test_a_hunts_answer_is_only_of_its_finished_trials(running, progress, answer):
+    follower = hunt_follower(hunts.found_and_shrunk().hunt, running)
+    assert (progress_text(follower.steps), follower.status.answer.badge.state) == (progress, answer)
+
+
+def test_a_trial_that_does_not_count_proves_nothing_and_is_planned_again():
+    hunt = hunts.found_and_shrunk().hunt
+    hunt = replace(hunt, trials=(replace(hunt.trials[0], why_not_counted="no effect"), hunt.trials[1]))
+    follower = hunt_follower(hunt, 2)
+    assert (follower.steps.planned, follower.status.answer.badge.state) == (17, "no trial counts yet")
+
+
+@pytest.mark.parametrize(("limit", "seconds"), [("60m", 3600), ("60s", 60)])
+def test_the_time_left_follows_the_limit_of_the_search(limit, seconds):
+    hunt = hunts.found_and_shrunk().hunt
+    steps = hunt_follower(hunt, 1, f"--for {limit}").steps
+    assert time_left(steps, hunt.started).seconds == pytest.approx(seconds, abs=steps.step_s)
+
+
+def test_only_recent_and_failed_steps_keep_their_graphs():
+    hunt = hunts.found_and_shrunk().hunt
+    hunt = replace(hunt, trials=hunt.trials + hunt.trials[-1:] * STEPS_WITH_GRAPHS)
+    follower = hunt_follower(hunt, 2)
+    passed, failed = (step.history for step in follower.steps.entries)
+    for number in range(2, len(hunt.trials)):
+        end_trial(follower, hunt, number)
+        begin_trial(follower, hunt, number + 1)
+    assert follower.steps.entries[0].history is not passed
+    assert follower.steps.entries[1].history is failed
+
+
+@pytest.mark.parametrize(
+    ("finished", "answer"),
+    [(1, "no pair has ended yet"), (4, "so far: too few pairs to say"), (14, "so far: B is better than A")],
+)
+def test_an_experiments_answer_so_far_does_not_look_final(finished, answer):
+    experiment = experiments.experiment_of(experiments.drifting_pairs(8, 2.0))
+    badge = experiment_follower(experiment, finished).status.answer.badge
+    assert (badge.glyph, badge.text, badge.tone) == ("…", answer, "plain")
+
+
+def test_a_failed_sample_shows_before_its_pair_has_ended():
+    crash = (ExitReason(4, "node-1 crashed", Reason.NODE_CRASHED),)
+    follower = experiment_follower(experiments.experiment_of(experiments.drifting_pairs(8), reasons={"A1": crash}), 1)
+    assert (follower.status.answer.badge.tone, follower.steps.entries[0].tone) == ("bad", "bad")
+
+
+def test_the_samples_of_a_pair_that_is_taken_again_do_not_count():
+    experiment = experiments.experiment_of(experiments.drifting_pairs(8))
+    follower = experiment_follower(experiment, 3)
+    first, second, third = experiment.samples[:3]
+    begin_sample(follower, replace(experiment, samples=(first, second, replace(third, finished=False), third)), 4)
+    assert [step.cells["verdict"] for step in follower.steps.finished] == ["passed", "passed", "does not count"]
+    assert progress_text(follower.steps) == "sample 4 of 17"
