@@ -22,7 +22,6 @@ from confman_tui.presentation.building.headline import headline_of
 from confman_tui.presentation.tables.finding_line import STATUS_GLYPHS as STATUS_GLYPHS
 from confman_tui.presentation.tables.finding_line import finding_line
 from confman_tui.presentation.tables.result_notes import (
-    changed_load_note,
     comparison_line,
     read_routing_text,
     slower_failures_note,
@@ -372,7 +371,6 @@ def _scenario_ended_line(result: ScenarioResult) -> EventLine:
     notes = [
         (f"{outcome.not_started:,} never sent" if outcome.not_started else ""),
         result.note,
-        changed_load_note(result),
         slower_failures_note(result),
     ]
     notes += [comparison_line(result, short=True), pass_fail_count_text(result.thresholds)]

@@ -15,6 +15,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.tiles import capacity_tile, drill_tiles, impact_tiles, lost_tile, speed_tiles
 from confman_tui.presentation.page import Badge, Headline, Tile, Tone
 from confman_tui.results.command import CommandResult
+from confman_tui.results.comparison.disturbances import load_changes
 from confman_tui.results.elections.explanation_text import explanation_text
 from confman_tui.results.elections.triggers import TriggerKind, trigger_of
 from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
@@ -69,7 +70,7 @@ def scenarios_headline(
     speed = speed_tiles(results, labels)
     impact = impact_tiles(results)
     what = _count_text(results) if several else labels[0]
-    circumstances = [*_repeat_phrases(results), *_election_phrases(results)]
+    circumstances = [*_repeat_phrases(results), *_changed_load_phrases(results), *_election_phrases(results)]
     measured = [Phrase(Topic.OTHER, what), *_phrases_of(speed)]
     if not several:
         measured = [*_phrases_of(speed), *_operation_counts(results[0])]
@@ -105,6 +106,12 @@ def _blamed_text(verdict: Verdict, results: Sequence[ScenarioResult], labels: Se
 def _repeat_phrases(results: Sequence[ScenarioResult]) -> Iterator[Phrase]:
     if (runs := max(len(result.repeats) for result in results)) > 1:
         yield Phrase(Topic.OTHER, f"medians of {runs} runs")
+
+
+def _changed_load_phrases(results: Sequence[ScenarioResult]) -> Iterator[Phrase]:
+    if len(results) == 1 and load_changes(results[0]):
+        what = "users" if results[0].rate is None else "rate"
+        yield Phrase(Topic.OTHER, f"{what} changed: not comparable", short=f"{what} changed")
 
 
 def _answer_texts(speed: Sequence[Tile], impact: Sequence[Tile]) -> list[str]:

@@ -136,7 +136,6 @@ def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Rema
     unserved = [availability for availability in run.availability if availability.node not in explained]
     notes = [
         ("stopped early", run.note if run.caveat else ""),
-        ("load changed", result_notes.changed_load_note(run)),
         ("latency", result_notes.slower_failures_note(run)),
         ("not verified", result_notes.unverified_writes_note(run)),
         ("redirected", result_notes.unfollowed_redirects_note(run)),
@@ -146,4 +145,10 @@ def run_notes(run: ScenarioResult, names: NodeNames = NO_NAMES) -> Iterator[Rema
             for text in result_notes.read_outage_texts(unserved, run.outcome.reads_ok > 0, names)
         ),
     ]
-    return (Remark(kind, "note", text) for kind, text in notes if text)
+    yield from changed_load_remarks(run)
+    yield from (Remark(kind, "note", text) for kind, text in notes if text)
+
+
+def changed_load_remarks(run: ScenarioResult) -> Iterator[Remark]:
+    if text := result_notes.changed_load_note(run):
+        yield Remark("not comparable", "note", text)

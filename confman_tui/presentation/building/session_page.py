@@ -7,7 +7,13 @@ from dataclasses import replace
 
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.headline import badge_of, subject_of, was_stopped
-from confman_tui.presentation.building.remarks import RemarkContext, of_run, remark_fields, remarks_of
+from confman_tui.presentation.building.remarks import (
+    RemarkContext,
+    changed_load_remarks,
+    of_run,
+    remark_fields,
+    remarks_of,
+)
 from confman_tui.presentation.building.run_pages import drill_page, names_of, scenarios_page, series_page
 from confman_tui.presentation.building.tiles import drill_tiles, impact_tiles
 from confman_tui.presentation.page import Headline, Remark, ResultPage, Section, Table, Tile
@@ -33,6 +39,8 @@ def session_page(command: CommandResult) -> ResultPage:
     rows = []
     for number, (part, page) in enumerate(zip(command.results, pages, strict=True), 1):
         remarks += of_run(f"#{number}", page.warnings)
+        if isinstance(part, ScenarioResult):
+            remarks += of_run(f"#{number}", changed_load_remarks(part))
         rows.append((f"{page.head.badge.glyph} #{number} {_name_of(part, page)}", *_cells_of(part)))
     remarks += _remarks_outside_runs(command, names)
     tones = [page.head.badge.tone for page in pages]

@@ -39,12 +39,16 @@ def draw_marks(rows: Sequence[Cells], marks: Sequence[MarkSpec], left: int) -> N
         write_text(rows[0], start, label, role)
 
 
-def draw_load_changes(row: Cells, marks: Sequence[MarkSpec], left: int) -> None:
-    """Mark changes of the users or the rate in a graph's top row. No line: that would look like a fault."""
+def draw_load_changes(rows: Sequence[Cells], marks: Sequence[MarkSpec], left: int) -> None:
+    """Mark changes of the users or the rate at a graph's top, clear of other labels. A line would look like a fault."""
+    row = rows[0]
     for start, label, role in resolve_label_overlaps(marks, left, len(row)):
-        write_text(row, start, label, role)
+        covers_text = any(glyph.isalnum() for glyph, _ in row[start : start + len(label) + 1])
+        if not covers_text:
+            write_text(row, start, label, role)
     for mark in marks:
-        row[mark.column] = (LOAD_CHANGE_GLYPH, mark.role)
+        free_row = next((other for other in rows if not other[mark.column][0].isalnum()), row)
+        free_row[mark.column] = (LOAD_CHANGE_GLYPH, mark.role)
 
 
 def resolve_label_overlaps(marks: Sequence[MarkSpec], left: int, right: int) -> list[tuple[int, str, str]]:

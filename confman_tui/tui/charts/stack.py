@@ -165,7 +165,7 @@ class _Marks:
         for line in self._lines:
             draw_vertical_line(rows, *line)
         if graphs and self._load_changes:
-            draw_load_changes(graphs[1], self._load_changes, self._margin)
+            draw_load_changes(graphs[1:], self._load_changes, self._margin)
 
 
 def _share_rows(weights: Sequence[float], rows: int) -> list[int]:

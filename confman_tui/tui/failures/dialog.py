@@ -27,12 +27,6 @@ UPDATE_EVERY_S = 0.5
 class FailuresDialog(Dialog[None]):
     """Lists the failures of a row's run as they happen. The dashboard's lanes stay visible above it."""
 
-    DEFAULT_CSS = """
-    FailuresDialog #failures {
-        width: 100%; height: 45%; min-height: 11; border: round $primary; background: $surface;
-    }
-    FailuresDialog FailureList { height: 1fr; }
-    """
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape", "back", "Back", show=False),
         Binding("q", "dismiss_dialog", "Close", show=False),

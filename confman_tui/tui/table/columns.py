@@ -53,14 +53,15 @@ def columns_for(
     open_loop: bool = False,
     with_change: bool = False,
     names: Iterable[str] = (),
-    users: Iterable[str] = (),
+    changed_users: Iterable[str] = (),
 ) -> tuple[ScenarioColumn, ...]:
-    """Return the columns that fit in ``width`` cells beside the whole ``names`` and ``users``. ``with_change`` adds
-    `CHANGE_COLUMN`."""
+    """Return the columns that fit in ``width`` cells beside the whole ``names``. ``with_change`` adds
+    `CHANGE_COLUMN`. ``changed_users`` are the users of runs that no longer have those in their names."""
     name_column, users_column, *others = COLUMNS
     name_width = max([name_column.width, *(cell_len(RUNNING_MARKER + name) for name in names)])
-    users_width = max([users_column.width, *map(len, users)])
-    chosen = [replace(name_column, width=name_width), replace(users_column, width=users_width), *others]
+    if widths := [len(text) for text in changed_users]:
+        users_column = replace(users_column, width=max(users_column.width, *widths), rank=2)
+    chosen = [replace(name_column, width=name_width), users_column, *others]
     for wanted, columns in ((open_loop, OPEN_LOOP_COLUMNS), (with_change, CHANGE_COLUMN)):
         for before, column in columns.items() if wanted else ():
             chosen.insert(next(place for place, other in enumerate(chosen, 1) if other.title == before), column)

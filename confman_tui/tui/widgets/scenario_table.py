@@ -173,7 +173,7 @@ class ScenarioTable(FrameLines, can_focus=True):
             open_loop=any(row.rate is not None for row in state.rows.values()),
             with_change=any(throughput_change_of(row.result) is not None for row in state.rows.values()),
             names=(row.name for row in state.shown_rows),
-            users=map(users_text, state.shown_rows),
+            changed_users=(users_text(row) for row in state.shown_rows if row.changed_users),
         )
         step_columns = () if state.steps is None else step_columns_for(width, state.steps)
         lines = []

@@ -40,8 +40,10 @@ async def test_the_result_says_that_the_users_were_changed(tmp_path, users, cell
         started = await run_for_five_seconds(board)
         result = screen_story.result("write-10u", 10, started, started + 5)
         result = replace(result, user_changes=(UserChange(3.0, users),))
+        await board.emit(UsersChanged("write-10u", started + 3, users, 10))
         await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, started + 5))
-        assert cell in board.text()
+        assert any(cell in line and "5.0 s" in line for line in board.lines())
+        assert "users changed: not comparable" in board.text()
         await board.press("enter")
         assert "not comparable" in board.text()
 
