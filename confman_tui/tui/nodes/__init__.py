@@ -1,1 +1,1 @@
-"""Selecting one node on the dashboard, and the view of that node."""
+"""The view of one node, and the faults that are offered for it."""

@@ -18,12 +18,12 @@ from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.nodes.faults import faults_in_effect
-from confman_tui.tui.nodes.load_text import current_sample, load_parts
-from confman_tui.tui.nodes.selection import node_of
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.text import Part, clean, fit, fit_line, pad, wrap
 from confman_tui.tui.widgets import cards
+from confman_tui.tui.widgets.node_load import current_sample, load_parts
+from confman_tui.tui.widgets.node_selector import node_of
 
 _LABEL_WIDTH = 10
 _MAX_WRAPPED_LINES = 4

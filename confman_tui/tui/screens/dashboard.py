@@ -29,7 +29,6 @@ from confman_tui.tui.layout import (
     with_room_for_results,
     with_table,
 )
-from confman_tui.tui.nodes.selection import NodeSelector, node_of
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import RowStatus
@@ -46,6 +45,7 @@ from confman_tui.tui.widgets.header import Header
 from confman_tui.tui.widgets.keybar import KeyBar
 from confman_tui.tui.widgets.log_pane import EventLogPane, LastEvent
 from confman_tui.tui.widgets.members_pane import MembersPane
+from confman_tui.tui.widgets.node_selector import NodeSelector, node_of
 from confman_tui.tui.widgets.running_row import RunningRow
 from confman_tui.tui.widgets.scenario_menu import menus
 from confman_tui.tui.widgets.scenario_table import ScenarioTable

@@ -24,11 +24,11 @@ from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import STATE_HELP, ThemeStyles
 from confman_tui.tui.layout import CardStyle
 from confman_tui.tui.node_names import name_of
-from confman_tui.tui.nodes.load_text import load_parts
-from confman_tui.tui.nodes.selection import SELECTION_MARK, NodeSelector
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import Part, clean, fit, fit_line, pad
 from confman_tui.tui.widgets.lines import Lines
+from confman_tui.tui.widgets.node_load import load_parts
+from confman_tui.tui.widgets.node_selector import SELECTION_MARK, NodeSelector
 
 _STATE_LABEL_OVERRIDES = {NodeState.LEADER: "LEADER"}
 HEADING_WIDTH, ALIGNED_WIDTH = 22, 76
@@ -334,8 +334,9 @@ class NodeCards(NodeSelector):
     _shown_nodes: tuple[str, ...] = ()
 
     def on_click(self, event: Click) -> None:
-        if isinstance(event.widget, NodeCard):
-            self.select_or_open(event.widget.node)
+        for card in self.query(NodeCard):
+            if event.screen_offset in card.region:
+                self.select_or_open(card.node)
 
     def show(self, frame: Frame, style: CardStyle) -> None:
         if self.listed_nodes != self._shown_nodes:

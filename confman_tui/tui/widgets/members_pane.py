@@ -10,10 +10,10 @@ from textual.events import Click
 from confman_tui.presentation.tables.health_tables import SEVERITY_TONES, members_table
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
-from confman_tui.tui.nodes.selection import SELECTION_MARK, NodeSelector, node_of
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import fit
 from confman_tui.tui.widgets.lines import FrameLines
+from confman_tui.tui.widgets.node_selector import SELECTION_MARK, NodeSelector, node_of
 
 
 class MembersPane(NodeSelector, FrameLines):
