@@ -309,7 +309,7 @@ class ScenarioResult(UsedParameters):
 
     @property
     def shown_name(self) -> str:
-        return shown_run_name(self.name, self.users, self.rate)
+        return shown_run_name(self.name, self.users, self.rate, users_changed=bool(self.user_changes))
 
     @property
     def aborted(self) -> bool:

@@ -42,6 +42,7 @@ class Routing(StrEnum):
 
 KEEPALIVE_S = 40.0
 """Default of ``--keepalive``: the Kubernetes API server pings etcd after 30 s and waits for 10 s."""
+_USERS_SUFFIX = re.compile(r"-[0-9]+u$")
 REQUEST_TIMEOUT_S = 2.0
 DRILL_NAME = "drill"
 """The name, in events and file names, of the load that runs during a drill (a series of injected faults)."""
@@ -167,16 +168,16 @@ def by_name(name: str) -> Scenario:
 
 def name_with_users(name: str, users: int) -> str:
     """Replace the user count in a scenario's name: ``read-50u`` for ``read-10u`` and 50."""
-    return re.sub(r"-[0-9]+u$", f"-{users}u", name)
+    return _USERS_SUFFIX.sub(f"-{users}u", name)
 
 
-def shown_run_name(name: str, users: int, rate: float | None) -> str:
+def shown_run_name(name: str, users: int, rate: float | None, *, users_changed: bool = False) -> str:
     """Return a name that claims no other users than the run's: ``write-30u`` for ``write-10u`` with 30 users, and
-    ``write`` at a fixed rate, where the number of users only follows from the rate. 0 users are unknown."""
-    with_users = name_with_users(name, users)
-    if not users or with_users == name:
-        return name
-    return with_users if rate is None else name.rpartition("-")[0]
+    ``write`` if their number changed or only follows from a fixed rate. 0 users are unknown."""
+    with_users = name_with_users(name, users) if users else name
+    if users_changed or (rate is not None and with_users != name):
+        return _USERS_SUFFIX.sub("", name)
+    return with_users
 
 
 GROUPS: dict[str, tuple[str, ...]] = {

@@ -29,7 +29,6 @@ from confman_tui.session.events import (
     Level,
     NoticeGiven,
     Phase,
-    PhaseChanged,
     RunDeferred,
     SampleRecorded,
     SeriesEnded,
@@ -228,9 +227,11 @@ class ConfmanApp(
             self.confirm_seeding(event.volume)
         elif isinstance(event, DrillEnded) and not self.state.command:
             self.action_rounds()
-        elif isinstance(event, SeriesEnded | SeriesStepEnded):
+        elif isinstance(event, SeriesEnded):
             self._has_unseen_series = True
-        elif isinstance(event, PhaseChanged) and event.phase is Phase.IDLE and self._has_unseen_series:
+        elif isinstance(event, SeriesStepEnded) and not event.series.points:
+            self._has_unseen_series = not self.state.searching_capacity  # a search that ended without a trial
+        if self._has_unseen_series and self.state.phase is Phase.IDLE:  # until then, another series may follow
             self._has_unseen_series = False
             if not (self.state.command or self.state.pending_scenarios):
                 self.action_series()

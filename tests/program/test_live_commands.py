@@ -55,9 +55,9 @@ def test_a_drill_that_needs_yes_is_refused_as_it_is_headless(start, tmp_path):
     assert not list(tmp_path.glob("killed*"))
 
 
-def test_a_capacity_search_opens_its_view_and_a_signal_stops_it(start):
+def test_a_capacity_search_lists_its_trials_and_a_signal_stops_it(start):
     screen = start(*CAPACITY, "--repeat", "20")
-    screen.wait_shows("looking for the highest rate")
+    screen.wait_shows("capacity · trial ")
     screen.process.terminate()
     assert screen.wait_end() == errors.EXIT_INTERRUPTED
     assert "Traceback" not in printed(screen, "")

@@ -52,6 +52,8 @@ async def test_z_starts_a_search_whose_curve_grows(tmp_path):
 
         running = PhaseChanged(Phase.RUNNING, result_samples.START)
         await board.emit(SeriesStepEnded(search([], 100)), running)
+        assert board.at_home()
+        await board.press("g")
         await until(lambda: "trial 1: 100 writes/s" in board.text())
         await board.emit(SeriesStepEnded(search([100], 200)))
         await until(lambda: "latency by offered writes/s" in board.text() and "trial 2: 200" in board.text())

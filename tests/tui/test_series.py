@@ -206,10 +206,11 @@ async def test_a_sweep_is_shown_at_every_size(tmp_path, size):
         )
 
 
-async def test_a_warm_up_is_shown_while_it_lasts(tmp_path):
+@pytest.mark.parametrize(("step", "in_table"), [("", "warm 00:02"), ("step 1 of 2", "warming up")])
+async def test_a_warm_up_is_shown_while_it_lasts(tmp_path, step, in_table):
     async with open_screen(tmp_path) as board:
         at = board.clock.now
-        started = ScenarioStarted("write-10u", at, 10, 15.0, 100, 1024, warmup_s=5.0, run=2, runs=3, step="step 1 of 2")
+        started = ScenarioStarted("write-10u", at, 10, 15.0, 100, 1024, warmup_s=5.0, run=2, runs=3, step=step)
         await board.emit(PhaseChanged(Phase.RUNNING, at), started)
         board.clock.now = at + 2.2
         await board.emit(
@@ -218,14 +219,14 @@ async def test_a_warm_up_is_shown_while_it_lasts(tmp_path):
         text = board.text()
         assert "warming up" in text
         assert "00:02/00:05" in text
-        assert "warm 00:02" in text
+        assert in_table in board.app.dashboard.table.render().plain
         board.clock.now = at + 9.1
         await board.emit(SampleRecorded("write-10u", screen_story.sample(at + 8, 200), screen_story.NODES[0], 6))
         text = board.text()
         assert "warming up" not in text
         assert "00:04/00:15" in text
         assert "run 2 of 3" in text
-        assert "step 1 of 2" in text
+        assert step in text
 
 
 async def test_the_details_show_first_seconds_repeats_and_the_kept_run(tmp_path):

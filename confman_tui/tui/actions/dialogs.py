@@ -82,7 +82,7 @@ class DialogActions(BaseApp):
         if isinstance(step.result, DrillRound):
             self.push_screen(RoundDetailsDialog(step, step.result, self.state.names, self.renderer))
         elif isinstance(step.result, ScenarioResult):
-            self._open_row(row_of_result(step.result), step.name)
+            self._open_row(row_of_result(step.result), ": ".join(filter(None, (step.name, step.summary))))
         elif step.is_running and (row := self.state.running_row) is not None:
             self._open_row(row, step.name if row is self.state.step_row else "")
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeState
-from confman_tui.results.model import ScenarioResult
+from confman_tui.results.model import DrillRound, ScenarioResult
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Phase
 from confman_tui.settings.faults.kinds import ALL_FAULTS
@@ -73,6 +73,8 @@ class KeyContext:
         """The run whose failed requests are listed: the selected one, or else the running or the last one."""
         if isinstance(self.selected_row, Step) and isinstance(self.selected_row.result, ScenarioResult):
             return row_of_result(self.selected_row.result)
+        if isinstance(self.selected_row, Step) and isinstance(self.selected_row.result, DrillRound):
+            return self.state.drill_row
         if isinstance(self.selected_row, Row) and self.selected_row.start_event is not None:
             return self.selected_row
         return self.state.running_row or self.state.last_ended_row

@@ -163,14 +163,14 @@ class NodePage:
         served = next((one for one in outcome.by_node if one.node == self._node), None)
         if served is None:
             is_known = sum(one.requests for one in outcome.by_node) == outcome.requests and not outcome.by_member
-            yield from self._note(f"{'none' if is_known else 'not known by node'} in {result.name}")
+            yield from self._note(f"{'none' if is_known else 'not known by node'} in {result.shown_name}")
             return
         text = _joined(
             f"{numbers.rate(served.ok / max(outcome.ended - outcome.started, 1e-9))} req/s",
             "" if served.p50_us is None else f"p50 {numbers.milliseconds(served.p50_us)} ms",
             "" if served.p99_us is None else f"p99 {numbers.milliseconds(served.p99_us)} ms",
             f"{served.failed:,} failed" if served.failed else "",
-            f"all of {result.name}",
+            f"all of {result.shown_name}",
         )
         yield from self._wrapped(text, self._look.text)
 

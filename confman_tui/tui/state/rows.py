@@ -14,7 +14,7 @@ from confman_tui.results.model import ScenarioResult, ThresholdOutcome
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.session.events import ScenarioStarted
-from confman_tui.settings.scenarios import PRESETS, Scenario, Target, scenario_from_workload
+from confman_tui.settings.scenarios import PRESETS, Scenario, Target, scenario_from_workload, shown_run_name
 from confman_tui.tui.state.latency_buckets import LatencyBuckets
 from confman_tui.tui.text import clean
 
@@ -123,7 +123,11 @@ class Row:
     def name(self) -> str:
         """The name of the row's run, or of its scenario until that runs."""
         run = self.result or self.start_event
-        return self.scenario.name if run is None or self.status is RowStatus.QUEUED else clean(run.shown_name, 60)
+        if run is None or self.status is RowStatus.QUEUED:
+            return self.scenario.name
+        if self.changed_users is not None:
+            return clean(shown_run_name(run.name, run.users, run.rate, users_changed=True), 60)
+        return clean(run.shown_name, 60)
 
     @property
     def span(self) -> tuple[float, float] | None:

@@ -93,6 +93,8 @@ def _series_after(event: events.Event, state: UiState, steps: Steps) -> Steps:
     match event:
         case events.SampleRecorded() if running is not None:
             return steps.with_step(replace(running, cells={**running.cells, **step_cells.live_cells(row)}))
+        case events.PhaseChanged(phase=Phase.VERIFYING) if running is not None and row.start_event is not None:
+            return steps.with_step(replace(running, cells=step_cells.verifying_cells(row.start_event)))
         case events.ScenarioEnded(result) if running is not None:
             start, end = row.span or (running.start, result.outcome.ended)
             return steps.with_step(step_cells.with_result(replace(running, start=start, end=end), result))

@@ -69,6 +69,11 @@ def live_cells(row: Row) -> dict[str, str]:
     return cells | {_RESULT.title: "warming up" if sample.warmup else "running"}
 
 
+def verifying_cells(started: ScenarioStarted) -> dict[str, str]:
+    """Return no metrics: those of the last second would be mistaken for the result."""
+    return setting_cells(started) | {_RESULT.title: "verifying"}
+
+
 def _metric_cells(rps: float, p50_us: int | None, p99_us: int | None, failures: int) -> dict[str, str]:
     return {
         "req/s": numbers.rate(rps),
@@ -88,6 +93,10 @@ def with_result(step: Step, result: ScenarioResult, trial: Trial | None = None) 
     if trial is not None and not verdict.exit_code:
         text = summary = trial_outcome_text(trial)
         tone = "good" if trial.outcome is TrialOutcome.SUSTAINED else "warn"
+    elif result.is_trial and not verdict.exit_code:  # only the search decides whether its rate was sustained
+        summary = step.summary
+        text = summary or "ended"
+        tone = step.tone
     outcome = result.outcome
     metrics = _metric_cells(outcome.rps, outcome.p50_us, outcome.p99_us, outcome.failures)
     cells = {**step.cells, **metrics, _RESULT.title: text}

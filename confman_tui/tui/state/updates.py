@@ -240,7 +240,9 @@ def _replace_run(state: UiState, run: ScenarioResult) -> None:
     if state.last_result is not None:
         state.last_result = with_run(state.last_result, run)
         state.thresholds = state.last_result.thresholds
-    state.drill_ended = state.drill_ended and with_run(state.drill_ended, run)
+    if state.drill_ended is not None:
+        state.drill_ended = with_run(state.drill_ended, run)
+        state.drill_row.verdict = verdict_of(state.drill_ended)
     state.series = state.series and with_run(state.series, run)
 
 

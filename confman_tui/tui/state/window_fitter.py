@@ -14,6 +14,7 @@ from confman_tui.session.events import (
     PhaseChanged,
     SampleRecorded,
     ScenarioStarted,
+    UsersChanged,
 )
 from confman_tui.tui.charts.axis import CurrentRun, TimeWindow
 from confman_tui.tui.state.ui_state import UiState
@@ -33,6 +34,8 @@ class WindowFitter:
             planned_s = event.duration_s and event.warmup_s + event.duration_s
             self._window.current_run = CurrentRun(event.shown_name, event.at, planned_s)
             self._awaits_first_sample = True
+        elif isinstance(event, UsersChanged) and self._window.current_run is not None:
+            self._window.current_run = replace(self._window.current_run, name=state.running_name)
         elif isinstance(event, SampleRecorded):
             self._count_from_first_request(event.sample.start)
         elif isinstance(event, PhaseChanged) and event.phase in (Phase.IDLE, Phase.OFFLINE, Phase.SEEDING):

@@ -62,7 +62,8 @@ def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
         return []
     whole = batch.ended_count == len(batch.names)
     outside = () if whole else [Finding.of_reason(EXIT_OK, Reason.STOPPED_EARLY, "")]
-    head = _headline(lambda: scenarios_headline(batch.results, outside), *batch.results, whole)
+    labels = [result.shown_name for result in batch.results]
+    head = _headline(lambda: scenarios_headline(batch.results, outside, labels), *batch.results, whole)
     name = f"all {batch.ended_count} scenarios" if whole else f"{batch.ended_count} of {len(batch.names)} scenarios"
     if head.badge.reason:
         name += ":"

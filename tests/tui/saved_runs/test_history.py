@@ -151,15 +151,16 @@ async def test_o_writes_the_report_and_says_where(tmp_path):
     async with open_screen(tmp_path, (80, 24)) as board:
         screen = await opened(board, 3)
         await board.press("o")
-        await works(board, board.toasts, "the report written")
-        said = f"Report written: {tmp_path / 'runs' / ids[0] / 'report.html'}"
-        assert board.toasts()[-1] == said
+        await works(board, lambda: "Report written" in board.text(), "the report written")
+        assert board.app.screen.path == tmp_path / "runs" / ids[0] / "report.html"
+        await board.press("escape")
         assert "<html" in (tmp_path / "runs" / ids[0] / "report.html").read_text()
         (tmp_path / "report.html").write_text("of other runs")
         await board.press("space", "space", "o")
-        await works(board, lambda: len(board.toasts()) > 1, "the report of both written")
+        await works(board, lambda: "The earlier report" in board.text(), "the report of both written")
         assert "<html" in (tmp_path / "report.html").read_text()
-        kept = tmp_path / board.toasts()[-1].partition("; the earlier report is now ")[2]
+        kept = tmp_path / board.text().partition("The earlier report is now ")[2].split()[0].removesuffix(".")
+        await board.press("escape")
         assert kept.read_text() == "of other runs"
         assert board.app.screen is screen
 
