@@ -131,9 +131,18 @@ def stored_pages(tmp_path_factory):
     return pages
 
 
+def warnings_in(renderer, page):
+    """An expected warning follows the tables, and is one line on a brief page."""
+    if renderer in ("terminal", "pipe"):
+        page = page.brief("")
+    ordered = page.warnings if renderer == "junit" else (*page.leading_warnings, *page.closing_warnings)
+    return [unwrapped(warning.text) for warning in ordered]
+
+
 def assert_all_agree(page):
-    verdict, warnings = page.head.badge.text, [unwrapped(one.text) for one in page.warnings]
+    verdict = page.head.badge.text
     for renderer, said in read_back(page, LOOK).items():
+        warnings = warnings_in(renderer, page)
         exact = renderer in ("html", "markdown", "junit")
         assert said.verdict == verdict if exact else re.match(rf"{re.escape(verdict)}($| (?!with|\())", said.verdict), (
             renderer
@@ -148,6 +157,7 @@ def assert_all_agree(page):
         for tile in page.head.tiles:
             value = {"none": "no write downtime", "not measured": ""}.get(tile.value, tile.value)
             assert value in line.replace("at least ", "≥ "), (renderer, tile)
+        warnings = warnings_in(renderer, page)
         assert said is None or [shown[: len(one)] for shown, one in zip(said, warnings, strict=True)] == warnings
 
 

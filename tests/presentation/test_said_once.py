@@ -8,6 +8,7 @@ import pytest
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
+from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import Cause, ServerReply
 from confman_tui.presentation.building.command_pages import command_pages
 from confman_tui.presentation.building.session_page import session_page
@@ -71,6 +72,12 @@ def test_a_session_of_any_length_keeps_its_violations_and_ends_with_the_verdict(
     assert text.splitlines()[-1].startswith("✗ failed")
 
 
+def test_runs_share_the_line_of_a_common_warning():
+    bound = [result(generator_bound=GeneratorBound(seconds, "a busy core", "fewer users")) for seconds in (3, 4)]
+    assert "\n▲ #1, #2: generator-bound\n" in summary(*bound)
+    assert "a busy core" in unwrapped(summary(bound[0], result()))
+
+
 def test_throughput_and_p99_are_of_one_run():
     head = page_of(run(100, "write-1u", p99_us=70_000), run(900, p99_us=2000)).head
     assert [tile.value for tile in head.tiles[:2]] == ["900.0 req/s", "2.00 ms"]
@@ -119,7 +126,7 @@ def test_a_run_without_recorded_replies_keeps_its_error_texts():
 def test_only_expected_stale_reads_follow_the_rounds(ended, is_expected):
     for text in in_full(page_of(ended)):
         assert text.count("returned an overwritten value") == 1
-        assert (text.index("returned an overwritten value") > text.index("Rounds, in")) == is_expected
+        assert (text.index("returned an overwritten value") > text.index("Rounds")) == is_expected
 
 
 @pytest.mark.parametrize("findings", [(), (INTERRUPTION,)])

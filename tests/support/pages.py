@@ -19,7 +19,7 @@ from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal
 from confman_tui.results.command import CommandResult
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.screens.result_dialog import head_block
+from confman_tui.tui.screens.result_dialog import closing_blocks, head_block
 from confman_tui.tui.verdict import verdict_parts
 
 _ANY_CASE = TestCase("group", "name")
@@ -108,7 +108,7 @@ def read_back(page, look: ThemeStyles):
     """Return, by renderer, what its output says. The verdict of the text renderers is followed by the rest of its
     line, and their warnings by any evidence."""
     brief = page.brief("--verbose", with_tiles=True)
-    dialog = "\n".join(line.plain for line in head_block(page)(110, look))
+    dialog = "\n".join(line.plain for block in (head_block(page), closing_blocks(page)[0]) for line in block(110, look))
     texts = {
         "terminal": render_text([brief], Terminal(80)),
         "verbose terminal": render_text([page], Terminal(200)),

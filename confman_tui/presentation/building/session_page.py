@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
@@ -20,6 +21,7 @@ from confman_tui.presentation.page import Headline, Remark, ResultPage, Section,
 from confman_tui.results.command import CommandResult
 from confman_tui.results.formatting import UNKNOWN_TEXT, counted, milliseconds, rate
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
+from confman_tui.results.number import NOT_MEASURED
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import median_of
 from confman_tui.results.timeline import between_runs
@@ -42,7 +44,7 @@ def session_page(command: CommandResult) -> ResultPage:
         if isinstance(part, ScenarioResult):
             remarks += of_run(f"#{number}", changed_load_remarks(part))
         rows.append((f"{page.head.badge.glyph} #{number} {_name_of(part, page)}", *_cells_of(part)))
-    remarks += _remarks_outside_runs(command, names)
+    remarks = [*_with_common_warnings_alike(remarks), *_remarks_outside_runs(command, names)]
     tones = [page.head.badge.tone for page in pages]
     table = Table("", _HEADING, rows, tones=tones, optional_columns=("failed",))
     verdict = command.verdict
@@ -103,12 +105,25 @@ def _capacity_cells(series: RunSeries) -> tuple[str, str]:
 
 def _impact_cells(tiles: Sequence[Tile]) -> list[str]:
     downtime, _, failed, lost, *_ = tiles
-    return [UNKNOWN_TEXT if tile.number.value is None else tile.value for tile in (failed, downtime, lost)]
+    return [
+        UNKNOWN_TEXT if tile.number.certainty is NOT_MEASURED.certainty else tile.value
+        for tile in (failed, downtime, lost)
+    ]
+
+
+def _with_common_warnings_alike(remarks: Sequence[Remark]) -> Iterator[Remark]:
+    """Reduce a warning that several runs have, such as generator-bound, to its kind, so that they share one line. What
+    a check has found keeps its text."""
+    of_measuring = [remark for remark in remarks if remark.status == "warning" and not remark.check]
+    count_by_kind = Counter(remark.kind for remark in of_measuring)
+    for remark in remarks:
+        is_common = remark in of_measuring and count_by_kind[remark.kind] > 1
+        yield replace(remark, cause=remark.kind) if is_common else remark
 
 
 def _shortened(remark: Remark) -> Remark:
     """Leave out the advice on a warning. A failure stays whole."""
-    return replace(remark.in_short(), advice="") if remark.status == "warning" else remark
+    return replace(remark.in_short(), advice="", is_below_tables=False) if remark.status == "warning" else remark
 
 
 def _remarks_outside_runs(command: CommandResult, names: NodeNames) -> Iterator[Remark]:
