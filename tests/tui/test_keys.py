@@ -422,7 +422,7 @@ async def test_enter_opens_the_details_of_a_row(tmp_path):
         await board.press("tab", "tab", "tab", "enter")
         assert board.toasts() == ["No scenario has run yet, so there are no details."]
         await board.play(screen_story.election_run(screen_story.START))
-        await board.press("enter")
+        await board.press("up", "enter")
         assert isinstance(board.app.screen, DetailsDialog)
         await board.drawn()
         text = board.text()
