@@ -53,8 +53,11 @@ def brief_text(pages: Sequence[ResultPage], details_in: str, terminal: Terminal 
 
 
 def session_text(page: ResultPage, details_in: str, terminal: Terminal) -> str:
-    """Render a session's summary. If its verdict may have scrolled away, the last line repeats it."""
-    text = _render([page.brief(details_in)], terminal)
+    return with_verdict_in_view(_render([page.brief(details_in)], terminal), page, terminal)
+
+
+def with_verdict_in_view(text: str, page: ResultPage, terminal: Terminal) -> str:
+    """Repeat the page's verdict below a text whose first line may have scrolled away."""
     if len(text.splitlines()) < MAX_LINES:
         return text
     badge = page.head.badge

@@ -10,7 +10,7 @@ from confman_tui.presentation.building.advice import command_line
 from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.page import ResultPage
-from confman_tui.presentation.printed_summary import brief_text, session_text
+from confman_tui.presentation.printed_summary import brief_text, session_text, with_verdict_in_view
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.terminal import PLAIN, terminal_of
 from confman_tui.results.command import CommandResult
@@ -65,7 +65,9 @@ class QuitActions(BaseApp):
         details_in = command_line(RUNS, "show", run_id, output_dir=self.options.output_dir) if run_id else ""
         if len(result.parts) > 1:
             return session_text(session_page(result), details_in, terminal)
-        return brief_text(command_pages(result), details_in, terminal)
+        pages = command_pages(result)
+        text = brief_text(pages, details_in, terminal)
+        return with_verdict_in_view(text, pages[0], terminal) if pages and terminal is not PLAIN else text
 
     def exit_message(self, summarized: CommandResult, *, has_verdict: bool = False) -> str:
         """Return a line to print after the summary: where a watch's files are, what it saw unless its verdict has said
