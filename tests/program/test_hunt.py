@@ -60,10 +60,11 @@ def test_quitting_a_hunt_does_not_return_to_the_dashboard_and_leaves_nothing(tmp
         program.end()
 
 
-def test_a_violation_is_shown_on_return_and_outranks_a_later_signal(tmp_path):
-    write_manual_files(tmp_path)
+def test_a_violation_is_shown_on_return_and_outranks_a_later_signal(tmp_path, tmp_path_factory):
+    store = tmp_path_factory.mktemp("store")
+    write_manual_files(store)
     short = {"CONFMAN_BENCH_PATTERN": "power-cuts", "CONFMAN_BENCH_SHRINK_FOR": "0"}
-    program = TerminalProgram(["--launch", "mykv.toml"], tmp_path, PATH=PATH_WITH_PYTHON, **short)
+    program = TerminalProgram(["--launch", str(store / "mykv.toml")], tmp_path, PATH=PATH_WITH_PYTHON, **short)
     try:
         program.wait_idle()
         start_hunt(program)
