@@ -43,6 +43,7 @@ def test_the_progress_of_running_and_stopped_commands():
     assert progress_text(STEPS.ended()) == "2 of 5 rounds"
     bounded = replace(STEPS, planned=40, may_end_sooner=True)
     assert (progress_text(bounded), time_left_text(bounded, 24)) == ("round 3 of at most 40", "at most 7 min left")
+    assert progress_text(replace(bounded, expected=8)) == "round 3 of about 8"
     assert progress_text(bounded.ended()) == "2 rounds"
 
 

@@ -45,9 +45,10 @@ def run_columns(kind: SeriesKind | None) -> tuple[StepColumn, ...]:
     varied = [StepColumn(title, 4) for title in dict.fromkeys(_VARIED_TITLES.values())]
     if kind is not None:
         varied = [StepColumn(_VARIED_TITLES[kind])]
-    scenario = StepColumn("scenario", 6 if kind is SeriesKind.CAPACITY else 2, left_aligned=True)
+    if kind is not SeriesKind.CAPACITY:
+        varied.insert(0, StepColumn("scenario", 2, left_aligned=True))
     metrics = (StepColumn("req/s"), StepColumn("p50 ms", 5), StepColumn("p99 ms", 1), StepColumn("failed", 3))
-    return (scenario, *varied, *metrics, _RESULT)
+    return (*varied, *metrics, _RESULT)
 
 
 def setting_cells(started: ScenarioStarted) -> dict[str, str]:

@@ -162,6 +162,9 @@ def progress_text(steps: Steps) -> str:
     if planned is None or count > planned or (steps.has_ended and (steps.may_end_sooner or count == planned)):
         return counted(count, steps.noun) if steps.running is None else f"{steps.noun} {count}"
     of = "of at most" if steps.may_end_sooner else "of"
+    if steps.expected is not None:
+        of = "of about"
+        planned = max(steps.expected, count)
     if steps.running is None:
         return f"{count} {of} {counted(planned, steps.noun)}"
     return f"{steps.noun} {count} {of} {planned}"

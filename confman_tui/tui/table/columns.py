@@ -44,7 +44,7 @@ CHANGE_COLUMN = {"req/s": ScenarioColumn("change", 8, 3)}
 HOTKEY_COLUMN_WIDTH = 3
 RUNNING_MARKER = "▸ "
 CURSOR = "›"
-_MIN_TEXT_WIDTH = 16
+_MIN_TEXT_WIDTH = 19
 
 
 def columns_for(
