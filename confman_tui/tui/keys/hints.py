@@ -106,6 +106,8 @@ def _rank_now(action: Action, context: KeyContext) -> int:
         return RARE_RANK  # they are in the log's border
     if action.id == "failures" and context.failures_row is not None and context.failures_row.failures:
         return 1
+    if context.state.busy and (action.id == "suite" or action.id.startswith(RUN_ACTION_PREFIX)):
+        return 7
     if action.id == "suite" and context.state.elections:
         return 5
     if action.id == "history" and has_result:

@@ -29,13 +29,13 @@ from confman_tui.tui.layout import (
     with_room_for_results,
     with_table,
 )
+from confman_tui.tui.pane_focus import ScreenWithPanes
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import RowStatus
 from confman_tui.tui.state.steps import Step
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.table.selection import TableEntry, TableSelection
-from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 from confman_tui.tui.widgets import offline
 from confman_tui.tui.widgets.cards import NodeCards
 from confman_tui.tui.widgets.graphs.graph import LiveHistogram
@@ -55,15 +55,10 @@ from confman_tui.tui.widgets.verdict_line import VerdictLine
 _OFFLINE_ACTIONS = ("details", "demo", "retry", "stop", "quit")
 
 
-class Dashboard(ScreenUnderDialogs[None]):
+class Dashboard(ScreenWithPanes):
     """The main screen: header, node cards, timeline, graphs, scenario table, event log and key bar."""
 
-    AUTO_FOCUS = ""
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("escape", "restore_panes", "All panes", show=False, priority=True),
-        Binding("escape", "go_back", "Back to live", show=False),
-        Binding("tab", "next_pane(1)", "Next pane", show=False),
-        Binding("shift+tab", "next_pane(-1)", "Previous pane", show=False),
         Binding("up", "move(-1)", "Row up", show=False),
         Binding("down", "move(1)", "Row down", show=False),
     ]
@@ -109,7 +104,6 @@ class Dashboard(ScreenUnderDialogs[None]):
         self._borrows_threshold_row = False
         self._is_offline = False
         self._results_to_show = 0
-        self.maximised: Pane | None = None
         self._layout_inputs: object = None
 
     def compose(self) -> ComposeResult:
@@ -165,57 +159,18 @@ class Dashboard(ScreenUnderDialogs[None]):
         return None if self._is_offline else self.selection.at_cursor(state)
 
     @property
-    def _panes(self) -> dict[Pane, Widget]:
-        return {
+    def panes(self) -> dict[Pane, Widget]:
+        if self._is_offline:
+            return {}
+        panes = {
             Pane.NODES: self.node_pane,
             Pane.TIMELINE: self.timeline,
             Pane.TABLE: self.table,
             Pane.EVENTS: self.log_pane,
         }
-
-    @property
-    def focused_pane(self) -> Pane | None:
-        return next((pane for pane, widget in self._panes.items() if widget is self.focused), self.maximised)
-
-    def adjacent_pane(self, step: int) -> Pane | None:
-        """Return the pane that tab reaches, or with a ``step`` of -1 shift+tab."""
-        if self._is_offline:
-            return None
-        # A screen without room for the nodes shows them maximised.
-        reachable = [
-            pane for pane, widget in self._panes.items() if widget.display or self.maximised or pane is Pane.NODES
-        ][::step]
-        if self._read_only and Pane.TABLE in reachable:
-            reachable.remove(Pane.TABLE)
-        current = self.focused_pane
-        if current is None or current not in reachable:
-            return reachable[0]
-        return reachable[(reachable.index(current) + 1) % len(reachable)]
-
-    def action_next_pane(self, step: int) -> None:
-        pane = self.adjacent_pane(step)
-        if pane is None:
-            return
-        if self._panes[pane].display:
-            self.set_focus(self._panes[pane], scroll_visible=False)
-        else:
-            self.maximise(pane)
-
-    def maximise(self, pane: Pane) -> None:
-        self.maximised = pane
-        self.update_layout(force=True)
-        self.set_focus(self._panes[pane], scroll_visible=False)
-
-    def action_restore_panes(self) -> None:
-        self.maximised = None
-        self.update_layout(force=True)
-
-    async def action_go_back(self) -> None:
-        self.set_focus(None)
-        await self.app.run_action("present")
-
-    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        return action != "restore_panes" or self.maximised is not None
+        if self._read_only:
+            del panes[Pane.TABLE]
+        return panes
 
     def switch_graph(self) -> None:
         self.graphs.turn()
@@ -335,6 +290,8 @@ class Dashboard(ScreenUnderDialogs[None]):
             self.throughput.placeholders = menus(state, keys)
         self.graphs.find_data(frame, live)
         self._is_offline = offline.is_offline(state)
+        if self._is_offline:
+            self.maximised = None
         self.timeline.lanes.expects_reads |= state.is_replay and history.reads.has_reads
         self._table_rows = state.table_row_count
         self._results_to_show = _results_to_show(state)
