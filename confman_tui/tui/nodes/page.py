@@ -225,7 +225,7 @@ class NodePage:
             start = f"{numbers.time_of_day(line.at, 0)} "
             text = f"{line.level.name.lower()} {clean(message_of(line.text), self._width)}"
             style = {LogLevel.INFO: look.text, LogLevel.WARNING: look.warn}.get(line.level, look.alarm)
-            yield Content.assemble((start, look.dim), (fit(text, self._width - len(start)), style))
+            yield Content.assemble((start, look.dim), (text, style)).truncate(self._width, ellipsis=True)
 
 
 def _concerns(finding: HealthFinding, member: MemberHealth) -> bool:

@@ -17,6 +17,7 @@ from confman_tui.session.events import ScenarioStarted
 from confman_tui.settings.scenarios import PRESETS, Scenario, Target, scenario_from_workload, shown_run_name
 from confman_tui.tui.state.latency_buckets import LatencyBuckets
 from confman_tui.tui.text import clean
+from confman_tui.tui.time_series.samples import has_a_rate as has_a_rate
 
 DRILL_SCENARIO = Scenario("e", "drill", 10, 0.0, Target.LEADER, 1.0, (0.05, 0.1))
 """The load of an election drill, shown as a row while the drill is running."""
@@ -165,11 +166,6 @@ class Row:
     @property
     def failures(self) -> int:
         return self.result.outcome.failures if self.result else sum(self.failures_by_cause.values())
-
-
-def has_a_rate(sample: SecondSample) -> bool:
-    """Return whether a sample is long enough to be shown per second; a run's last may last only milliseconds."""
-    return sample.end - sample.start >= 0.5
 
 
 def row_of_result(result: ScenarioResult) -> Row:

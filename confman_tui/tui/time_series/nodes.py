@@ -11,7 +11,7 @@ from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.text.log_lines import LogLevel
 from confman_tui.load.run_model import NodeSample, SecondSample
 from confman_tui.session.events import NodesSampled
-from confman_tui.tui.state.rows import has_a_rate
+from confman_tui.tui.time_series.samples import has_a_rate
 
 MAX_READINGS = 4000
 """A little more than an hour."""

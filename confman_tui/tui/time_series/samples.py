@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from copy import copy
 
 from confman_tui.cluster.health.model import ClusterHealth
+from confman_tui.load.run_model import SecondSample
 from confman_tui.results.seconds_bucket import SecondsBucket
 
 MAX_RECENT_ASSESSMENTS = 900
@@ -29,6 +30,11 @@ def merge_buckets(buckets: list[SecondsBucket], seconds: float) -> list[SecondsB
             merged.append(bucket)
             slot = own
     return merged
+
+
+def has_a_rate(sample: SecondSample) -> bool:
+    """Return whether a sample is long enough to be shown per second; a run's last may last only milliseconds."""
+    return sample.end - sample.start >= 0.5
 
 
 class SampleStore:
