@@ -4,6 +4,7 @@ import json
 import queue
 import threading
 import time
+from dataclasses import replace
 
 import psutil
 import pytest
@@ -16,6 +17,7 @@ from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.presentation.commands.results_only import results_only
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import (
+    ConfigurationChanged,
     ConfirmationNeeded,
     DeferredRunDropped,
     Event,
@@ -186,6 +188,28 @@ def test_the_demo_cluster_takes_the_place_of_a_search_that_goes_on(home):
         assert not [event for event in seen if isinstance(event, DeferredRunDropped)], "what was asked for is kept"
     finally:
         ended(session)
+
+
+@pytest.mark.heavy
+def test_the_next_session_has_the_demo_cluster_and_the_settings_that_the_user_chose(home, server):
+    server.control(delay_s=5.0)
+    session, events = session_of(home, *of(server), "--demo-ports", "auto", "--demo-nodes", "1")
+    session.start(events.put)
+    try:
+        session.start_demo()
+        chosen = until(events, lambda event: isinstance(event, ConfigurationChanged) and event.demo)[-1]
+        session.configure(replace(chosen, users=7))
+        until(events, lambda event: isinstance(event, ConfigurationChanged) and event.users == 7)
+    finally:
+        ended(session)
+    successor = session.successor()
+    events = queue.SimpleQueue()
+    successor.start(events.put)
+    try:
+        config = until(events, lambda event: isinstance(event, ConfigurationChanged))[-1]
+        assert (config.demo, config.users) == (True, 7)
+    finally:
+        ended(successor)
 
 
 @pytest.mark.heavy

@@ -40,6 +40,6 @@ class Frame:
     @property
     def selected_result(self) -> ScenarioResult | None:
         result = None if self.selected is None else self.selected.result
-        if isinstance(result, StepResult) and result.runs.runs:
-            return result.runs.runs[-1]
+        if isinstance(result, StepResult) and len(result.runs.runs) == 1:
+            return result.runs.runs[0]
         return result if isinstance(result, ScenarioResult) else None
