@@ -14,6 +14,7 @@ from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.tiles import capacity_tile, drill_tiles, impact_tiles, lost_tile, speed_tiles
 from confman_tui.presentation.page import Badge, Headline, Tile, Tone
+from confman_tui.results.capacity import TrialOutcome
 from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.disturbances import load_changes
 from confman_tui.results.elections.explanation_text import explanation_text
@@ -155,6 +156,8 @@ def series_headline(series: RunSeries) -> Headline:
         verification = merge_verifications(result.verification for result in results)
         tiles = [capacity_tile(capacity), lost_tile(verification, results)]
         found = f"sustains {tiles[0].value}" if capacity.rps is not None else "no rate was sustained"
+        if all(trial.outcome is TrialOutcome.VOID for trial in capacity.trials):
+            found = "no rate was measured"
         answer = f"{found}; {series.title}, {counted(len(capacity.trials), 'trial')}"
     subject = subject_of(verdict, answer)
     head = Headline(badge_of(verdict), subject, tuple(tiles), (*shape, *_phrases_of(tiles), *failed_checks))
