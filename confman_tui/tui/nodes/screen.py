@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import ClassVar, Protocol, cast
 
+from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.content import Content
+from textual.events import Mount, Resize
 
 from confman_tui.results.formatting import node_display_name
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
@@ -67,6 +69,7 @@ class NodeScreen(Dialog[None]):
 
     def __init__(self, node: str, window: TimeWindow, renderer: ChartRenderer) -> None:
         super().__init__()
+        self._window = window
         self._header = Header()
         self._box = Box(id="node")
         self._facts = _Text()
@@ -85,8 +88,10 @@ class NodeScreen(Dialog[None]):
             yield self._facts
             yield self._log
 
-    def on_resize(self) -> None:
-        self.post_message(ClusterTimeline.ViewChanged())  # the app then draws everything
+    @on(Mount)
+    @on(Resize)
+    def _request_drawing(self) -> None:
+        self.app.post_message(ClusterTimeline.ViewChanged())
 
     def turn_to(self, node: str) -> None:
         self.node = node
@@ -118,6 +123,7 @@ class NodeScreen(Dialog[None]):
         name = name_of(self.node, frame.state.names)
         address = clean(node_display_name(self.node), 60)
         title = address if name in address else f"{name} · {address}"
+        title += f" · graphs: {self._window.title}"
         keys = (SCROLL, *self.border_keys) if scrolls else self.border_keys
         if (title, keys) != self._border_texts:
             self._border_texts = (title, keys)

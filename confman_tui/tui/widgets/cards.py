@@ -31,6 +31,7 @@ from confman_tui.tui.widgets.node_load import load_parts
 from confman_tui.tui.widgets.node_selector import SELECTION_MARK, NodeSelector
 
 _STATE_LABEL_OVERRIDES = {NodeState.LEADER: "LEADER"}
+_SHORT_PROBLEMS = {Problem.SLOW_FSYNC: "▲ fsync"}
 HEADING_WIDTH, ALIGNED_WIDTH = 22, 76
 """From `ALIGNED_WIDTH` on, one-line cards pad their heading to `HEADING_WIDTH`, so that the details line up."""
 MIN_SPARKLINE_WIDTH = 8
@@ -285,7 +286,9 @@ def _health_parts(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
     return [
         *(Part(alarm, f"bold {look.alarm}") for alarm in (*(member.alarms or ()), *filter(None, signs))),
         *(
-            Part(f"▲ {text}", look.warn) if kind in problems else Part(text, look.text, 3)
+            Part(f"▲ {text}", look.warn, 0, _SHORT_PROBLEMS.get(kind), 2)
+            if kind in problems
+            else Part(text, look.text, 3)
             for kind, text in texts.items()
         ),
     ]

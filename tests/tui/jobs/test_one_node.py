@@ -105,7 +105,6 @@ async def test_what_an_outside_cluster_or_an_old_recording_lacks_is_not_zero(tmp
         await run_a_second(board)
         assert "/s" not in "".join(card_texts(board))
         await board.press("tab", "enter", "f")
-        await board.drawn()
         assert "not known by node" in board.text()
         assert board.text().count("only known for a demo or launched cluster") == 2
         assert board.toasts() == [FAULTS_NOT_ALLOWED_TEXT]
