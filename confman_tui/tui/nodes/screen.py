@@ -5,11 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import ClassVar, Protocol, cast
 
-from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.content import Content
-from textual.events import Mount, Resize
 
 from confman_tui.results.formatting import node_display_name
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
@@ -42,6 +40,8 @@ class NodeHost(DialogHost, Protocol):
     """What the node view needs from the app."""
 
     def why_unavailable(self, action: str) -> str | None: ...
+
+    def draw(self) -> None: ...
 
 
 class _Text(Lines):
@@ -88,10 +88,11 @@ class NodeScreen(Dialog[None]):
             yield self._facts
             yield self._log
 
-    @on(Mount)
-    @on(Resize)
-    def _request_drawing(self) -> None:
-        self.app.post_message(ClusterTimeline.ViewChanged())
+    def on_mount(self) -> None:
+        cast(NodeHost, self.app).draw()  # before the first paint, which would be an empty box
+
+    def on_resize(self) -> None:
+        self.post_message(ClusterTimeline.ViewChanged())
 
     def turn_to(self, node: str) -> None:
         self.node = node
