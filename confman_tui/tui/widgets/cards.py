@@ -338,7 +338,7 @@ class NodeCards(NodeSelector):
 
     def on_click(self, event: Click) -> None:
         for card in self.query(NodeCard):
-            if event.screen_offset in card.region:
+            if card.region.contains_point(event.screen_offset):
                 self.select_or_open(card.node)
 
     def show(self, frame: Frame, style: CardStyle) -> None:
