@@ -48,31 +48,42 @@ _ARROWS = {
 def key_bar_label(action: Action, context: KeyContext) -> str:
     if context.quitting:
         return {"stop": "skip checks", "quit": "quit at once"}.get(action.id, action.label)
-    if action.id == "details" and context.opens_endpoints:
-        return "change the endpoints"
-    if action.id == "pause":
-        paused = context.state.nodes_with_fault(FaultKind.PAUSE)
-        return f"resume {name_of(paused[0], context.state.names)}" if paused else action.label
-    if action.id == "revive":
+    return _label_for_nodes(action.id, context) or _label_for_view(action.id, context) or action.label
+
+
+def _label_for_nodes(action: str, context: KeyContext) -> str | None:
+    state = context.state
+    if action == "pause" and (paused := state.nodes_with_fault(FaultKind.PAUSE)):
+        return f"resume {name_of(paused[0], state.names)}"
+    if action == "revive":
         # the word that the event log will use, such as "heal" for an isolation
-        undoings = {UNDONE_BY[one.kind] for one in context.state.last_fault_by_node.values() if one.kind in UNDONE_BY}
-        return "undo faults" if len(undoings) > 1 else str(next(iter(undoings), action.label))
-    if action.id == "rounds" and (runner := context.state.runner) is not None:
-        return f"{runner.name} result" if runner.has_ended else "result so far"
-    if action.id == "filter":
-        return action.label if context.log_shown else "events"
-    if action.id == "history" and context.state.last_result is not None:
-        return "runs, report, compare" if not context.table_is_a_page else action.label
-    if action.id == "graphs" and context.table_is_a_page:
-        return "graph/table"
-    if action.id == "maximise":
-        return "all panes" if context.is_maximised else f"maximise {context.focused_pane or Pane.EVENTS}"
-    if context.selected_node is not None:
-        name = name_of(context.selected_node, context.state.names)
-        return {"details": "open", "fault": f"fault on {name}", "logs": "log"}.get(action.id, action.label)
-    if action.id == "hold":
-        return "resume" if context.frozen else action.label
-    return action.label
+        undoings = {UNDONE_BY[one.kind].value for one in state.last_fault_by_node.values() if one.kind in UNDONE_BY}
+        return "undo faults" if len(undoings) > 1 else next(iter(undoings), None)
+    if context.selected_node is None:
+        return None
+    name = name_of(context.selected_node, state.names)
+    return {"details": "open", "fault": f"fault on {name}", "logs": "log"}.get(action)
+
+
+def _label_for_view(action: str, context: KeyContext) -> str | None:
+    state = context.state
+    match action:
+        case "details" if context.opens_endpoints:
+            return "change the endpoints"
+        case "rounds" if state.runner is not None:
+            return f"{state.runner.name} result" if state.runner.has_ended else "result so far"
+        case "filter" if not context.log_shown:
+            return "events"
+        case "graphs" if context.table_is_a_page:
+            return "graph/table"
+        case "maximise" if context.is_maximised:
+            return "all panes"
+        case "maximise":
+            return f"maximise {context.focused_pane or Pane.EVENTS}"
+        case "hold" if context.frozen:
+            return "resume"
+        case _:
+            return None
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,24 +106,32 @@ def _rank_now(action: Action, context: KeyContext) -> int:
         return 0
     if context.focused_pane is not None:
         return {**_RANKS_WITH_ANY_FOCUS, **_RANKS_WITH_FOCUS[context.focused_pane]}.get(action.id, RARE_RANK)
-    if context.state.watch_summary is not None and action.id in ("zoom_in", "back"):
-        return RARE_RANK - 1
-    if action.id == "rounds" and context.state.runner is not None:
-        return 1
-    has_result = context.state.last_result is not None
-    if action.id == "filter" and not context.log_shown:
-        return 5
-    if action.id in ("search", "maximise") and context.log_shown:
-        return RARE_RANK  # they are in the log's border
-    if action.id == "failures" and context.failures_row is not None and context.failures_row.failures:
-        return 1
     if context.state.busy and (action.id == "suite" or action.id.startswith(RUN_ACTION_PREFIX)):
         return 7
-    if action.id == "suite" and context.state.elections:
-        return 5
-    if action.id == "history" and has_result:
-        return 1
-    return 2 if action.id == "graphs" and context.table_is_a_page and has_result else action.rank
+    return _rank_without_focus(action, context)
+
+
+def _rank_without_focus(action: Action, context: KeyContext) -> int:
+    state = context.state
+    match action.id:
+        case "zoom_in" | "back" if state.watch_summary is not None:
+            return RARE_RANK - 1
+        case "search" | "maximise" if context.log_shown:
+            return RARE_RANK  # they are in the log's border
+        case "filter" if not context.log_shown:
+            return 5
+        case "suite" if state.elections:
+            return 5
+        case "rounds" if state.runner is not None:
+            return 1
+        case "failures" if context.failures_row is not None and context.failures_row.failures:
+            return 1
+        case "history" if state.last_result is not None:
+            return 3
+        case "graphs" if context.table_is_a_page and state.last_result is not None:
+            return 3
+        case _:
+            return action.rank
 
 
 def _is_worth_offering(action: Action, context: KeyContext) -> bool:
