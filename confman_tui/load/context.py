@@ -37,7 +37,6 @@ from confman_tui.load.transport.http_client import Http1Client, RawResponse
 from confman_tui.load.transport.node_socket import ClientOptions
 from confman_tui.load.transport.reply_text import reply_text
 from confman_tui.load.user_numbers import UserNumbers
-from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.settings.scenarios import ReadRouting, Routing, Target
 from confman_tui.settings.values import MAX_PAYLOAD, quote_input
 from confman_tui.settings.workload import Workload
@@ -159,11 +158,6 @@ class RunContext:
         if self._report_trouble is not None and at - self._trouble_reported_at >= _MIN_TROUBLE_INTERVAL_S:
             self._trouble_reported_at = at
             self._report_trouble(description)
-
-    def assign_worker_share(self, share: WorkerShare) -> None:
-        """Number this worker's users as in a single process, and make the keys of its writes unique."""
-        self.user_numbers = UserNumbers(self.plan.users, share.first_user, share.index, share.count)
-        self.writes.set_key_token(share.token)
 
     def short_name(self, node: str) -> str:
         """Return the node's short name as used in error texts, such as ``:6100``."""

@@ -1,6 +1,7 @@
 """The users of a closed loop, changed by the session while it runs."""
 
 import asyncio
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -13,8 +14,10 @@ from confman_tui.results.verdict import State, verdict_of
 from confman_tui.session.events import RateChanged, SampleRecorded, UsersChanged
 from confman_tui.session.running.changes import change_rate, change_users, scaled_users
 from confman_tui.session.running.series import run_scenarios_in_turn
+from confman_tui.session.saving.run_load import why_load_is_fixed
 from confman_tui.settings.values import MAX_USERS
 from confman_tui.storage.runs.run_store import RunStore
+from tests.support.load_runs import plan
 from tests.support.lying_servers import Whole
 from tests.support.simulation.session import open_session
 
@@ -74,6 +77,14 @@ async def test_a_change_is_refused_with_its_reason(flags, factor, reason):
         with pytest.raises(UsageError, match=reason):
             await run_with_changes(session, recorded, factor)
     assert not recorded.of(UsersChanged)
+
+
+@pytest.mark.parametrize(
+    ("changes", "reason"),
+    [({"scenario": "drill"}, "A drill"), ({"scenario": "lease-10u"}, "a lease"), ({"file_sets_users": True}, "shape")],
+)
+async def test_other_runs_that_keep_their_users(changes, reason):
+    assert reason in why_load_is_fixed(replace(plan(), **changes), is_step=False, is_repeat=False)
 
 
 async def test_a_step_of_a_series_keeps_its_rate():

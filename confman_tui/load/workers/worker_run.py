@@ -21,6 +21,7 @@ from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.run import SHORTEST_SAMPLE_S, Run, user_class
 from confman_tui.load.run_model import RunPlan
 from confman_tui.load.targets import TargetBoard
+from confman_tui.load.user_numbers import UserNumbers
 from confman_tui.load.workers.clock_offset import ClockOffset
 from confman_tui.load.workers.protocol.messages import (
     FromWorker,
@@ -69,9 +70,11 @@ class WorkerRun(Run):
         self._batch = WriteBatch()
         self._write_activity = Event()
         super().__init__(plan, self.board, lambda sample: None, self if prepared.observed else None)
-        self._context.assign_worker_share(prepared.share)
+        share = prepared.share
+        self._context.user_numbers = UserNumbers(plan.users, share.first_user, share.index, share.count)
+        self._context.writes.set_key_token(share.token)
         self.number = prepared.run
-        self._share = prepared.share
+        self._share = share
         self._worker = worker
         self._runner = worker
         self._second_number = 0
