@@ -23,7 +23,7 @@ from confman_tui.results.formatting import UNKNOWN_TEXT, counted, milliseconds, 
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.statistics.repeats import median_of
+from confman_tui.results.statistics.repeats import median_of, repetitions_of
 from confman_tui.results.timeline import between_runs
 from confman_tui.results.tree import AnyResult
 from confman_tui.results.verdict import reasons_of
@@ -88,7 +88,7 @@ def _cells_of(part: AnyResult) -> tuple[str, ...]:
 
 
 def _speed_cells(run: ScenarioResult | None) -> tuple[str, str]:
-    if run is None or not any(repeat.requests for repeat in (run.outcome, *run.repeats)):
+    if run is None or not any(repeat.requests for repeat in repetitions_of(run)):
         return _NO_SPEED
     return rate(median_of(run, "rps")), milliseconds(median_of(run, "p99_us"))
 

@@ -10,6 +10,7 @@ from textual.binding import BindingType
 
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_OK
+from confman_tui.results.command import CommandResult
 from confman_tui.session.event_log.replay import RecordedEvents, ReplayClock, ReplaySession
 from confman_tui.session.events import Event, GeneratorLimitReached, LateWritesFound, NoticeGiven, VerificationEnded
 from confman_tui.tui.app import ConfmanApp, bindings
@@ -225,5 +226,5 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         """Close the app; recorded results don't affect the exit code."""
         self.exit(EXIT_OK if self.signal_exit_code is None else self.signal_exit_code)
 
-    def exit_message(self, *, has_verdict: bool = False) -> str:
+    def exit_message(self, summarized: CommandResult, *, has_verdict: bool = False) -> str:
         return ""
