@@ -61,6 +61,7 @@ def test_a_long_session_fits_a_terminal():
     assert text.startswith("▲ passed with warnings (stale reads) · 9 runs\n")
     assert "\n· between runs: kill node-2 → node-1, term 4, write downtime 1.00 ± 0.05 s\n" in text
     assert "#7 write-10u 88.0 110 12 1.62 ± 0.02 s 0" in unwrapped(text)
+    assert "\nfailed requests: 16 refused, 8 no leader\n" in text
     assert "#9 capacity of read-10u, stopped ≥ 100 9.00" in unwrapped(text)
 
 

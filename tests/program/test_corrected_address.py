@@ -18,7 +18,7 @@ def test_nothing_of_the_wrong_address_stays(tmp_path, command):
         screen = TerminalProgram([*command, "--nodes", wrong], tmp_path)
         try:
             screen.wait_shows(wrong)
-            screen.wait_shows("change the endpoints")
+            screen.wait_shows("change endpoints")
             screen.press("\r")
             screen.wait_shows("separated by commas")
             screen.press(f"{server.url}\r")

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from confman_tui.history.finding import Finding
+from confman_tui.load.run_model import CAUSE_TEXT, Cause
 from confman_tui.presentation.building.headline import badge_of, subject_of, was_stopped
 from confman_tui.presentation.building.remarks import (
     RemarkContext,
@@ -46,7 +47,7 @@ def session_page(command: CommandResult) -> ResultPage:
         rows.append((f"{page.head.badge.glyph} #{number} {_name_of(part, page)}", *_cells_of(part)))
     remarks = [*_with_common_warnings_alike(remarks), *_remarks_outside_runs(command, names)]
     tones = [page.head.badge.tone for page in pages]
-    table = Table("", _HEADING, rows, tones=tones, optional_columns=("failed",))
+    table = Table("", _HEADING, rows, [_causes_text(command.runs)], tones=tones, optional_columns=("failed",))
     verdict = command.verdict
     return ResultPage(
         "session",
@@ -109,6 +110,12 @@ def _impact_cells(tiles: Sequence[Tile]) -> list[str]:
         UNKNOWN_TEXT if tile.number.certainty is NOT_MEASURED.certainty else tile.value
         for tile in (failed, downtime, lost)
     ]
+
+
+def _causes_text(runs: Sequence[ScenarioResult]) -> str:
+    failures = sum((Counter(run.outcome.failures_by_cause) for run in runs), Counter[Cause]())
+    causes = ", ".join(f"{count:,} {CAUSE_TEXT[cause]}" for cause, count in failures.most_common())
+    return causes and f"failed requests: {causes}"
 
 
 def _with_common_warnings_alike(remarks: Sequence[Remark]) -> Iterator[Remark]:

@@ -69,7 +69,7 @@ def _label_for_view(action: str, context: KeyContext) -> str | None:
     state = context.state
     match action:
         case "details" if context.opens_endpoints:
-            return "change the endpoints"
+            return "change endpoints"
         case "rounds" if state.runner is not None:
             return f"{state.runner.name} result" if state.runner.has_ended else "result so far"
         case "filter" if not context.log_shown:

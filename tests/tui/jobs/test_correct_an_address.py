@@ -14,7 +14,7 @@ pytestmark = pytest.mark.heavy
 
 WRONG = {"nodes": "127.0.0.1:1"}
 OFFLINE = PhaseChanged(Phase.OFFLINE, START, "no leader")
-OFFER = "change the endpoints"
+OFFER = "change endpoints"
 
 
 def without_cluster(folder, flags=WRONG, **options):
@@ -37,6 +37,7 @@ async def test_typing_replaces_the_old_endpoints(tmp_path, phase):
 async def test_the_mouse_presses_the_panels_keys_and_submits_the_form(tmp_path):
     async with without_cluster(tmp_path) as screen:
         await screen.emit(OFFLINE)
+        assert "r try again" in screen.lines()[-1]
         await screen.click_on("r  try again")
         assert screen.asked("retry")
         await screen.click_on(f"enter  {OFFER}")

@@ -170,7 +170,7 @@ async def test_the_details_quote_a_servers_reply_as_text(tmp_path):
     screen_runs.keep(tmp_path, replace(result, outcome=replace(result.outcome, server_replies=(reply,))))
     async with open_screen(tmp_path, (80, 24)) as board:
         await open_first(board)
-        assert f"outcome unknown 7 1.00 s 2.00 s 503 {text}" in " ".join(whole_text(board).split())
+        assert f"outcome unknown :6100 7 1.00 s 2.00 s 503 {text}" in " ".join(whole_text(board).split())
 
 
 async def test_its_election_opens_by_key_and_band_without_the_present_clusters_keys(tmp_path):
