@@ -139,6 +139,8 @@ class Comparison:
     entries_before: int
     """Keys in the cluster before the previous run."""
     changes: tuple[Change, ...]
+    comparable: bool | None = None
+    """Whether ``compare`` accepts the two runs. None if saved by 0.7.0 or earlier."""
 
 
 class Unit(StrEnum):

@@ -45,12 +45,12 @@ class PreviousRun:
             return None
 
     def with_comparison(self, result: ScenarioResult) -> ScenarioResult:
-        """Attach the comparison if ``compare`` accepts the runs, and both ran undisturbed with the same settings."""
+        """Attach the comparison to the result if both runs were completed undisturbed, with the same settings."""
         saved = self._result
         if saved is None:
             return result
         old, new = self._completed_manifest(saved), self._completed_manifest(result)
-        if old is None or new is None or not (same_settings(old, new) and are_comparable((old, saved), (new, result))):
+        if old is None or new is None or not same_settings(old, new):
             return result
         found = (difference(values_of(saved, name), values_of(result, name), name) for name in _COMPARED_METRICS)
         changes = tuple(filter(None, found))
@@ -62,5 +62,6 @@ class PreviousRun:
             runs_after=len(repetitions_of(result)),
             entries_before=saved.entries_before,
             changes=changes,
+            comparable=are_comparable((old, saved), (new, result)),
         )
         return replace(result, comparison=comparison)

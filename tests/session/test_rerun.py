@@ -1,11 +1,13 @@
 """A writing scenario that the dashboard starts alone begins with the seeded data, so that its runs can be compared."""
 
 import asyncio
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from confman_tui.cluster.elections import BY_USER, FaultKind
+from confman_tui.results.comparison.comparability import shown_comparison
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded
 from confman_tui.session.running.activities import Activity, ActivityRunner
@@ -37,7 +39,9 @@ async def test_a_change_is_shown_only_if_compare_accepts_the_runs(flags, is_fres
     comparison = compare_runs([store.find(first.run_id)], [store.find(second.run_id)], anyway=True)
     assert (second.entries_before == SEEDED) == is_fresh
     assert (not comparison.not_comparable) == is_fresh
-    assert (second.comparison is not None) == is_fresh
+    assert second.comparison.comparable == is_fresh
+    of_a_release = replace(second, comparison=replace(second.comparison, comparable=None))
+    assert [shown_comparison(one) is not None for one in (second, of_a_release)] == [is_fresh] * 2
 
 
 @pytest.mark.parametrize("queued", [False, True])

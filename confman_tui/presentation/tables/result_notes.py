@@ -9,6 +9,7 @@ from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
 from confman_tui.load.metrics.failure_rows import texts_of_cause
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
+from confman_tui.results.comparison.comparability import shown_comparison
 from confman_tui.results.comparison.disturbances import load_changes
 from confman_tui.results.formatting import (
     counted,
@@ -226,7 +227,7 @@ def change_text(change: Change) -> str:
 
 def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
     """Describe the change since the previous run; ``short`` gives only throughput, if its run-to-run noise is known."""
-    comparison = result.comparison
+    comparison = shown_comparison(result)
     if comparison is None:
         return ""
     if short:

@@ -9,6 +9,7 @@ from functools import partial
 from confman_tui.results.comparison.model import Side
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
+from confman_tui.results.model import Comparison, ScenarioResult
 from confman_tui.results.monitoring_text import polling_text
 from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS
 from confman_tui.settings.setting import Saved
@@ -122,6 +123,17 @@ def blocking_differences(
 
 def differ_in_key_count(old: Side, new: Side) -> bool:
     return _pair_if_beyond_tolerance(old.entries_before, new.entries_before, _KEY_COUNT_TOLERANCE) is not None
+
+
+def shown_comparison(result: ScenarioResult) -> Comparison | None:
+    """Return the comparison with the previous run if the two are comparable; older results only have the key counts."""
+    comparison = result.comparison
+    if comparison is None or comparison.comparable is False:
+        return None
+    if comparison.comparable:
+        return comparison
+    key_counts = _pair_if_beyond_tolerance(comparison.entries_before, result.entries_before, _KEY_COUNT_TOLERANCE)
+    return comparison if key_counts is None else None
 
 
 def cluster_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> tuple[str, ...]:

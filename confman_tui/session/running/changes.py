@@ -35,9 +35,7 @@ def change_rate(session: Session, factor: float) -> None:
         return
     # rounded, so that a step up and a step down give the same rate again
     rate = round(min(MAX_RATE, max(MIN_RATE, run.load.rate * factor)), 6)
-    if run.load.why_fixed:
-        session.notice(run.load.why_fixed, Level.WARNING)
-    elif rate == run.load.rate:
+    if rate == run.load.rate:
         session.notice(f"{rate:g} requests/s is the limit of --rate", Level.WARNING)
     else:
         run.load.set_rate(rate)

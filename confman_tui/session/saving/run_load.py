@@ -11,11 +11,11 @@ from confman_tui.settings.scenarios import DRILL_NAME, WATCHER_OR_LEASE_PER_USER
 
 
 def why_load_is_fixed(plan: RunPlan, *, is_step: bool, is_repeat: bool) -> str:
-    """Return a sentence on why a run's rate or, in a closed loop, its users can't be changed; empty if they can."""
-    if is_step:
-        return "A step of a series keeps its load, so that the steps can be compared."
+    """Return a sentence on why a closed loop's users can't be changed; empty if they can, and in an open loop."""
     if plan.rate is not None:
         return ""
+    if is_step:
+        return "A step of a series keeps its users, so that the steps can be compared."
     if plan.scenario == DRILL_NAME:
         return "A drill keeps its users, so that its rounds can be compared."
     if is_repeat:

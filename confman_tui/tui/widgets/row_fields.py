@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.tables.result_notes import user_range_text
+from confman_tui.results.comparison.comparability import shown_comparison
 from confman_tui.results.model import Change, ScenarioResult
 from confman_tui.session.events import Phase, ScenarioStarted
 from confman_tui.tui import numbers
@@ -113,7 +114,7 @@ def _result_fields(result: ScenarioResult) -> dict[str, str]:
 
 def throughput_change_of(result: ScenarioResult | None) -> Change | None:
     """Return the change in a run's requests per second, or None if no earlier run is comparable."""
-    comparison = result.comparison if result is not None else None
+    comparison = shown_comparison(result) if result is not None else None
     if comparison is None:
         return None
     return next((change for change in comparison.changes if change.measure == "rps"), None)

@@ -239,7 +239,7 @@ async def test_repeats_start_from_the_same_data_and_are_compared_with_the_previo
         written = json.loads(summary.read_text())
         assert len(written["repeats"]) == 2
         assert written["repeated"]["rps"]["ci95_low"] <= written["repeated"]["rps"]["ci95_high"]
-        session.settings = replace(session.settings, repeat=1, fresh=True)
+        session.settings = replace(session.settings, repeat=1)
         (second,) = await run_scenarios_in_turn(session, ["write-10u"])
     assert (second.comparison.runs_before, second.comparison.runs_after) == (2, 1)
     assert json.loads(summary.read_text())["comparison"]["runs_before"] == 2
