@@ -70,7 +70,7 @@ class Steps:
     may_end_sooner: bool = False
     """Whether ``planned`` is only the maximum."""
     expected: int | None = None
-    """The likely number of all steps, if ``planned`` is only the maximum."""
+    """The likely number of all steps, if ``planned`` is only the maximum, or unplanned steps follow."""
     step_s: float | None = None
     """The planned length of a step, for the estimate until the first has ended."""
     deadline: float | None = None
@@ -162,7 +162,7 @@ def progress_text(steps: Steps) -> str:
     if planned is None or count > planned or (steps.has_ended and (steps.may_end_sooner or count == planned)):
         return counted(count, steps.noun) if steps.running is None else f"{steps.noun} {count}"
     of = "of at most" if steps.may_end_sooner else "of"
-    if steps.expected is not None:
+    if steps.may_end_sooner and steps.expected is not None:
         of = "of about"
         planned = max(steps.expected, count)
     if steps.running is None:
