@@ -811,11 +811,12 @@ tui.screens.sheet > tui.screens.result_dialog: Sheet>ResultDialog said>text_bloc
 tui.screens.tier > tui.screens.choice
 tui.state: UiState>tui.state.ui_state.UiState initial>tui.state.ui_state.initial_state
   BUSY>tui.state.ui_state.BUSY_PHASES DOWN_BY_US>settings.faults.kinds.ALL_FAULTS
-tui.experiment.app > tui.runners.experiment: ExperimentEnded>tui.runners.app.RunnerEnded
+tui.experiment.app > tui.runners.experiment_follower: ExperimentEnded>tui.runners.app.RunnerEnded
   ExperimentAdvanced>tui.runners.follower.RunnerAdvanced ExperimentApp>tui.runners.app.RunnerApp
   run_live_experiment>tui.interactive.run_live_runner
 tui.experiment.runner_app > tui.runners.app: run_to_end>tui.runners.run.run_to_end
-tui.hunt.app > tui.runners.hunt: HuntAdvanced>tui.runners.follower.RunnerAdvanced HuntApp>tui.runners.app.RunnerApp
+tui.hunt.app > tui.runners.hunt_follower: HuntAdvanced>tui.runners.follower.RunnerAdvanced
+  HuntApp>tui.runners.app.RunnerApp
   run_live_hunt>tui.interactive.run_live_runner
 tui.status > tui.widgets.header_parts: writes>writes_badge led>leader_badge stranger_words>unlisted_leader_text
   watch>polling_interval replay>replay_badge SCREEN_LAG_LIMIT_S>TUI_LAG_LIMIT_S FRESH_S>MAX_ACK_AGE_S

@@ -34,7 +34,7 @@ def experiment(tmp_path, monkeypatch):
             finished, is_measured, error, crashes, file_system, pause, found = True, True, None, (), "ext4", None, ()
 
             def __init__(self, *_):
-                self.session, self.log_mentions = SimpleNamespace(saver=SimpleNamespace()), {}
+                self.session, self.log_mentions = SimpleNamespace(saver=SimpleNamespace(), result=None), {}
                 taken.append(self)
                 vars(self).update(script.get(len(taken), {}))
 

@@ -87,7 +87,7 @@ async def test_other_runs_that_keep_their_users(changes, reason):
     assert reason in why_load_is_fixed(replace(plan(), **changes), is_step=False, is_repeat=False)
 
 
-async def test_a_step_of_a_series_keeps_its_rate():
+async def test_the_rate_of_a_series_step_can_be_changed():
     async with Whole() as cluster, open_session("--duration 2 --rate 10,20", cluster) as (session, recorded):
         await run_with_changes(session, recorded, 1.1, change=change_rate)
-    assert not recorded.of(RateChanged)
+    assert [event.rate for event in recorded.of(RateChanged)] == [11.0]

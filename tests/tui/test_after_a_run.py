@@ -81,7 +81,7 @@ async def test_the_verdict_comes_first_and_what_can_be_done_next_is_offered(tmp_
         await after(board, 60.0)
         said = "✓ write-10u passed · 1 election (killed by you) · 1.62 ± 0.05 s write downtime · 0 of 3,088"
         assert board.lines()[board.app.dashboard.verdict.region.y].strip().startswith(said)
-        assert "h runs, report, compare" in board.lines()[-1]
+        assert all(key in board.lines()[-1] for key in ("enter details", "h history"))
 
 
 @pytest.mark.heavy

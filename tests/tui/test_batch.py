@@ -8,7 +8,7 @@ from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ScenarioStarted
-from confman_tui.settings.scenarios import CATALOGUE, default_scenarios
+from confman_tui.settings.scenarios import CATALOGUE, by_name, default_scenarios
 from confman_tui.systems import CONFMAN, ETCD
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state import updates
@@ -28,7 +28,7 @@ def banner(count=5, **first):
     updates.queue_scenarios(state, NAMES)
     for name in NAMES[:count]:
         assert batch_parts(state, ThemeStyles(True)) == []
-        result = screen_story.result(name, 10, START, START + 15)
+        result = screen_story.result(name, by_name(name).users, START, START + 15)
         updates.apply(state, ScenarioEnded(replace(result, **first) if name == NAMES[0] else result), START)
     updates.apply(state, PhaseChanged(Phase.IDLE, START), START)
     return " · ".join(part.text for part in batch_parts(state, ThemeStyles(True)))

@@ -10,12 +10,14 @@ from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.session.running.capacity_search import next_rate
 from confman_tui.settings.scenarios import shown_run_name
 from confman_tui.tui.state.step_cells import with_result, with_round
-from confman_tui.tui.state.steps import Step, Steps, TimeLeft, progress_text, time_left, time_left_text
+from confman_tui.tui.state.steps import ListedStep, Steps, TimeLeft, progress_text, time_left, time_left_text
 from confman_tui.tui.time_series.samples import SampleStore
 from tests.support import screen_story
 
-FIRST = Step("round 1", {}, 0, 10)
-STEPS = Steps("drill", "round", (), 0, (FIRST, Step("round 2", {}, 12, 20), Step("round 3", {}, 20)), planned=5)
+FIRST = ListedStep("round 1", {}, 0, 10)
+STEPS = Steps(
+    "drill", "round", (), 0, (FIRST, ListedStep("round 2", {}, 12, 20), ListedStep("round 3", {}, 20)), planned=5
+)
 
 
 @pytest.mark.parametrize(

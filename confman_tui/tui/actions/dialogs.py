@@ -28,7 +28,7 @@ from confman_tui.tui.screens.members import MembersDialog
 from confman_tui.tui.screens.rounds import RoundsDialog
 from confman_tui.tui.screens.series_curves import SeriesDialog
 from confman_tui.tui.state.rows import Row, row_of_result
-from confman_tui.tui.state.steps import Step
+from confman_tui.tui.state.steps import ListedStep
 
 
 class DialogActions(BaseApp):
@@ -73,12 +73,12 @@ class DialogActions(BaseApp):
             self.push_screen(NodeScreen(node, self.window, self.renderer))
             return
         row = self.dashboard.selected_row(self.state)
-        if isinstance(row, Step):
+        if isinstance(row, ListedStep):
             self.open_step(row)
         elif row is not None:
             self._open_row(row)
 
-    def open_step(self, step: Step) -> None:
+    def open_step(self, step: ListedStep) -> None:
         if isinstance(step.result, DrillRound):
             self.push_screen(RoundDetailsDialog(step, step.result, self.state.names, self.renderer))
         elif isinstance(step.result, ScenarioResult):

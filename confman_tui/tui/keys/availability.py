@@ -14,7 +14,7 @@ from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
 from confman_tui.tui.layout import Pane
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.rows import Row, row_of_result
-from confman_tui.tui.state.steps import Step
+from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean
 
@@ -54,7 +54,7 @@ class KeyContext:
     live: bool = True
     """Whether the view follows the clock instead of being scrolled back or frozen."""
     quitting: bool = False
-    selected_row: Row | Step | None = None
+    selected_row: Row | ListedStep | None = None
     selected_node: str | None = None
     focused_pane: Pane | None = None
     next_pane: Pane | None = None
@@ -71,9 +71,9 @@ class KeyContext:
     @property
     def failures_row(self) -> Row | None:
         """The run whose failed requests are listed: the selected one, or else the running or the last one."""
-        if isinstance(self.selected_row, Step) and isinstance(self.selected_row.result, ScenarioResult):
+        if isinstance(self.selected_row, ListedStep) and isinstance(self.selected_row.result, ScenarioResult):
             return row_of_result(self.selected_row.result)
-        if isinstance(self.selected_row, Step) and isinstance(self.selected_row.result, DrillRound):
+        if isinstance(self.selected_row, ListedStep) and isinstance(self.selected_row.result, DrillRound):
             return self.state.drill_row
         if isinstance(self.selected_row, Row) and self.selected_row.start_event is not None:
             return self.selected_row
@@ -175,10 +175,10 @@ def _all_connections_refused(state: UiState) -> bool:
     return view is not None and all(node.state is NodeState.REFUSED for node in view.nodes)
 
 
-def _why_details_unavailable(row: Row | Step | None, state: UiState) -> str | None:
+def _why_details_unavailable(row: Row | ListedStep | None, state: UiState) -> str | None:
     if row is None:
         return "No scenario has run yet, so there are no details."
-    if isinstance(row, Step):
+    if isinstance(row, ListedStep):
         has_details = row.result is not None or (row.is_running and state.running_row is not None)
         return None if has_details else f"There are no details of {row.name} yet."
     return (

@@ -170,7 +170,7 @@ class NodePage:
             "" if served.p50_us is None else f"p50 {numbers.milliseconds(served.p50_us)} ms",
             "" if served.p99_us is None else f"p99 {numbers.milliseconds(served.p99_us)} ms",
             f"{served.failed:,} failed" if served.failed else "",
-            f"all of {result.shown_name}",
+            f"whole run ({result.shown_name})",
         )
         yield from self._wrapped(text, self._look.text)
 

@@ -19,11 +19,11 @@ from confman_tui.tui.election_bars import bars_on_common_scale
 from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import text_block
 from confman_tui.tui.screens.result_with_elections import ResultWithElections
-from confman_tui.tui.state.steps import Step
+from confman_tui.tui.state.steps import ListedStep
 
 
 class RoundDetailsDialog(ResultWithElections):
-    def __init__(self, step: Step, round_: DrillRound, names: Mapping[str, str], renderer: ChartRenderer) -> None:
+    def __init__(self, step: ListedStep, round_: DrillRound, names: Mapping[str, str], renderer: ChartRenderer) -> None:
         super().__init__(renderer)
         self._step = step
         self._round = round_

@@ -17,7 +17,6 @@ from confman_tui.core.clock import now
 from confman_tui.session.commands import RefusingSession, SessionCommands
 from confman_tui.session.events import Event, Sink
 from confman_tui.session.experiment.fresh_run import StoppableRunner
-from confman_tui.settings.command_table import AB
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.base_app import Panes
 from confman_tui.tui.keys.availability import LOAD_AND_FAULT_ACTIONS, KeyContext, why_unavailable
@@ -29,7 +28,7 @@ from confman_tui.tui.screens.help import HelpDialog
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state import updates
 from confman_tui.tui.state.runner_status import StepResult
-from confman_tui.tui.state.steps import Step
+from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
 
 _NOT_BESIDE_A_RUNNER = LOAD_AND_FAULT_ACTIONS | {"demo", "retry", "history", "series"}
@@ -92,12 +91,12 @@ class AppWithRunner(ConfmanApp):
     def _why_unavailable_in(self, action: str, context: KeyContext) -> str | None:
         state = context.state
         selected = context.selected_row
-        if action == "failures" and isinstance(selected, Step) and isinstance(selected.result, StepResult):
+        if action == "failures" and isinstance(selected, ListedStep) and isinstance(selected.result, StepResult):
             return f"The failures of {selected.name} are in its details: {self.shown_key('details')} opens them."
         if action == "rounds" and state.runner is not None and not context.quitting:
             return None
         if state.is_step_of_runner:
-            if action == "stop" or (action == "forward" and state.command == AB):
+            if action == "stop" or (action == "forward" and self.follower.compares_sides):
                 return None
             if action in _NOT_BESIDE_A_RUNNER:
                 return f"Not during the {self.follower.status.name}; {self.shown_key('stop')} stops it."
@@ -109,7 +108,7 @@ class AppWithRunner(ConfmanApp):
         elif self.screen is self.dashboard:
             self.push_screen(self.follower.result_dialog(self.renderer))
 
-    def open_step(self, step: Step) -> None:
+    def open_step(self, step: ListedStep) -> None:
         if isinstance(step.result, StepResult):
             self.push_screen(FinishedStepDialog(step, step.result, self.renderer))
         else:
@@ -188,7 +187,7 @@ class RunnerApp(AppWithRunner):
     @property
     def _is_measuring_a_sample(self) -> bool:
         """Whether drawing must cost the same whatever happens, or a side with more events would be slowed more."""
-        return self.state.command == AB and self.state.loads_in_process
+        return self.follower.compares_sides and self.state.loads_in_process
 
     @property
     def draws_once_per_second(self) -> bool:
@@ -202,13 +201,13 @@ class RunnerApp(AppWithRunner):
         """Show no toast and open no dialog: both would delay the step's requests. The event log has the news."""
 
     def action_earlier(self) -> None:
-        if self.state.command == AB:
+        if self.follower.compares_sides:
             self.action_rounds()  # there, the arrows choose the metric
         else:
             super().action_earlier()
 
     def action_later(self) -> None:
-        if self.state.command == AB:
+        if self.follower.compares_sides:
             self.action_rounds()
         else:
             super().action_later()

@@ -19,7 +19,7 @@ from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import Block, closing_blocks, head_block, text_block
 from confman_tui.tui.screens.result_with_elections import ResultWithElections
 from confman_tui.tui.state.runner_status import StepResult
-from confman_tui.tui.state.steps import Step
+from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
 
 _STOP = Binding("s", "app.stop", "Stop", show=False, id="stop")
@@ -64,7 +64,7 @@ class FinishedStepDialog(ResultWithElections):
 
     BINDINGS: ClassVar[list[BindingType]] = [_STOP]
 
-    def __init__(self, step: Step, result: StepResult, renderer: ChartRenderer) -> None:
+    def __init__(self, step: ListedStep, result: StepResult, renderer: ChartRenderer) -> None:
         super().__init__(renderer)
         self._step = step
         self._result = result

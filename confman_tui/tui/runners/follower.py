@@ -21,7 +21,7 @@ from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.mailbox import Mailbox
 from confman_tui.tui.screens.result_dialog import ResultDialog
 from confman_tui.tui.state.runner_status import RunnerStatus, StepResult
-from confman_tui.tui.state.steps import Step, Steps
+from confman_tui.tui.state.steps import ListedStep, Steps
 from confman_tui.tui.time_series.store import History
 
 STEPS_WITH_GRAPHS = 40
@@ -42,6 +42,8 @@ class RunnerAdvanced(Message):
 
 class RunnerFollower(ABC):
     """Subclasses take their runner's progress, and call `begin_step`, `end_step` and `publish`."""
+
+    compares_sides = False
 
     def __init__(
         self,
@@ -77,7 +79,7 @@ class RunnerFollower(ABC):
 
     def begin_step(self, title: str, aim: str, cells: dict[str, str]) -> None:
         name = f"{self.steps.noun} {len(self.steps.entries) + 1}"
-        self.steps = self.steps.with_step(Step(name, cells, now(), history=History()))
+        self.steps = self.steps.with_step(ListedStep(name, cells, now(), history=History()))
         self.status = replace(self.status, step_title=title, aim=aim)
         self._mailbox = Mailbox(self.post)
 
@@ -103,7 +105,7 @@ class RunnerFollower(ABC):
         summary = f"{step.summary} · its graphs are in the run history"
         self.replace_step(index, replace(step, history=History(), summary=summary))
 
-    def replace_step(self, index: int, step: Step) -> None:
+    def replace_step(self, index: int, step: ListedStep) -> None:
         entries = self.steps.entries
         self.steps = replace(self.steps, entries=(*entries[:index], step, *entries[index + 1 :]))
 

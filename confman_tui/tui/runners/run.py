@@ -20,9 +20,9 @@ from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.session.hunt.plan import HuntPlan
 from confman_tui.settings import themes
 from confman_tui.tui.runners.app import RunnerApp
-from confman_tui.tui.runners.experiment import ExperimentFollower
+from confman_tui.tui.runners.experiment_follower import ExperimentFollower
 from confman_tui.tui.runners.follower import RunnerFollower
-from confman_tui.tui.runners.hunt import HuntFollower
+from confman_tui.tui.runners.hunt_follower import HuntFollower
 from confman_tui.tui.runners.outcomes import DeferredPrinter, StageOutcome
 from confman_tui.tui.start_options import UiOptions, runs_check_reads
 from confman_tui.tui.terminal.restoring import terminal_restorer

@@ -33,7 +33,7 @@ from confman_tui.tui.pane_focus import ScreenWithPanes
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import RowStatus
-from confman_tui.tui.state.steps import Step
+from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.table.selection import TableEntry, TableSelection
 from confman_tui.tui.widgets import offline
@@ -322,7 +322,7 @@ class Dashboard(ScreenWithPanes):
 
     def show_timeline(self, frame: Frame, axis: TimeAxis) -> None:
         if self.timeline.display:
-            own_history = frame.selected.history if isinstance(frame.selected, Step) else None
+            own_history = frame.selected.history if isinstance(frame.selected, ListedStep) else None
             self.timeline.show(axis, own_history or frame.history)
 
     def show_histogram(self, frame: Frame) -> None:

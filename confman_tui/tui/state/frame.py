@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from confman_tui.results.model import ScenarioResult
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.runner_status import StepResult
-from confman_tui.tui.state.steps import Step
+from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.time_series.store import History
 
@@ -34,7 +34,7 @@ class Frame:
     """The worst recent lag of the TUI's own event loop."""
     quit_started_at: float | None = None
     replay: ReplayPosition | None = None
-    selected: Row | Step | None = None
+    selected: Row | ListedStep | None = None
     """The finished run or step that the graphs show because the user has selected it."""
 
     @property

@@ -11,7 +11,7 @@ from confman_tui.session import events
 from confman_tui.session.events import Phase, ScenarioStarted
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.tui.state import step_cells
-from confman_tui.tui.state.steps import Step, Steps
+from confman_tui.tui.state.steps import ListedStep, Steps
 from confman_tui.tui.state.ui_state import UiState
 
 _ROUND = "round"
@@ -45,7 +45,7 @@ def steps_after(event: events.Event, state: UiState, now: float) -> Steps | None
 
 
 def _drill_steps(started: ScenarioStarted) -> Steps:
-    first = Step(f"{_ROUND} 1", {}, started.at)
+    first = ListedStep(f"{_ROUND} 1", {}, started.at)
     began = started.at + started.warmup_s
     return Steps(
         DRILL_NAME, _ROUND, step_cells.ROUND_COLUMNS, began, (first,), started.planned_steps, are_of_session=True
@@ -54,10 +54,10 @@ def _drill_steps(started: ScenarioStarted) -> Steps:
 
 def _with_round(state: UiState, steps: Steps, ended: DrillRound, now: float) -> Steps:
     end = ended.ended or now
-    step = Step(f"{_ROUND} {ended.number}", {}, steps.entries[-1].start, end)
+    step = ListedStep(f"{_ROUND} {ended.number}", {}, steps.entries[-1].start, end)
     steps = steps.with_step(step_cells.with_round(step, ended, state.names, state.downtime_limit_s))
     if ended.number < ended.total:
-        steps = steps.with_step(Step(f"{_ROUND} {ended.number + 1}", {}, end))
+        steps = steps.with_step(ListedStep(f"{_ROUND} {ended.number + 1}", {}, end))
     return replace(steps, planned=ended.total)
 
 
@@ -68,7 +68,7 @@ def _with_started_run(state: UiState, started: ScenarioStarted) -> Steps:
     if started.run > 1:  # a step's row has its last repeat, as a scenario's row does
         steps = replace(steps, entries=steps.entries[:-1])
     name = f"{steps.noun} {len(steps.finished) + 1}"
-    return steps.with_step(Step(name, step_cells.setting_cells(started), started.at))
+    return steps.with_step(ListedStep(name, step_cells.setting_cells(started), started.at))
 
 
 def _new_series(state: UiState, started: ScenarioStarted) -> Steps:
@@ -117,7 +117,7 @@ def _with_last_trial(steps: Steps, search: RunSeries, capacity: Capacity) -> Ste
     return replace(steps, entries=(*earlier, step_cells.with_result(last, search.results[-1], capacity.trials[-1])))
 
 
-def _amended(step: Step, run: ScenarioResult) -> Step:
+def _amended(step: ListedStep, run: ScenarioResult) -> ListedStep:
     if isinstance(step.result, ScenarioResult) and (result := with_run(step.result, run)) is not step.result:
         return step_cells.with_result(step, result)
     return step

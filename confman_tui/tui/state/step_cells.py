@@ -19,7 +19,7 @@ from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import ScenarioStarted
 from confman_tui.tui import numbers
 from confman_tui.tui.state.rows import Row
-from confman_tui.tui.state.steps import Step, StepColumn
+from confman_tui.tui.state.steps import ListedStep, StepColumn
 
 _RESULT = StepColumn("result", 0, left_aligned=True)
 ROUND_COLUMNS = (
@@ -84,7 +84,7 @@ def _metric_cells(rps: float, p50_us: int | None, p99_us: int | None, failures: 
     }
 
 
-def with_result(step: Step, result: ScenarioResult, trial: Trial | None = None) -> Step:
+def with_result(step: ListedStep, result: ScenarioResult, trial: Trial | None = None) -> ListedStep:
     """Fill a step with its run's result. A failed check, such as a lost write, outranks the ``trial``'s outcome."""
     verdict = verdict_of(result)
     badge = badge_of(verdict)
@@ -104,7 +104,7 @@ def with_result(step: Step, result: ScenarioResult, trial: Trial | None = None) 
     return replace(step, cells=cells, tone=tone, summary=summary, result=result)
 
 
-def with_round(step: Step, round_: DrillRound, names: Mapping[str, str], limit_s: float | None) -> Step:
+def with_round(step: ListedStep, round_: DrillRound, names: Mapping[str, str], limit_s: float | None) -> ListedStep:
     name_of = NodeNames(names)
     outcome, tone = _round_outcome(round_, limit_s)
     stall_s = round_metrics(round_)["client_stall_s"]

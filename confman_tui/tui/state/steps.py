@@ -28,7 +28,7 @@ class StepColumn:
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class ListedStep:
     name: str
     """Such as ``round 2``: the row's first cell, and the title of its graphs."""
     cells: Mapping[str, str]
@@ -64,7 +64,7 @@ class Steps:
     columns: tuple[StepColumn, ...]
     started_at: float
     """When the preparation of the first step began."""
-    entries: tuple[Step, ...] = ()
+    entries: tuple[ListedStep, ...] = ()
     planned: int | None = None
     """The number of all steps; None if unknown."""
     may_end_sooner: bool = False
@@ -82,14 +82,14 @@ class Steps:
     """Whether they follow from one session's events, and not from a command that opens a session for each step."""
 
     @property
-    def running(self) -> Step | None:
+    def running(self) -> ListedStep | None:
         return self.entries[-1] if self.entries and self.entries[-1].is_running else None
 
     @property
-    def finished(self) -> tuple[Step, ...]:
+    def finished(self) -> tuple[ListedStep, ...]:
         return self.entries if self.running is None else self.entries[:-1]
 
-    def with_step(self, step: Step) -> Steps:
+    def with_step(self, step: ListedStep) -> Steps:
         """Return the steps with ``step`` in place of the running one, or else as a further one."""
         return replace(self, entries=(*self.finished, step))
 

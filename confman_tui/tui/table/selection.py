@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.state.rows import Row, RowStatus
-from confman_tui.tui.state.steps import Step
+from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
 
-TableEntry = Row | Step
+TableEntry = Row | ListedStep
 EntryKey = str | tuple[float, int]
 """Identifies an entry while others come and go: a scenario's name, or a step's (start of its command, index)."""
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from textual.content import Content
 
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.state.steps import Step, Steps, progress_text, time_left_text
+from confman_tui.tui.state.steps import ListedStep, Steps, progress_text, time_left_text
 from confman_tui.tui.table.columns import CURSOR, RUNNING_MARKER, ScenarioColumn, table_line
 from confman_tui.tui.text import Part, clean, fit
 
@@ -15,7 +15,7 @@ def progress_parts(steps: Steps, now: float, style: str = "") -> list[Part]:
 
 
 def step_line(
-    step: Step, columns: tuple[ScenarioColumn, ...], width: int, look: ThemeStyles, *, at_cursor: bool
+    step: ListedStep, columns: tuple[ScenarioColumn, ...], width: int, look: ThemeStyles, *, at_cursor: bool
 ) -> Content:
     accent = f"bold {look.accent}"
     marker = RUNNING_MARKER if step.is_running else "  "
@@ -24,7 +24,7 @@ def step_line(
     return table_line(values, columns, accent, accent if step.is_running else look.tone(step.tone), width)
 
 
-def cell_parts(steps: Steps, step: Step, look: ThemeStyles) -> list[Part]:
+def cell_parts(steps: Steps, step: ListedStep, look: ThemeStyles) -> list[Part]:
     """Return a step's cells for a line without column titles."""
     return [
         Part(f"{column.title} {clean(value)}", look.text, column.rank + 1)

@@ -70,6 +70,8 @@ class _PollLatencies:
 class History:
     def __init__(self) -> None:
         self.nodes: tuple[str, ...] = ()
+        self.chosen_names: dict[str, str] = {}
+        """The names that the program has given to its own nodes, which are known before their health is."""
         self.earliest_time: float | None = None
         self._cleared_at = 0.0
         self.timeline = RunTimeline()
@@ -90,12 +92,8 @@ class History:
     def apply(self, event: events.Event) -> None:
         self.timeline.add_event(event)
         match event:
-            case events.PhaseChanged(phase=events.Phase.STARTING):
-                # new nodes are starting, perhaps on the same ports: what was seen so far is not their past
-                cleared_at = self._cleared_at if self.earliest_time is None else event.at
-                vars(self).update(vars(History()), nodes=self.nodes, _cleared_at=cleared_at)
-            case events.PhaseChanged(phase) if phase not in _LOAD_PHASES:
-                self.load_reported_until = None
+            case events.PhaseChanged():
+                self._record_phase(event)
             case events.ConfigurationChanged() if event.nodes:
                 self.nodes = event.nodes
             case events.ClusterChanged(view):
@@ -132,6 +130,16 @@ class History:
             case events.ScenarioEnded():
                 self.load_reported_until = None
                 self._record_scenario_end(event)
+
+    def _record_phase(self, event: events.PhaseChanged) -> None:
+        if event.phase is events.Phase.STARTING:
+            # new nodes are starting, perhaps on the same ports: what was seen so far is not their past
+            cleared_at = self._cleared_at if self.earliest_time is None else event.at
+            vars(self).update(vars(History()), nodes=self.nodes, _cleared_at=cleared_at)
+        elif event.phase not in _LOAD_PHASES:
+            self.load_reported_until = None
+        if event.chosen_names:
+            self.chosen_names = dict(event.chosen_names)
 
     def copy(self) -> History:
         clone = copy(self)

@@ -11,7 +11,7 @@ from confman_tui.session.events import Phase
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
-from confman_tui.tui.state.steps import Step, Steps
+from confman_tui.tui.state.steps import ListedStep, Steps
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.table.step_lines import cell_parts, progress_parts
 from confman_tui.tui.text import Part, clean, fit_line, wrap_pieces
@@ -77,7 +77,7 @@ class RunningRow(FrameLines):
 
 def _step_parts(frame: Frame, steps: Steps, look: ThemeStyles) -> list[Part]:
     """Return the selected step, or the progress while no load runs; nothing if the line is about a row."""
-    if isinstance(step := frame.selected, Step):
+    if isinstance(step := frame.selected, ListedStep):
         return [Part(clean(step.name), look.tone(step.tone)), *cell_parts(steps, step, look)]
     if steps.has_ended or frame.selected is not None or frame.state.running_row is not None:
         return []

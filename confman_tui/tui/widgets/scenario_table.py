@@ -79,18 +79,14 @@ class ScenarioTable(FrameLines, can_focus=True):
             self.redraw()
 
     def _update_hint(self, state: UiState, width: int) -> None:
-        """Put the first warning into the lower border, and what limits the selected row's throughput."""
-        verdicts = (row.verdict for row in state.rows.values() if row.verdict)
-        reasons = [label_of(verdict.main_reason) for verdict in verdicts if verdict.main_reason]
-        parts = [
-            Part(f"▲ {reason}: {shown_key('details', state.keymap)} for details", short=f"▲ {reason}", short_rank=2)
-            for reason in reasons[:1]
-        ]
-        if isinstance(row := self._selection.at_cursor(state), Row) and row.is_paced_by_think_time:
+        """Put a warning into the lower border, and what limits the selected row's throughput."""
+        row = self._selection.at_cursor(state)
+        parts = _warning_parts(state, row) if isinstance(row, Row) else []
+        if isinstance(row, Row) and row.is_paced_by_think_time:
             parts.append(Part(f"req/s: {pace_text(state, row)}", rank=1, short="req/s: think time"))
         hint = fit_line(width - 2, parts, gap=" · ").plain
-        if hint != (self.border_subtitle or ""):
-            self.border_subtitle = hint
+        if Content(hint).markup != (self.border_subtitle or ""):
+            self.border_subtitle = Content(hint)
 
     def action_move(self, rows: int) -> None:
         if self._frame is not None:
@@ -160,6 +156,8 @@ class ScenarioTable(FrameLines, can_focus=True):
         if len(visible) < (total := len(table_entries(frame.state))):
             shown = f"{self._first_visible + 1}–{self._first_visible + len(visible)} of {total} ↑ ↓"
             parts.append(Part(shown if steps is None else "↑ ↓ more", rank=1))
+        elif total > 1:
+            parts.append(Part("↑ ↓ select", rank=1))
         title = fit_line(width - 2, parts, gap=" · ").plain
         if title != self._title:
             self._title = title
@@ -247,3 +245,16 @@ class ScenarioTable(FrameLines, can_focus=True):
 
 def _titles_line(first: str, columns: tuple[ScenarioColumn, ...], width: int, look: ThemeStyles) -> Content:
     return table_line((first, *(column.title for column in columns)), columns, look.dim, look.dim, width)
+
+
+def _warning_parts(state: UiState, selected: Row) -> list[Part]:
+    """Return the selected run's warning or else, with its name, that of the first run that has one."""
+    for row in (selected, *state.rows.values()):
+        if row.result is None or row.verdict is None or row.verdict.main_reason is None:
+            continue
+        reason = label_of(row.verdict.main_reason)
+        if row is not selected:
+            return [Part(f"▲ {clean(row.result.shown_name, 40)}: {reason}")]
+        key = shown_key("details", state.keymap)
+        return [Part(f"▲ {reason}: {key} for details", short=f"▲ {reason}", short_rank=2)]
+    return []

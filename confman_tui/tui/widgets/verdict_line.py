@@ -17,7 +17,7 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.runner_status import RunnerStatus
-from confman_tui.tui.state.steps import Step
+from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part, clean, fit, fit_line
 from confman_tui.tui.verdict import LOST_TILE, LOST_WRITES_RANK, verdict_parts
@@ -116,13 +116,13 @@ def is_verdict_of_last_run(frame: Frame) -> bool:
     return state.last_result is not None and not is_of_several and not incidents_since(frame)
 
 
-def _selected_parts(frame: Frame, selected: Row | Step, look: ThemeStyles) -> list[Part]:
+def _selected_parts(frame: Frame, selected: Row | ListedStep, look: ThemeStyles) -> list[Part]:
     result = frame.selected_result
     if selected is frame.state.drill_row:  # its load may have passed although the drill has not
         drill = frame.state.drill_ended
         return drill_progress_parts(frame.state, look) if drill is None else _drill_parts(drill, selected.name, look)
     parts = [] if result is None else _run_parts(result, selected.name, look)
-    if isinstance(selected, Step) and (selected.summary or not parts):
+    if isinstance(selected, ListedStep) and (selected.summary or not parts):
         text = clean(": ".join(filter(None, (selected.name, selected.summary))))
         shorter = tuple(fit(text, width) for width in _SUMMARY_WIDTHS)
         return [Part(text, look.tone(selected.tone), terse=shorter), *parts[1:]]

@@ -140,14 +140,14 @@ async def test_the_next_election_is_not_passed_over_however_near_it_is(tmp_path)
 async def test_neither_keys_nor_clicks_ask_the_session_for_anything(tmp_path, monkeypatch):
     """Whatever they do live; and what would, is answered, which is no part of the recording."""
     async with open_replay(record(tmp_path, STORY)) as replay:
-        sink = replay.app.replay_session._sink
+        sink = replay.app.replay_session.sink
         asked: list[str] = []
 
         def note(notice):
             asked.append("refused")
             sink(notice)
 
-        monkeypatch.setattr(replay.app.replay_session, "_sink", note)
+        monkeypatch.setattr(replay.app.replay_session, "sink", note)
         monkeypatch.setattr(replay.app.replay_session, "preview_fault", lambda *_: asked.append("fault"))
         await replay.wait(48.0)
         own = {key for action in REPLAY_KEYS.actions for key in action.key.split(",")}

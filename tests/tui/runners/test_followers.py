@@ -5,9 +5,9 @@ from msgspec.structs import replace
 
 from confman_tui.cli import make_demo
 from confman_tui.core.errors import ExitReason, Reason
-from confman_tui.tui.runners.experiment import ExperimentFollower
+from confman_tui.tui.runners.experiment_follower import ExperimentFollower
 from confman_tui.tui.runners.follower import STEPS_WITH_GRAPHS
-from confman_tui.tui.runners.hunt import HuntFollower
+from confman_tui.tui.runners.hunt_follower import HuntFollower
 from confman_tui.tui.state.steps import progress_text, time_left
 from tests.support import experiments, hunts
 from tests.support.runner_steps import begin_sample, begin_trial, end_trial, take_samples

@@ -71,9 +71,8 @@ class ClusterTimeline(ChartWidget, can_focus=True):
     def show(self, axis: TimeAxis, history: History) -> None:
         """Show this period of the history; to be called twice a second at most."""
         self._axis_and_history = (axis, history)
-        self._names = {
-            node: clean(name, 40) for node, name in display_names(history.nodes, history.health_store.latest).items()
-        }
+        names = display_names(history.nodes, history.health_store.latest)
+        self._names = {node: clean(history.chosen_names.get(node, name), 40) for node, name in names.items()}
         self._draw()
 
     @property

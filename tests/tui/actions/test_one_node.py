@@ -17,14 +17,19 @@ from confman_tui.session.events import (
     PhaseChanged,
     SampleRecorded,
     ScenarioStarted,
+    WindowClosed,
 )
 from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
+from confman_tui.tui.charts.axis import TimeAxis
 from confman_tui.tui.keys.availability import FAULTS_NOT_ALLOWED_TEXT
 from confman_tui.tui.nodes.faults import fault_offers
+from confman_tui.tui.nodes.plots import NodeThroughputPlot
+from confman_tui.tui.time_series.store import History
 from confman_tui.tui.widgets.cards import NodeCard
 from tests.support import screen_story
 from tests.support.screen import open_screen
 from tests.support.screen_story import NODES
+from tests.support.stacked import plot_of, samples_of
 
 pytestmark = pytest.mark.heavy
 A, B, C = NODES
@@ -170,3 +175,18 @@ async def test_a_partition_is_healed_from_either_end_and_not_offered_again(tmp_p
             offers = fault_offers(board.app.current_frame(), node)
             found = [(one.kind, one.nodes) for one in offers if one.kind in ("heal", "partition")]
             assert found == [("heal", (A,)), ("partition", other_link)]
+
+
+def test_a_nodes_graph_has_no_successes_during_write_downtime():
+    start = screen_story.START
+    history = History()
+    history.apply(screen_story.configuration())
+    history.apply(ScenarioStarted("write-10u", start, 10, 4.0, 100, 1024))
+    writes = [(start + 0.005 + number / 100, "PUT", 1.0, None) for number in range(400) if not 100 <= number < 250]
+    for sample in samples_of(start, 4, writes):
+        history.apply(SampleRecorded("write-10u", sample, A, 6))
+    history.apply(WindowClosed(screen_story.WriteWindow(start + 1, start + 2.5, 0.01)))
+    axis = TimeAxis(start, start + 4, start + 4)
+    rates = plot_of(NodeThroughputPlot(A), axis, history, columns=40).bars[0].values
+    assert not any(rates[11:24])
+    assert rates[27] == pytest.approx(100, rel=0.2)

@@ -10,7 +10,7 @@ from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged
 from confman_tui.tui.keys.availability import LOAD_AND_FAULT_ACTIONS
 from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.runners.app import ReturnedApp
-from confman_tui.tui.runners.hunt import HuntFollower
+from confman_tui.tui.runners.hunt_follower import HuntFollower
 from confman_tui.tui.runners.run import make_runner_app
 from confman_tui.tui.start_options import UiOptions
 from tests.support import experiments, hunts, screen_story

@@ -31,6 +31,8 @@ _NOT_COUNTED = "does not count"
 
 
 class ExperimentFollower(RunnerFollower):
+    compares_sides = True
+
     def __init__(self, plan: ExperimentPlan, make_demo: MakeDemo) -> None:
         self._plan = plan
         self._experiment_runner = ExperimentRunner(plan, make_demo, self.take)
