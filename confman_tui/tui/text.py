@@ -177,6 +177,11 @@ class Part:
 
 def fit_line(width: int, left: Sequence[Part], right: Sequence[Part] = (), gap: str = GAP) -> Content:
     """Lay out ``left`` and ``right`` in one line, shortening and then dropping the highest ranks until it fits."""
+    return _fitted_line(width, tuple(left), tuple(right), gap)
+
+
+@lru_cache(maxsize=64)  # most lines stay the same from second to second
+def _fitted_line(width: int, left: tuple[Part, ...], right: tuple[Part, ...], gap: str) -> Content:
     parts = [*left, *right]
     while cell_len(gap.join(part.text for part in parts if part.text)) > max(width, 0):
         _, index = max((part.next_rank, index) for index, part in enumerate(parts) if part.text)

@@ -160,6 +160,8 @@ def available_key_hints(
     done: set[tuple[str, ...]] = set()
     offered = []
     for action in table.actions:
+        if grouped.get(action.id) in done:
+            continue
         rank = _rank_now(action, context)
         if rank >= RARE_RANK or keymap.get(action.id) == "" or why_not(action.id, context) is not None:
             continue
@@ -169,7 +171,7 @@ def available_key_hints(
         if ids is None:
             key = table.shown_key(action.id, keymap)
             offered.append(KeyHint(key, key_bar_label(action, context), rank, action.id, action.help))
-        elif ids not in done:
+        else:
             done.add(ids)
             keys = [
                 table.shown_key(one, keymap)

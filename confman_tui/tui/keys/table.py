@@ -76,7 +76,7 @@ ACTIONS: tuple[Action, ...] = (
     ),
     _changing("suite", "a", "all", "Run the default scenarios in turn", "Load", 2),
     Action("stop", "s", "stop", "Stop the run, waiting for requests in flight", "Load", 0),
-    _changing("rate_down", "less_than_sign", "rate", "Lower the run's users, or its fixed rate, by 10 %", "Load", 2),
+    _changing("rate_down", "less_than_sign", "rate", "Lower the run's users, or its fixed rate, by 10 %", "Load", 1),
     _changing("rate_up", "greater_than_sign", "rate", "Raise the run's users, or its fixed rate, by 10 %", "Load", 2),
     _changing("tier", "y", "tier", "Choose the tier: how many namespaces and keys are seeded", "Load", 12),
     _changing("overrides", "u", "settings", "Settings: users, rate, duration, payload, repeats, routing", "Load", 11),

@@ -335,9 +335,10 @@ class NodeCards(NodeSelector):
     """The grid of node cards, which are recreated when the cluster's nodes change."""
 
     _shown_nodes: tuple[str, ...] = ()
+    _cards: tuple[NodeCard, ...] = ()
 
     def on_click(self, event: Click) -> None:
-        for card in self.query(NodeCard):
+        for card in self._cards:
             if card.region.contains_point(event.screen_offset):
                 self.select_or_open(card.node)
 
@@ -345,9 +346,11 @@ class NodeCards(NodeSelector):
         if self.listed_nodes != self._shown_nodes:
             self._shown_nodes = self.listed_nodes
             self.remove_children()
-            self.mount_all([NodeCard(node) for node in self.listed_nodes])
-        for card in self.query(NodeCard):
-            card.show(frame, style, is_selected=card.node == self.selected_node)
+            self._cards = tuple(map(NodeCard, self.listed_nodes))
+            self.mount_all(self._cards)
+        selected = self.selected_node
+        for card in self._cards:
+            card.show(frame, style, is_selected=card.node == selected)
 
 
 def metrics_line(history: MetricsHistory, node: str, now: float, width: int, look: ThemeStyles) -> Content | None:

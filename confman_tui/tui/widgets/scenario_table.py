@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import lru_cache
 from itertools import accumulate, pairwise
 from typing import ClassVar
 
@@ -194,21 +195,10 @@ class ScenarioTable(FrameLines, can_focus=True):
         """Return the keys and names of the scenarios without a row, as many as fit, and of the default scenarios."""
         listed = {row.scenario.name for row in state.shown_rows}
         others = [row.scenario for row in state.supported_rows if row.scenario.name not in listed]
-        entries = [(scenario.key, scenario.name, scenario.name) for scenario in others]
-        last: list[tuple[str, str, str | None]] = [(shown_key("suite", state.keymap), "all defaults", None)]
-
-        def ends() -> list[int]:
-            return list(accumulate(cell_len(f"{key} {name}{GAP}") for key, name, _ in (*entries, *last)))
-
-        if ends()[-1] > width + 1:
-            last.append(("…", "more", MORE))
-        while entries and ends()[-1] > width + 1:
-            entries.pop()
-        shown = (*entries, *last)
-        self._key_areas = [(line, end, name) for end, (_, _, name) in zip(ends(), shown, strict=True)]
-        return Content.assemble(
-            *(span for key, name, _ in shown for span in ((f" {key}", f"bold {look.accent}"), (f" {name} ", look.dim)))
-        )
+        keys_and_names = tuple((scenario.key, scenario.name) for scenario in others)
+        content, ends = _fitted_keys(keys_and_names, shown_key("suite", state.keymap), width, look.accent, look.dim)
+        self._key_areas = [(line, end, name) for end, name in ends]
+        return content
 
     def on_mouse_scroll_up(self) -> None:
         self.action_move(-1)
@@ -250,7 +240,7 @@ def _titles_line(first: str, columns: tuple[ScenarioColumn, ...], width: int, lo
 def _warning_parts(state: UiState, selected: Row) -> list[Part]:
     """Return the selected run's warning or else, with its name, that of the first run that has one."""
     for row in (selected, *state.rows.values()):
-        if row.result is None or row.verdict is None or row.verdict.main_reason is None:
+        if row.result is None or row.verdict is None or not row.verdict.main_reason:
             continue
         reason = label_of(row.verdict.main_reason)
         if row is not selected:
@@ -258,3 +248,25 @@ def _warning_parts(state: UiState, selected: Row) -> list[Part]:
         key = shown_key("details", state.keymap)
         return [Part(f"▲ {reason}: {key} for details", short=f"▲ {reason}", short_rank=2)]
     return []
+
+
+@lru_cache(maxsize=4)
+def _fitted_keys(
+    keys_and_names: tuple[tuple[str, str], ...], suite_key: str, width: int, accent: str, dim: str
+) -> tuple[Content, Sequence[tuple[int, str | None]]]:
+    """Return the line of keys, and the (end column, scenario) of each entry."""
+    entries = [(key, name, name) for key, name in keys_and_names]
+    last: list[tuple[str, str, str | None]] = [(suite_key, "all defaults", None)]
+
+    def ends() -> list[int]:
+        return list(accumulate(cell_len(f"{key} {name}{GAP}") for key, name, _ in (*entries, *last)))
+
+    if ends()[-1] > width + 1:
+        last.append(("…", "more", MORE))
+    while entries and ends()[-1] > width + 1:
+        entries.pop()
+    shown = (*entries, *last)
+    spans = []
+    for key, label, _ in shown:
+        spans += [(f" {key}", f"bold {accent}"), (f" {label} ", dim)]
+    return Content.assemble(*spans), [(end, name) for end, (_, _, name) in zip(ends(), shown, strict=True)]

@@ -27,6 +27,22 @@ async def test_all_five_results_are_visible_after_a(tmp_path, size, nodes):
         await board.drawn()
         for one in default_scenarios():
             assert any(f" {one.name} " in line and "38.2" in line for line in board.lines()), one.name
+        assert "▲" not in board.app.dashboard.table.border_subtitle
+
+
+async def test_the_tables_border_names_the_run_of_a_warning_unless_it_is_selected(tmp_path):
+    lost = story.Verification(acknowledged=10, checked=10, lost=1)
+    results = (
+        replace(story.result("write-1u", 1, story.START, story.START + 1), verification=lost),
+        story.result("write-10u", 10, story.START + 1, story.START + 2),
+    )
+    async with open_screen(tmp_path) as board:
+        await board.emit(*map(ScenarioEnded, results))
+        await board.press("down", "down")
+        assert "▲ write-1u: " in board.app.dashboard.table.border_subtitle
+        await board.press("up")
+        assert "write-1u" not in board.app.dashboard.table.border_subtitle
+        assert "lost" in board.app.dashboard.table.border_subtitle
 
 
 @at_all_sizes
