@@ -80,30 +80,25 @@ def overall_verdict(outcomes: Sequence[StageOutcome]) -> Verdict:
 
 
 def print_results(outcomes: Sequence[StageOutcome]) -> None:
-    """Print each stage's result. Several are numbered, and their overview comes last, where it can't scroll away."""
+    """Print each stage's result. Several are numbered, and follow the overall failure and a line for each."""
     answers = [(outcome.title, outcome.badge) for outcome in outcomes if outcome.badge is not None]
-    verdict = overall_verdict(outcomes)
     if len(answers) > 1:
-        _print_failure(verdict)  # or the first line might be a session's "passed"
+        _print_overview(overall_verdict(outcomes), answers)
     number = 0
     for outcome in outcomes:
         if len(answers) > 1 and outcome.badge is not None:
             number += 1
             try_print(f"\n{number}. {outcome.title}")
         outcome.print_result()
-    if len(answers) > 1:
+    if len(answers) > 1:  # again, since the first lines may have scrolled away
         try_print("")
-        _print_failure(verdict)
-        _print_overview(answers)
+        _print_overview(overall_verdict(outcomes), answers)
 
 
-def _print_failure(verdict: Verdict) -> None:
+def _print_overview(verdict: Verdict, answers: Sequence[tuple[str, Badge]]) -> None:
     # Without a failure there is no common verdict: "passed" would be untrue of an experiment whose B is worse.
     if verdict.exit_code:
         try_print(_badge_text(badge_of(verdict)))
-
-
-def _print_overview(answers: Sequence[tuple[str, Badge]]) -> None:
     width = max(len(title) for title, _ in answers)
     for number, (title, badge) in enumerate(answers, 1):
         try_print(f"{number}. {title:<{width}}  {_badge_text(badge)}")

@@ -31,8 +31,8 @@ def test_a_single_stage_keeps_its_own_exit_code():
 def test_a_failure_is_the_first_line_even_between_sessions_that_passed(capsys):
     print_results([stage(), stage(5, title="hunt"), stage()])
     lines = capsys.readouterr().out.splitlines()
-    assert lines[0] == "✗ failed (code 5)"
-    assert lines[-3:] == ["✗ failed (code 5)", "1. session  ✓ passed", "2. hunt     ✗ failed (code 5)"]
+    assert lines[:3] == ["✗ failed (code 5)", "1. session  ✓ passed", "2. hunt     ✗ failed (code 5)"]
+    assert lines[-4:] == lines[:4]
     assert (lines.count("result of the session"), lines.count("result of the hunt")) == (2, 1)
 
 
