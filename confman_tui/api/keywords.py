@@ -121,6 +121,7 @@ class RunKeywords(_RunAndDrillKeywords, _RunAndCapacityKeywords, total=False):
     fresh: bool | None
     faults: FlagValue
     no_quorum_guard: bool | None
+    as_trial: bool | None
     seed: FlagValue
 
 

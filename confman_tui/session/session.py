@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
+from confman_tui.checks.reads.finding import read_promise
 from confman_tui.clients.errors import UnknownSystemError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.clock import Clock, now
@@ -314,7 +315,8 @@ class Session:
             found = await unless_stopped(find_cluster(self.settings), self.stop_requested, 0.0)
         settings = self.settings
         facts = SYSTEMS[found.access.system].facts
-        if facts.is_plugin and facts.stale_reads and settings.check_reads != "off":  # it promises linearizable reads
+        promises_fresh_reads, _ = read_promise(facts, found.access.consistency)
+        if promises_fresh_reads and (facts.is_plugin or settings.as_trial) and settings.check_reads != "off":
             settings = self.settings = replace(settings, check_reads="strict")
         self._start_engine()
         names = chosen_node_names(settings, processes)

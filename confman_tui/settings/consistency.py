@@ -18,6 +18,7 @@ from confman_tui.settings.faults.schedule import has_link_faults, parse
 from confman_tui.settings.local_cluster.demo_timing import resolve_demo_timing
 from confman_tui.settings.local_cluster.launch_settings import resolve_launch
 from confman_tui.settings.local_cluster.lose_unsynced import resolve_lose_unsynced
+from confman_tui.settings.local_cluster.trial_settings import resolve_as_trial
 from confman_tui.settings.locustfiles import locustfile_scenarios
 from confman_tui.settings.options import BY_NAME, Settings
 from confman_tui.settings.options.cluster import AUTO
@@ -52,6 +53,7 @@ def make_consistent(draft: SettingsDraft) -> None:
     resolve_launch(draft)
     _resolve_cluster(draft)
     resolve_lose_unsynced(draft)
+    resolve_as_trial(draft)
     _record_what_was_given(draft)
     _add_url_schemes(draft)
     _check_demo_system_and_set_defaults(draft)

@@ -13,6 +13,7 @@ from confman_tui.settings.consistency import FLAGS_THAT_WRITE_DATA
 from confman_tui.settings.faults.injection import COMMAND_FLAGS, LINK_COMMAND_KINDS, FaultInjectionMethods
 from confman_tui.settings.faults.kinds import ROLLING_RESTART
 from confman_tui.settings.local_cluster.demo_timing import default_heartbeat_ms
+from confman_tui.settings.local_cluster.trial_settings import implied_flags
 from confman_tui.settings.options import BY_NAME, SETTINGS, Settings
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.setting import PROGRAM, Setting
@@ -126,6 +127,10 @@ def _words_of(setting: Setting, settings: Settings) -> list[str]:
     """Return the flag with its value; nothing for a default, unless leaving that out would mean something else."""
     value = getattr(settings, setting.field)
     is_needed = setting.name in settings.overridden or getattr(settings, f"{setting.name}_given", False)
+    if (implied := implied_flags(settings).get(setting.name)) is not None:
+        if value == setting.parse(implied):
+            return []
+        is_needed = True
     if setting.switch:
         is_default = value == setting.parse(setting.default or "false")
         return [] if is_default and not is_needed else [setting.flag if value else f"{setting.flag}=no"]

@@ -22,6 +22,7 @@ _DERIVED = {
     "payload_steps",
     "pattern_names",
     "no_quorum_guard",
+    "as_trial",
     "rate_steps",
     "payload_given",
     "host_given",
@@ -209,6 +210,7 @@ _AS_THE_DEFAULT = {
     "payload_steps",
     "pattern_names",
     "no_quorum_guard",
+    "as_trial",
 }
 """Fields of `Settings` that no text in `_TEXTS` changes."""
 

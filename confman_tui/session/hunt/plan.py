@@ -49,15 +49,6 @@ value_size = "64B"
 list_size = 20
 """
 """Few keys get most requests and the others hardly any, so there are both conflicts and swaps that succeed."""
-_TRIAL_DEFAULTS: Flags = {"request-timeout": "15s"}
-"""A client must outwait an election to be told, wrongly, that its write to the old leader has succeeded."""
-_OF_EVERY_TRIAL: Flags = {
-    "headless": True,
-    "no-quorum-guard": True,
-    "check-values": "all",
-    "register-reads": "20",
-    "register-writes": "5",
-}
 _SHARE_LOSING_UNSYNCED = 0.3
 _NO_RELAY = "they need a relay: use {relay:NAME} or {proxy} in the launch file"
 
@@ -130,7 +121,6 @@ def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
     for group in left_out:
         if refused := [name for name in wanted if name in group.patterns]:
             raise UsageError(f"--pattern {refused[0]} is one of those that are left out, since {group.why}")
-    check_reads, allowed_staleness = _read_check_of(settings, system)
     hunt = Hunt(
         tested=hide_in_own_text(settings.local_cluster_text),
         seed=settings.seed or 0,
@@ -138,10 +128,10 @@ def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
         planned_patterns=tuple(pattern.name for pattern in possible if not wanted or pattern.name in wanted),
         left_out=tuple(left_out) if not wanted or RANDOM in wanted else (),
         operations=tuple(kind.value for kind in _WEIGHTS if supports(system, kind)),
-        allowed_staleness=allowed_staleness,
+        allowed_staleness=_allowed_staleness(settings, system),
         is_demo=settings.launch_spec is None,
     )
-    flags = {**_TRIAL_DEFAULTS, **_given_trial_flags(resolved), **_OF_EVERY_TRIAL, "check-reads": check_reads}
+    flags = {**_given_trial_flags(resolved), "headless": True, "as-trial": True}
     flags |= {"wait": f"{max(settings.wait_s, MIN_RECOVERY_S):g}s", "demo-ports": "auto"}
     own_timeout_s = settings.demo_election_timeout_ms[1] / 1000
     timeout_s = own_timeout_s if settings.sets_raft_timing else system.facts.longest_election_timeout_s
@@ -184,14 +174,14 @@ def _given_trial_flags(resolved: ResolvedSettings) -> Flags:
     return flags
 
 
-def _read_check_of(settings: Settings, system: System) -> tuple[str, str]:
-    """Return the trials' ``--check-reads``, and why stale reads are no violation; empty if they are one."""
+def _allowed_staleness(settings: Settings, system: System) -> str:
+    """Return why stale reads are not a violation; empty if they are one."""
     if settings.check_reads == "off":
-        return "off", "reads were not checked (--check-reads off)"
+        return "reads were not checked (--check-reads off)"
     is_promised, promise = read_promise(system.facts, settings.consistency or "", demo=settings.launch_spec is None)
     if is_promised or settings.check_reads == "strict":
-        return "strict", ""
-    return "on", promise
+        return ""
+    return promise
 
 
 def _left_out_patterns(resolved: ResolvedSettings) -> Iterator[LeftOut]:

@@ -80,6 +80,13 @@ class FaultOptions:
         "with --demo or --launch: inject each fault of --faults at once, even if that leaves no quorum",
         flag_only=True,
     )
+    as_trial: bool = _option(
+        "--as-trial",
+        BENCH_ONLY,
+        "with --demo or --launch: run with the settings of a hunt's trial, and fail (exit code 4) if the cluster, a "
+        "node or an operation makes no progress, or a node crashes while it shuts down",
+        flag_only=True,
+    )
     seed: int | None = _option(
         "--seed N",
         BENCH_ONLY,
