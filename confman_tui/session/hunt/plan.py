@@ -49,6 +49,7 @@ value_size = "64B"
 list_size = 20
 """
 """Few keys get most requests and the others hardly any, so there are both conflicts and swaps that succeed."""
+_OF_EVERY_TRIAL: Flags = {"headless": True, "as-trial": True}
 _SHARE_LOSING_UNSYNCED = 0.3
 _NO_RELAY = "they need a relay: use {relay:NAME} or {proxy} in the launch file"
 
@@ -131,7 +132,7 @@ def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
         allowed_staleness=_allowed_staleness(settings, system),
         is_demo=settings.launch_spec is None,
     )
-    flags = {**_given_trial_flags(resolved), "headless": True, "as-trial": True}
+    flags = {**_given_trial_flags(resolved), **_OF_EVERY_TRIAL}
     flags |= {"wait": f"{max(settings.wait_s, MIN_RECOVERY_S):g}s", "demo-ports": "auto"}
     own_timeout_s = settings.demo_election_timeout_ms[1] / 1000
     timeout_s = own_timeout_s if settings.sets_raft_timing else system.facts.longest_election_timeout_s
