@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from confman_tui.checks.examples.violating_key import ViolatingKey
 from confman_tui.checks.run_history import RunHistory, period_text
 from confman_tui.clients.node_names import full_name
 from confman_tui.history.finding import Bar, Evidence
@@ -51,6 +52,10 @@ class Violations:
 
     def __init__(self) -> None:
         self._seconds: dict[tuple[Breach, WriteKind, str, int], _ViolationPeriod] = {}
+        self.keys: dict[Breach, ViolatingKey] = {}
+
+    def add_key(self, key: ViolatingKey) -> None:
+        self.keys.setdefault(key.breach, key)
 
     def add(self, breach: Breach, write: Operation) -> None:
         at = write.end

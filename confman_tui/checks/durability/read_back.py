@@ -53,15 +53,11 @@ def verify_again(log: OperationLog, recorded: Verification, violations: Violatio
     that could not be read, and phantoms that appeared after the run was saved."""
     counts = VerificationCounts([""] * recorded.nodes, violations=violations)
     for wanted, reads in read_back_keys(log):
-        states = {
-            node: wanted.classify(read.value if read.ok else ERROR_RESPONSE)
-            for read in reads
-            for node in read.node.split()
-        }
+        digests = {node: read.value if read.ok else ERROR_RESPONSE for read in reads for node in read.node.split()}
+        states = {node: wanted.classify(digest) for node, digest in digests.items()}
         behind = [node for read in reads if read.revision & BEHIND for node in read.node.split()]
-        counts.count_key(
-            reads[0].namespace, reads[0].key, wanted, states, behind, healed=bool(reads[0].revision & HEALED)
-        )
+        healed = bool(reads[0].revision & HEALED)
+        counts.count_key(reads[0].namespace, reads[0].key, wanted, states, behind, healed=healed, digests=digests)
     counts.phantom += recorded.late
     unread = recorded.unread + max(0, recorded.checked - counts.checked + counts.untouched)
     return replace(counts.apply_to(recorded, log.outcome_counts()), unread=unread, broken=recorded.broken)

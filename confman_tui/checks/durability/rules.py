@@ -23,6 +23,7 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from confman_tui.checks.durability.evidence import Violations, write_kind_of
+from confman_tui.checks.examples.violating_key import ViolatingKey
 from confman_tui.core.quorum import quorum_of
 from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
@@ -160,6 +161,18 @@ _BREACH_BY_FATE = {
 }
 
 
+def wrong_nodes(
+    breach: Breach, node_states: Mapping[str, KeyState], lagging_nodes: Collection[str] = ()
+) -> tuple[str, ...]:
+    """Return the nodes whose responses prove the violation."""
+    if breach in (Breach.PHANTOM, Breach.LATE_PHANTOM):
+        return tuple(node for node, state in node_states.items() if state is KeyState.PHANTOM)
+    if breach is Breach.UNREADABLE:
+        return tuple(node_states)
+    no_proof = (KeyState.GOOD, KeyState.ERROR)
+    return tuple(node for node, state in node_states.items() if state not in no_proof and node not in lagging_nodes)
+
+
 def broken_key(
     namespace: str,
     key: str,
@@ -219,9 +232,12 @@ class VerificationCounts:
         behind: Collection[str] = (),
         *,
         healed: bool = False,
+        digests: Mapping[str, int] | None = None,
+        errors: Mapping[str, str] | None = None,
     ) -> WriteFate | None:
         """Count one key by its last state on each node that was read. ``behind`` are the lagging nodes;
-        ``healed``: the key was wrong on a node at first. Returns None unless a write to the key was acknowledged."""
+        ``healed``: the key was wrong on a node at first. ``digests`` and ``errors`` are the nodes' last responses, for
+        the example of a violation. Returns None unless a write to the key was acknowledged."""
         self.checked += 1
         self.untouched += expected.is_untouched
         self.seeded += expected.write.kind is Kind.SEED
@@ -248,6 +264,11 @@ class VerificationCounts:
             write = write_kind_of(breach, shown)
             broken = broken_key(namespace, key, breach, self.configured_nodes, node_states, behind, write)
             self._count_violation(broken, shown)
+            wrong = wrong_nodes(breach, node_states, behind)
+            nodes = self.configured_nodes
+            self.violations.add_key(
+                ViolatingKey(breach, shown, expected.allowed, nodes, wrong, behind, digests or {}, errors or {})
+            )
         return fate
 
     def _count_violation(self, broken: BrokenKey, write: Operation) -> None:

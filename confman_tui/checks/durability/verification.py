@@ -243,7 +243,10 @@ class _ReadBack:
         if self.counts.checked <= self._log_capacity:
             self._log.extend(read_back_operations(batch.namespace, key, digests, behind, healed, self._clock()))
         observed = {node: expected.classify(digest) for node, digest in digests.items()}
-        self.counts.count_key(batch.namespace, key, expected, observed, behind, healed=healed)
+        errors = batch.errors.get(key)
+        self.counts.count_key(
+            batch.namespace, key, expected, observed, behind, healed=healed, digests=digests, errors=errors
+        )
 
     def _note_errors(self, batch: KeySlice, key: str, digests: Mapping[str, int]) -> dict[str, int]:
         """Remember a key that a node still fails to return, and return the digests without the failures that prove

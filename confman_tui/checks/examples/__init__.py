@@ -1,0 +1,1 @@
+"""The example of a violation: the history of one key."""
