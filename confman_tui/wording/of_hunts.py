@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from confman_tui.results.formatting import counted, name_list
+from confman_tui.results.hunt.coverage import dropped_bytes_in
 from confman_tui.results.hunt.model import Hunt, HuntTrial, ShrinkingEnd, TrialSetup
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.verdict import label_of
 from confman_tui.settings.faults.patterns import ENDING, PATTERNS, RANDOM
+from confman_tui.settings.values import format_size
 
 NO_VIOLATION = "no violation found"
 _SHRINKING_ENDS = {
@@ -43,8 +45,27 @@ def tried_text(result: HuntResult) -> str:
     patterns = f"{counted(named_count, 'named pattern')} and {counted(random_count, 'random one')}"
     faults = counted(sum(trial.setup.fault_count for trial in trials), "fault")
     writes = counted(sum(trial.acknowledged_writes for trial in trials), "acknowledged write")
-    operations = name_list(sorted(result.hunt.operations))
-    return f"Tried {patterns} (--seed {result.hunt.seed}): {faults}, and {writes} among {operations}."
+    tried = f"Tried {patterns} (--seed {result.hunt.seed}): {faults}, and {writes}"
+    if not result.checked_operations:
+        return f"{tried} among {name_list(sorted(result.hunt.operations))}."
+    return f"{tried}. Checked {name_list(result.checked_operations)}."
+
+
+def unsynced_text(result: HuntResult) -> str:
+    """Say how much unsynced data the search has dropped; empty if it did not record that."""
+    trials = [trial for trial in result.counted_trials if trial.setup.lose_unsynced]
+    if not trials:
+        return "no unsynced data was dropped: no trial tested fsync"
+    dropped = dropped_bytes_in(trials)
+    if dropped is None:
+        return ""
+    where = f"in {counted(len(trials), 'trial')} with --lose-unsynced"
+    if dropped:
+        return f"{format_size(dropped)} of unsynced data was dropped {where}"
+    return (
+        f"no unsynced data was dropped {where}, which does not prove that the store fsyncs: "
+        "overwrites, small appends and renamed files are not seen"
+    )
 
 
 def shrinking_text(result: HuntResult) -> str:

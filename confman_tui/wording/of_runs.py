@@ -14,6 +14,7 @@ from confman_tui.results.reasons.statements import (
     NothingMeasured,
     NoTrialCounted,
     NotSteady,
+    OperationsNotChecked,
     PatternsNotTried,
     ResultsInvalid,
     RunInterrupted,
@@ -153,3 +154,10 @@ class PatternsNotTriedWording(Wording[PatternsNotTried]):
 
     def sentence(self, found: PatternsNotTried, names: NodeNames) -> str:
         return f"not tried: {found.subject}, since {found.why}"
+
+
+class OperationsNotCheckedWording(Wording[OperationsNotChecked]):
+    advice = Advice("operations not checked", "a trial's run lists the errors; --skip leaves an operation out")
+
+    def sentence(self, found: OperationsNotChecked, names: NodeNames) -> str:
+        return f"not checked: {found.subject}, which never succeeded"

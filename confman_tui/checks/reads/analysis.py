@@ -171,10 +171,15 @@ def _build_verdict(
         notes.append(f"{few} of {len(verdicts)} registers had fewer than {min_reads} reads: too few to check")
     if undecided := sum(verdict is None for verdict in verdicts) - few:
         notes.append(f"the linearizability search gave up on {undecided} of {len(verdicts)} registers")
+    acknowledged = sum(write.outcome is WriteOutcome.ACKNOWLEDGED for write in writes)
+    had_no_value = bool(writes) and not acknowledged
+    if had_no_value:
+        notes.append("no write to a register was acknowledged, so no read could be stale")
+        verdicts = [None if verdict else verdict for verdict in verdicts]
     return ReadsVerdict(
         reads=len(reads) - refused,
         refused=refused,
-        writes=sum(write.outcome is WriteOutcome.ACKNOWLEDGED for write in writes),
+        writes=acknowledged,
         registers=len(verdicts),
         linearizable=False if False in verdicts else None if None in verdicts or not verdicts else True,
         stale=len(stale),
@@ -186,7 +191,7 @@ def _build_verdict(
         monotonic_broken=_count_violations(violations, ReadGuarantee.MONOTONIC),
         wrong=_count_violations(violations, ReadGuarantee.WRITTEN),
         broken=tuple(violations[:MAX_LISTED_READS]),
-        enough=bool(verdicts) and not few,
+        enough=bool(verdicts) and not few and not had_no_value,
         note="; ".join(notes),
     )
 

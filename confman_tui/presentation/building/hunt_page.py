@@ -67,6 +67,8 @@ def _notes(result: HuntResult) -> Iterator[str]:
     if not result.counted_trials:
         return
     yield from (group.why for group in hunt.left_out if group.is_by_request)
+    if unsynced := words.unsynced_text(result):
+        yield unsynced
     if hunt.allowed_staleness:
         yield f"stale reads are no violation: {hunt.allowed_staleness}"
     yield from dict.fromkeys(text for trial in result.counted_trials for text in trial.notes)

@@ -63,6 +63,10 @@ class HuntTrial(msgspec.Struct, frozen=True, kw_only=True):
     command: tuple[str, ...] = ()
     """The arguments of the ordinary run that it was, with the program's name."""
     acknowledged_writes: int = 0
+    checked_operations: tuple[str, ...] | None = None
+    """The kinds of operation that succeeded, so that there was something to check; None: not recorded."""
+    dropped_bytes: int | None = None
+    """The unsynced data that its kills dropped; None: not recorded."""
     violations: tuple[Violation, ...] = ()
     """The worst first."""
     why_not_counted: str = ""

@@ -8,8 +8,9 @@ from functools import cached_property
 
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_OK
 from confman_tui.history.finding import Finding
+from confman_tui.results.hunt.coverage import checked_operations_in
 from confman_tui.results.hunt.model import Hunt, HuntTrial, Violation, ViolationKind
-from confman_tui.results.reasons.statements import NoTrialCounted, PatternsNotTried
+from confman_tui.results.reasons.statements import NoTrialCounted, OperationsNotChecked, PatternsNotTried
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 
 HUNT_WAS_STOPPED = "the hunt was stopped"
@@ -62,6 +63,11 @@ class HuntResult:
         return [trial for trial in self.hunt.search_trials if not trial.why_not_counted]
 
     @property
+    def checked_operations(self) -> list[str] | None:
+        """The operations that succeeded in a trial that counts; None in a hunt that did not record them."""
+        return checked_operations_in([trial for trial in self.counted_trials if trial.run_id])
+
+    @property
     def patterns_without_trial(self) -> list[str]:
         """The planned patterns of which no trial counts."""
         tried = {trial.pattern for trial in self.counted_trials}
@@ -86,6 +92,9 @@ class HuntResult:
             latest = hunt.trials[-1].why_not_counted if hunt.trials else None
             yield Finding.of_statement(EXIT_INCONCLUSIVE, NoTrialCounted(trials=len(hunt.trials), why=latest))
             return
+        checked = self.checked_operations
+        if checked and (unchecked := sorted(set(hunt.operations) - set(checked))):
+            yield Finding.of_statement(EXIT_OK, OperationsNotChecked(subject=", ".join(unchecked)))
         names_by_reason: dict[str, list[str]] = {}
         for name in self.patterns_without_trial:
             reasons = [trial.why_not_counted for trial in hunt.trials if trial.pattern == name]

@@ -186,6 +186,12 @@ class PatternsNotTried(Statement, frozen=True):
     why: str
 
 
+class OperationsNotChecked(Statement, frozen=True):
+    """Its subject is the names of the operations that never succeeded in a hunt."""
+
+    kind = "operations_not_checked"
+
+
 # -- the end of the command
 
 

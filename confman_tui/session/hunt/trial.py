@@ -15,6 +15,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.advice import advice_for_run
 from confman_tui.presentation.building.checks import shown_finding
 from confman_tui.results.formatting import name_list
+from confman_tui.results.hunt.coverage import checked_operations_of, dropped_bytes_of, undecided_check_of
 from confman_tui.results.hunt.model import Happening, HuntTrial, Violation, ViolationKind
 from confman_tui.results.hunt.result import HUNT_WAS_STOPPED
 from confman_tui.results.hunt.violations import MIN_ACKNOWLEDGED_WRITES, obstacle_in, violations_in
@@ -49,7 +50,13 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -
         trial = structs.replace(trial, why_not_counted=why)
     if run is None:
         return trial
-    trial = structs.replace(trial, run_id=run.run_id, acknowledged_writes=run.outcome.writes_ok)
+    trial = structs.replace(
+        trial,
+        run_id=run.run_id,
+        acknowledged_writes=run.outcome.writes_ok,
+        checked_operations=checked_operations_of(run),
+        dropped_bytes=dropped_bytes_of(run),
+    )
     if not violations:
         coverage = "" if run.verification is None else names.resolve(run.verification.note)
         return structs.replace(trial, notes=(coverage,) if coverage else ())
@@ -72,6 +79,8 @@ def _why_not_counted(trial: HuntTrial, fresh: FreshRun, run: ScenarioResult | No
     if (obstacle := obstacle_in(run, needs_every_fault=trial.pattern != RANDOM)) is not None:
         first = replace(obstacle, statements=obstacle.statements[:1])
         return finding_text(first, names)
+    if (undecided := undecided_check_of(run)) is not None:
+        return f"the check of {undecided.check} was undecided: {finding_text(undecided, names)}"
     if run.outcome.writes_ok < MIN_ACKNOWLEDGED_WRITES:
         return f"only {run.outcome.writes_ok} of the load's writes were acknowledged"
     return ""

@@ -30,6 +30,7 @@ def hunt_document(result: HuntResult) -> dict[str, Any]:
         "reproduce": list(result.reproduce) or None,
         "reproduce_runs": len(result.final_trials),
         "reproduce_failures": len(result.failed_final_trials),
+        "checked_operations": result.checked_operations,
         "state": str(verdict.state),
         "exit_code": verdict.exit_code,
         "reasons": [
