@@ -16,6 +16,7 @@ def implied_flags(settings: Settings) -> dict[str, str]:
         "wait": f"{MIN_RECOVERY_S:g}s",
         # A client must outwait an election to be told, wrongly, that its write to the old leader has succeeded.
         "request-timeout": "15s",
+        "verify": "all",
         "check-values": "all",
         "check-reads": "on",
         "register-reads": "20",
