@@ -72,7 +72,7 @@ def test_settings_for_other_runs_do_not_weaken_a_trial():
 )
 def test_the_load_and_the_check_of_reads_follow_the_system(line, check, has_swaps):
     plan = plan_of(f"--demo {line}")
-    assert ("on" if plan.hunt.allowed_staleness else "strict", "cas" in plan.hunt.operations) == (check, has_swaps)
+    assert ("cas" in plan.hunt.operations) == has_swaps
     assert bool(plan.hunt.allowed_staleness) == (check == "on")
 
 
