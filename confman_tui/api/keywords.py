@@ -228,6 +228,8 @@ class HuntKeywords(TypedDict, total=False):
     request_timeout: FlagValue
     poll_timeout: FlagValue
     pattern: FlagValue
+    skip: FlagValue
+    keep_going: bool | None
     shrink_for: FlagValue
     check_reads: FlagValue
     output_dir: FlagValue

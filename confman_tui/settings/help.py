@@ -97,7 +97,10 @@ _COMMON_FLAGS = {
         *("vary", "pairs", "scenario", "workload", "locustfile", "duration", "warmup", "fault"),
         *("fail-on", "label", "json"),
     ),
-    HUNT: ("launch", "demo", "for", "seed", "pattern", "lose-unsynced", "shrink-for", "headless", "report", "json"),
+    HUNT: (
+        *("launch", "demo", "for", "seed", "pattern", "skip", "keep-going", "lose-unsynced", "shrink-for"),
+        *("headless", "report", "json"),
+    ),
     SWEEP: ("demo", "nodes", "api-key", "entries", "payload", "duration", "repeat", "label", "json"),
     STATUS: (*_CONNECTION_FLAGS, "discover", "compare-data", "json"),
     WATCH: (*_CONNECTION_FLAGS, "discover", "for", "threshold", "listen", "headless", "json"),

@@ -11,6 +11,8 @@ from confman_tui.history.finding import Finding
 
 FORMAT_VERSION = 1
 """To be raised when a field changes its meaning; added fields don't count."""
+SKIPPED = "--skip"
+"""`LeftOut.why` of the patterns that this flag leaves out."""
 
 
 class ViolationKind(StrEnum):
@@ -109,8 +111,11 @@ class Hunt(msgspec.Struct, frozen=True, kw_only=True):
     left_out: tuple[LeftOut, ...] = ()
     operations: tuple[str, ...] = ()
     """The operations of the search's load."""
+    skipped: tuple[str, ...] = ()
+    """The values of ``--skip``."""
+    keep_going: bool = False
     allowed_staleness: str = ""
-    """Why stale reads are no violation here; empty if they are one."""
+    """Why stale reads are not a violation here; empty if they are one."""
     is_demo: bool = False
     trials: tuple[HuntTrial, ...] = ()
     smallest: TrialSetup | None = None

@@ -12,12 +12,19 @@ from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.core.machine.unsynced import why_unsynced_data_is_unknown
 from confman_tui.core.secret import hide_in_own_text
-from confman_tui.results.hunt.model import Hunt, LeftOut, TrialSetup
+from confman_tui.results.hunt.model import SKIPPED, Hunt, LeftOut, TrialSetup
 from confman_tui.session.hunt.setups import random_schedules, setup_of
+from confman_tui.session.hunt.skipping import (
+    refuse_skipped_choice,
+    remaining_operations,
+    skipped_fault_in,
+    skipped_patterns,
+)
 from confman_tui.settings import Rank, ResolvedSettings, Settings, resolve
 from confman_tui.settings.command_table import BENCH, HUNT
 from confman_tui.settings.faults.injection import FaultInjectionMethods
-from confman_tui.settings.faults.patterns import PATTERNS, RANDOM, Pattern
+from confman_tui.settings.faults.patterns import RANDOM, SOURCES_OF_RANDOM, Pattern, patterns_for
+from confman_tui.settings.faults.schedule import FaultStep
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.options.hunt import BORROWED_FLAGS, DEFAULT_SEARCH_S, MIN_RECOVERY_S, TRIAL_FLAGS
@@ -61,7 +68,7 @@ class HuntPlan:
     hunt: Hunt
     """The hunt without trials."""
     patterns: tuple[Pattern, ...]
-    """The named patterns that are possible on the cluster, whether or not they were chosen."""
+    """The named patterns that are possible on the cluster, whether or not they were chosen or skipped."""
     trial_flags: Flags
     """The flags that all trials share."""
     election_timeout_s: float
@@ -69,7 +76,16 @@ class HuntPlan:
 
     @property
     def has_random_trials(self) -> bool:
+        skipped = self.hunt.skipped
+        if RANDOM in skipped or all(skipped_fault_in([step], skipped) for step in self._random_faults):
+            return False
         return not self.settings.pattern_names or RANDOM in self.settings.pattern_names
+
+    @property
+    def _random_faults(self) -> list[FaultStep]:
+        possible = {pattern.name: pattern for pattern in self.patterns}
+        sources = [possible[name] for name in SOURCES_OF_RANDOM if name in possible]
+        return [step for pattern in sources for step in pattern.faults(self.election_timeout_s)]
 
     @property
     def search_s(self) -> float:
@@ -90,14 +106,14 @@ class HuntPlan:
         }
 
     def random_setups(self) -> Iterator[TrialSetup]:
-        """Yield the same endless sequence for the same seed and cluster."""
-        examples = [step for pattern in self.patterns for step in pattern.faults(self.election_timeout_s)]
+        """Yield the same endless sequence for the same seed and cluster, without the setups with a skipped fault."""
         may_lose_unsynced = any(pattern.lose_unsynced for pattern in self.patterns)
         random = Random(self.hunt.seed)
-        for faults in random_schedules(self.hunt.seed + 1, examples, self.election_timeout_s):
+        for faults in random_schedules(self.hunt.seed + 1, self._random_faults, self.election_timeout_s):
             has_kill = any(step.verb == "kill" for step in faults)
             loses = random.random() < _SHARE_LOSING_UNSYNCED and may_lose_unsynced and has_kill
-            yield setup_of(faults, self.hunt.operations, lose_unsynced=loses)
+            if not skipped_fault_in(faults, self.hunt.skipped):
+                yield setup_of(faults, self.hunt.operations, lose_unsynced=loses)
 
     def settings_of_trial(self, setup: TrialSetup, workload_file: Path) -> Settings:
         """Resolve a trial's flags. Neither variables nor the settings file add to them. Raises UsageError."""
@@ -116,19 +132,26 @@ def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
     settings = resolved.settings
     _refuse_unsuitable_settings(resolved)
     system = CONFMAN if settings.system == AUTO else SYSTEMS[reference(settings.system, dict(settings.system_options))]
-    left_out = list(_left_out_patterns(resolved))
-    possible = tuple(pattern for pattern in PATTERNS if not any(pattern.name in group.patterns for group in left_out))
+    patterns = patterns_for(settings.demo_nodes, has_relay=FaultInjectionMethods.from_settings(settings).has_relay)
+    left_out = list(_left_out_patterns(patterns, resolved))
+    possible = tuple(pattern for pattern in patterns if not any(pattern.name in group.patterns for group in left_out))
     wanted = settings.pattern_names
     for group in left_out:
         if refused := [name for name in wanted if name in group.patterns]:
             raise UsageError(f"--pattern {refused[0]} is one of those that are left out, since {group.why}")
+    skipped = tuple(dict.fromkeys(settings.skipped))
+    refuse_skipped_choice(wanted, patterns, skipped)
+    skipped_names = tuple(skipped_patterns(patterns, skipped))
+    remaining = [pattern.name for pattern in possible if pattern.name not in skipped_names]
     hunt = Hunt(
         tested=hide_in_own_text(settings.local_cluster_text),
         seed=settings.seed or 0,
         started=now(),
-        planned_patterns=tuple(pattern.name for pattern in possible if not wanted or pattern.name in wanted),
-        left_out=tuple(left_out) if not wanted or RANDOM in wanted else (),
-        operations=tuple(kind.value for kind in _WEIGHTS if supports(system, kind)),
+        planned_patterns=tuple(name for name in remaining if not wanted or name in wanted),
+        left_out=tuple(_with_skipped(left_out, skipped_names)) if not wanted or RANDOM in wanted else (),
+        operations=remaining_operations([kind.value for kind in _WEIGHTS if supports(system, kind)], skipped),
+        skipped=skipped,
+        keep_going=settings.keep_going,
         allowed_staleness=_allowed_staleness(settings, system),
         is_demo=settings.launch_spec is None,
     )
@@ -136,7 +159,10 @@ def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
     flags |= {"wait": f"{max(settings.wait_s, MIN_RECOVERY_S):g}s", "demo-ports": "auto"}
     own_timeout_s = settings.demo_election_timeout_ms[1] / 1000
     timeout_s = own_timeout_s if settings.sets_raft_timing else system.facts.longest_election_timeout_s
-    return HuntPlan(settings, hunt, possible, flags, timeout_s)
+    plan = HuntPlan(settings, hunt, possible, flags, timeout_s)
+    if not (hunt.planned_patterns or plan.has_random_trials):
+        raise UsageError("--skip leaves no pattern that can be tried on this cluster")
+    return plan
 
 
 def flags_of_form(texts: Mapping[str, str], dashboard_flags: Flags) -> Flags:
@@ -185,18 +211,27 @@ def _allowed_staleness(settings: Settings, system: System) -> str:
     return promise
 
 
-def _left_out_patterns(resolved: ResolvedSettings) -> Iterator[LeftOut]:
+def _left_out_patterns(patterns: Sequence[Pattern], resolved: ResolvedSettings) -> Iterator[LeftOut]:
     settings = resolved.settings
     methods = FaultInjectionMethods.from_settings(settings)
     needing_links = [
         pattern.name
-        for pattern in PATTERNS
+        for pattern in patterns
         if any(step.kind is not None and step.kind.affects_links for step in pattern.faults(1.0))
     ]
     if not methods.has_relay:
         yield LeftOut(tuple(needing_links), _NO_RELAY)
-    losing = tuple(pattern.name for pattern in PATTERNS if pattern.lose_unsynced)
+    losing = tuple(pattern.name for pattern in patterns if pattern.lose_unsynced)
     if resolved.origins["lose-unsynced"].rank is not Rank.DEFAULT and not settings.lose_unsynced:
         yield LeftOut(losing, "fsync is not tested with --lose-unsynced=no", is_by_request=True)
     elif why := why_unsynced_data_is_unknown():
         yield LeftOut(losing, f"fsync can't be tested: {why}")
+
+
+def _with_skipped(left_out: Sequence[LeftOut], skipped_names: tuple[str, ...]) -> Iterator[LeftOut]:
+    """Yield the groups, with the skipped patterns in a group of their own: nobody needs a warning about those."""
+    for group in left_out:
+        if names := tuple(name for name in group.patterns if name not in skipped_names):
+            yield LeftOut(names, group.why, group.is_by_request)
+    if skipped_names:
+        yield LeftOut(skipped_names, SKIPPED, is_by_request=True)

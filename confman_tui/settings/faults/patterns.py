@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import cast
 
 from confman_tui.settings.faults.schedule import MAX_DELAY_S, Schedule, parse
@@ -35,6 +35,8 @@ class Pattern:
     steps: tuple[str, ...]
     """``{timeout}`` stands for the system's longest election timeout, and ``{half}`` and ``{twice}`` for multiples."""
     lose_unsynced: bool = False
+    steps_without_relay: tuple[str, ...] = ()
+    """What tests the same rule on three nodes whose links can't be cut; empty if nothing does."""
 
     def faults(self, election_timeout_s: float) -> Schedule:
         """Return the steps, without `ENDING`."""
@@ -52,9 +54,36 @@ PATTERNS = (
     ),
     Pattern("leader-returns-last", "what was acknowledged is on the disks of a majority", _LEADER_RETURNS_LAST),
     Pattern(
+        "paused-leader",
+        "a leader that wakes up does not trust its lease",
+        (f"pause leader after 100 writes until {_REPLACED} + 2s",),
+    ),
+    Pattern(
+        "graceful-stops",
+        "a shutdown loses nothing",
+        (
+            "stop follower after 100 writes until effect + 50 writes",
+            f"stop leader after {_SETTLED} until {_REPLACED}",
+            f"stop all after {_SETTLED} for 100ms",
+        ),
+    ),
+    Pattern(
         "late-follower",
         "a request that is forwarded or sent again is applied once",
         ("slow follower by 1500ms after 100 writes for 2s", f"slow follower by 4s after {_SETTLED} for 5s"),
+    ),
+    Pattern(
+        "uncommitted-restart",
+        "a node that restarts applies no entry before it knows that it is committed",
+        ("isolate leader after 100 writes until step:2 + 100 writes + 2s", "kill step:1 after election for 100ms"),
+        # The leader is killed soon after its followers, before it steps down. It restarts alone, and is killed again so
+        # that it is not elected, which would commit its entries.
+        steps_without_relay=(
+            "kill follower after 100 writes until step:4",
+            "kill follower after effect until step:4",
+            "kill leader after effect + 100ms for 100ms",
+            f"kill step:3 after undo + 2s until {_REPLACED}",
+        ),
     ),
     Pattern(
         "stale-candidate",
@@ -102,11 +131,6 @@ PATTERNS = (
         ),
     ),
     Pattern(
-        "paused-leader",
-        "a leader that wakes up does not trust its lease",
-        (f"pause leader after 100 writes until {_REPLACED} + 2s",),
-    ),
-    Pattern(
         "late-leader",
         "messages of an earlier term are ignored",
         ("slow leader by {twice} after 100 writes until election or 20s + 50 writes or 10s",),
@@ -135,16 +159,27 @@ PATTERNS = (
         "two nodes that can't see each other never lead the same term",
         ("partition leader from follower after 100 writes until {twice} + 200 writes or 20s",),
     ),
-    Pattern(
-        "graceful-stops",
-        "a shutdown loses nothing",
-        (
-            "stop follower after 100 writes until effect + 50 writes",
-            f"stop leader after {_SETTLED} until {_REPLACED}",
-            f"stop all after {_SETTLED} for 100ms",
-        ),
-    ),
     Pattern("unsynced-power-cuts", "what was acknowledged is fsynced", _POWER_CUTS, lose_unsynced=True),
     Pattern("unsynced-followers", "a follower fsyncs before it responds", _LEADER_RETURNS_LAST, lose_unsynced=True),
 )
 """In the order in which they are tried: the quick ones that find most come first."""
+SOURCES_OF_RANDOM = (
+    "isolated-leader",
+    "leader-returns-last",
+    "late-follower",
+    "stale-candidate",
+    "power-cuts",
+    "paused-leader",
+    "late-leader",
+    "rival-leaders",
+    "graceful-stops",
+)
+"""The patterns whose faults random schedules draw from. A change of this order, or of their kinds of fault, targets
+or delays, changes the schedules of every seed."""
+
+
+def patterns_for(nodes: int, *, has_relay: bool) -> tuple[Pattern, ...]:
+    """Return all patterns, each with the steps that suit the cluster."""
+    if has_relay or nodes != 3:
+        return PATTERNS
+    return tuple(replace(pattern, steps=pattern.steps_without_relay or pattern.steps) for pattern in PATTERNS)
