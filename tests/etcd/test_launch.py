@@ -49,3 +49,13 @@ def test_a_variable_replaces_our_flag_and_a_snapshot_is_marked(monkeypatch):
         log = folder / "node.log"
         assert re.search('"heartbeat-interval":"77ms"|heartbeat = 77ms', log.read_text())
         wait_for(lambda: "saved snapshot" in str(re.findall("|".join(cluster.marks), log.read_text())))
+
+
+@pytest.mark.parametrize(("consistency", "is_strict"), [("linearizable", True), ("serializable", False)])
+def test_a_trial_is_strict_about_the_reads_that_are_promised(tmp_path, consistency, is_strict):
+    if shutil.which("etcd") is None:
+        missing("no etcd on the PATH")
+    line = f"--headless --as-trial --consistency {consistency} --scenario write-1u --duration 1 --late 0"
+    code, result = run_manual_file(tmp_path, "etcd", line)
+    (run,) = result["scenarios"]
+    assert (code, "strict" in run["reproduce"], "reads" in statuses_of(run)) == (0, is_strict, True)
