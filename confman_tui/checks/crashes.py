@@ -1,4 +1,4 @@
-"""Checks that no node of a demo or launched cluster has ended by itself."""
+"""Checks that no node of a demo or launched cluster has ended by itself, or has crashed in its shutdown."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
-from confman_tui.faults.control import EndedNode
+from confman_tui.faults.control import CrashPhase, EndedNode
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
 
@@ -21,26 +21,31 @@ class NodeCrashed(Statement, frozen=True):
     times: int
     node_count: int
     """The size of the cluster."""
+    phase: CrashPhase = CrashPhase.SERVICE
 
 
-def crashes_finding(crashes: Sequence[EndedNode], node_count: int, *, launched: bool) -> Finding | None:
+def crashes_finding(
+    crashes: Sequence[EndedNode], node_count: int, *, launched: bool, as_trial: bool = False
+) -> Finding | None:
     """Return the finding on these crashes, with each cause once; None without any. A launched build is what is being
     tested, so its crash fails the run, and so does any under ``--no-quorum-guard``. Otherwise it warns on the demo
-    cluster, where users kill nodes to see what happens."""
+    cluster, where users kill nodes to see what happens. A crash in a shutdown fails only a trial."""
     if not crashes:
         return None
-    by_cause: dict[str, list[EndedNode]] = {}
-    for crash in crashes:
+    by_cause: dict[tuple[CrashPhase, str], list[EndedNode]] = {}
+    for crash in sorted(crashes, key=lambda crash: crash.phase is CrashPhase.SHUTDOWN):
         # the nodes log one error with their own times, ports and indexes
-        by_cause.setdefault(re.sub(r"\d+", "", crash.cause), []).append(crash)
+        by_cause.setdefault((crash.phase, re.sub(r"\d+", "", crash.cause)), []).append(crash)
     statements = tuple(
         NodeCrashed(
             nodes=tuple(sorted({crash.node for crash in alike})),
             cause=alike[0].cause,
             times=len(alike),
             node_count=node_count,
+            phase=alike[0].phase,
         )
         for alike in list(by_cause.values())[:_MAX_CAUSES]
     )
-    status, code = (FindingStatus.FAILED, EXIT_UNAVAILABLE) if launched else (FindingStatus.WARNING, EXIT_OK)
+    fails = as_trial or (launched and statements[0].phase is not CrashPhase.SHUTDOWN)
+    status, code = (FindingStatus.FAILED, EXIT_UNAVAILABLE) if fails else (FindingStatus.WARNING, EXIT_OK)
     return Finding.of_check(CHECK, status, *statements, exit_code=code)

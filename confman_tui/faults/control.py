@@ -4,15 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager
+from enum import StrEnum
 from pathlib import Path
 from typing import NamedTuple, Protocol
 
 from confman_tui.cluster.fault_command import FaultCommand
+from confman_tui.core.errors import ClusterError
 from confman_tui.core.link_impairment import Impair
 
 
 class FaultRefusedError(Exception):
     """A fault that is impossible or not allowed. The text is one clear sentence for the user."""
+
+
+class CrashAtStartError(ClusterError):
+    """A node ended while its cluster started, and neither a taken port nor a full disk explains that."""
 
 
 class NodeControl(Protocol):
@@ -50,8 +56,16 @@ class NodeControl(Protocol):
         """Optionally do slow work, such as a process lookup, a second or two before a fault. Never raises."""
 
 
+class CrashPhase(StrEnum):
+    START = "start"
+    """Before its cluster was first ready."""
+    SERVICE = "service"
+    SHUTDOWN = "shutdown"
+    """After our SIGTERM."""
+
+
 class EndedNode(NamedTuple):
-    """A node, by base URL, whose process has exited by itself."""
+    """A node, by base URL, whose process has exited by itself, or has crashed in its shutdown."""
 
     node: str
     short_reason: str
@@ -61,6 +75,24 @@ class EndedNode(NamedTuple):
     """The explanation without its advice."""
     cause: str = ""
     """The last error in the node's log, and its exit code or signal."""
+    phase: CrashPhase = CrashPhase.SERVICE
+    kept_logs: Path | None = None
+    """The folder to which all nodes' logs were copied."""
+    was_port_taken: bool = False
+
+
+class FullDisk(NamedTuple):
+    """A moment at which the disk of the nodes' data and logs was full."""
+
+    at: float
+    folder: str
+    free_bytes: int
+    lacks_inodes: bool
+
+
+def full_disk_text(folder: str, free_bytes: int, lacks_inodes: bool) -> str:
+    left = "no inodes" if lacks_inodes else f"{free_bytes // 2**20} MB"
+    return f"this machine's disk was full ({left} free for the nodes in {folder})"
 
 
 class UnsyncedLoss(NamedTuple):
@@ -110,6 +142,10 @@ class DemoControl(NodeControl, Protocol):
     @property
     def issued_api_key(self) -> str:
         """The API key that the cluster's setup has created; empty if there is none."""
+
+    @property
+    def full_disk(self) -> FullDisk | None:
+        """The latest time that `wait_ready` or `take_ended` saw the nodes' disk full."""
 
     def check_links(self, *nodes: str) -> None:
         """Raise FaultRefusedError if a link fault would not reach the traffic of these nodes."""

@@ -24,7 +24,7 @@ from confman_tui.launch.exit_codes import EXIT_DAMAGED, EXIT_DISK
 
 _LOG_TAIL_BYTES = 1024 * 1024
 """Go prints the stack of every goroutine after a fatal error."""
-_MAX_MESSAGE_CHARS = 600
+MAX_MESSAGE_CHARS = 600
 _SIGNALS_FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 """A node's log does not explain these."""
 _USAGE = re.compile(r"(?i)\s*usage( of \S+)?:")
@@ -35,6 +35,8 @@ _HINT = re.compile(
     r"|exit status \d+$|Node\.js v\d|[{}]$|\^+$|panic: \(\*logrus\.Entry\))"
 )
 _RUST_PANIC = re.compile(r"thread .* panicked at ")
+_TAKEN_PORT = re.compile(r"(?i)(address|port)\b.{0,40}\b(in use|already (taken|bound|allocated))|addr(ess)?_?in_?use")
+_LAST_MESSAGES = 20
 _HOW_TO_RESTART = "(r in the dashboard, or the next start)"
 
 
@@ -46,6 +48,12 @@ def exit_reason(folder: Path, code: int, log_offset: int = 0) -> str:
     return f"{last_error(folder / LOG_FILE, log_offset)} ({how})"
 
 
+def tells_of_taken_port(log: Path, offset: int) -> bool:
+    """Return whether one of a log's last messages is an error about a port in use."""
+    last = _messages([line for line in log_tail(log, offset) if line.strip()])[-_LAST_MESSAGES:]
+    return any(_TAKEN_PORT.search(line) for line in last if level_of(line) in (None, LogLevel.ERROR, LogLevel.FATAL))
+
+
 def last_error(log: Path, offset: int = 0) -> str:
     """Return the last fatal message in a log, else its last error, else its last line. Stack traces, usage texts and
     hints on how to get them don't count."""
@@ -54,16 +62,16 @@ def last_error(log: Path, offset: int = 0) -> str:
         return "it left no message"
     levels = [_severity_of(line) for line in lines]
     if (worst := max(levels)) < LogLevel.ERROR:
-        return message_of(lines[-1])[:_MAX_MESSAGE_CHARS]
+        return message_of(lines[-1])[:MAX_MESSAGE_CHARS]
     at = max(index for index, level in enumerate(levels) if level is worst)
     if at > 0 and lines[at].startswith("panic: ") and lines[at].removeprefix("panic: ") in lines[at - 1]:
-        return message_of(lines[at - 1])[:_MAX_MESSAGE_CHARS]  # Go repeats the message, without its error
+        return message_of(lines[at - 1])[:MAX_MESSAGE_CHARS]  # Go repeats the message, without its error
     if at + 1 < len(lines) and is_exception(lines[at + 1]):
         at += 1  # .NET logs "terminated unexpectedly", and the cause on the next line
-    message = message_of(lines[at])[:_MAX_MESSAGE_CHARS]
+    message = message_of(lines[at])[:MAX_MESSAGE_CHARS]
     if worst is LogLevel.FATAL or at == len(lines) - 1:
         return message
-    return f"{message}; its last line: {message_of(lines[-1])[:_MAX_MESSAGE_CHARS]}"
+    return f"{message}; its last line: {message_of(lines[-1])[:MAX_MESSAGE_CHARS]}"
 
 
 def _severity_of(line: str) -> LogLevel:

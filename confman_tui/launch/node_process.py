@@ -6,6 +6,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from confman_tui.core.child_process.start import ChildProcess
+from confman_tui.core.text.log_lines import LOG_FILE
+from confman_tui.launch.failures.shutdown import Shutdown
+from confman_tui.launch.node_exit import tells_of_taken_port
 
 
 @dataclass
@@ -22,6 +25,8 @@ class NodeProcess:
     """Whether the node's Raft links are delayed, lossy or partly cut."""
     killed: bool = False
     """Whether this program killed or stopped the process."""
+    shutdown: Shutdown | None = None
+    """Set from our SIGTERM until it is known how the node has ended."""
     exit_reported: bool = False
     log_offset: int = 0
     """The size of the log when the process was started."""
@@ -38,3 +43,6 @@ class NodeProcess:
     @property
     def pid(self) -> int | None:
         return self.process.pid if self.process is not None and self.process.poll() is None else None
+
+    def has_ended_on_taken_port(self) -> bool:
+        return self.exit_code is not None and tells_of_taken_port(self.folder / LOG_FILE, self.log_offset)

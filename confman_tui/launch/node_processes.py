@@ -22,13 +22,28 @@ from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.core.machine import disk
 from confman_tui.core.machine.disk import DamagedError
 from confman_tui.core.text.log_lines import LOG_FILE
-from confman_tui.faults.control import EndedNode, FaultRefusedError, UnsyncedLoss
+from confman_tui.faults.control import (
+    CrashAtStartError,
+    CrashPhase,
+    EndedNode,
+    FaultRefusedError,
+    FullDisk,
+    UnsyncedLoss,
+    full_disk_text,
+)
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.launch import ports as ports_of
 from confman_tui.launch.data_folder import DataFolder, StorageUpgrade
 from confman_tui.launch.exit_codes import EXIT_DAMAGED, EXIT_PORT_TAKEN
+from confman_tui.launch.failures.disk_watch import DiskWatch
+from confman_tui.launch.failures.shutdown import Shutdown
 from confman_tui.launch.kept_logs import keep_logs
-from confman_tui.launch.node_exit import exit_reason, last_error, recovery_advice, short_exit_reason
+from confman_tui.launch.node_exit import (
+    exit_reason,
+    last_error,
+    recovery_advice,
+    short_exit_reason,
+)
 from confman_tui.launch.node_process import NodeProcess
 from confman_tui.launch.power_loss import PowerLoss, drop_unsynced
 from confman_tui.launch.process_tree import is_alive, stop_completely
@@ -82,6 +97,9 @@ class ProcessCluster:
         self._folder: DataFolder | None = None
         self._nodes: dict[str, NodeProcess] = {}
         self.crashes: list[EndedNode] = []
+        self._unreported_crashes: list[EndedNode] = []
+        self._has_failed_to_start = False
+        self._disk_watch: DiskWatch | None = None
         self.unsynced_losses: list[UnsyncedLoss] = []
         self._power_loss: PowerLoss | None = None
         self.before_stop: Callable[[], None] | None = None
@@ -121,6 +139,14 @@ class ProcessCluster:
         with self._lock:
             return {node.url: node.folder for node in self._nodes.values()}
 
+    @property
+    def full_disk(self) -> FullDisk | None:
+        return None if self._disk_watch is None else self._disk_watch.latest
+
+    def _look_at_disk(self) -> None:
+        if self._disk_watch is not None:
+            self._disk_watch.look()
+
     def start(self) -> None:
         """Start the nodes without waiting for them. Raises UsageError for a taken port or an unusable data folder."""
         with self._lock:
@@ -140,6 +166,7 @@ class ProcessCluster:
                 url: NodeProcess(folder.name, url, folder)
                 for url, folder in zip(self.urls, self._folder.node_folders, strict=True)
             }
+            self._disk_watch = DiskWatch(self._folder.path, [node / LOG_FILE for node in self._folder.node_folders])
             try:
                 self._before_first_start(self._folder)
                 for node in self._nodes.values():
@@ -184,6 +211,7 @@ class ProcessCluster:
 
     def _surviving_urls(self) -> list[str]:
         """Return the URLs of the nodes that have not exited. Raises the same errors as `wait_ready`."""
+        self._look_at_disk()
         with self._lock:
             ended = {node.url: code for node in self._nodes.values() if (code := node.exit_code) is not None}
             for url, code in ended.items():
@@ -194,12 +222,20 @@ class ProcessCluster:
                 if not (code == EXIT_DAMAGED and self.has_demo_exit_codes) or len(left) <= len(self.urls) // 2:
                     why = self._exit_reason(self._nodes[url], code)
                     how = "did not start: it was" if why == short_exit_reason(code) else "ended at once:"
-                    raise self._start_error(f"The {self.title}'s {self._name_of(url)} {how} {why}")
+                    raise self._start_error(f"The {self.title}'s {self._name_of(url)} {how} {why}", has_node_ended=True)
             return left
 
-    def _start_error(self, cause: str) -> ClusterError:
+    def _start_error(self, cause: str, *, has_node_ended: bool = False) -> ClusterError:
+        self._has_failed_to_start = True
+        self._look_at_disk()
         kept = self._keep_logs()
-        return ClusterError(f"{cause}." + (f" The logs are in {kept}" if kept else ""))
+        logs = f" The logs are in {kept}" if kept else ""
+        if (full := self.full_disk) is not None:
+            return ClusterError(f"{full_disk_text(full.folder, full.free_bytes, full.lacks_inodes)}. {cause}.{logs}")
+        # one node's taken port may also end its peers
+        if has_node_ended and not any(node.has_ended_on_taken_port() for node in self._nodes.values()):
+            return CrashAtStartError(f"{cause}.{logs}")
+        return ClusterError(f"{cause}.{logs}")
 
     def _keep_logs(self) -> Path | None:
         return None if self.results_folder is None else keep_logs(self._logs(), self.results_folder)
@@ -224,6 +260,7 @@ class ProcessCluster:
 
     def take_ended(self) -> tuple[EndedNode, ...]:
         """Return the nodes that exited unexpectedly since the last call; () if another thread is using this object."""
+        self._look_at_disk()
         if not self._lock.acquire(blocking=False):
             return ()
         try:
@@ -232,20 +269,45 @@ class ProcessCluster:
             self._lock.release()
 
     def _note_exits(self) -> list[EndedNode]:
+        for node in self._nodes.values():
+            if node.shutdown is not None and node.pid is None and not any(map(is_alive, node.shutdown.processes)):
+                self._conclude_shutdown(node, node.exit_code)
         unreported = (node for node in self._nodes.values() if not (node.killed or node.exit_reported))
         crashes = [(node, code) for node in unreported if (code := node.exit_code) is not None]
         for node, _ in crashes:
             node.exit_reported = True
             self._end(node)  # what it started would keep its ports and files
-        found, kept = [], self._keep_logs() if crashes else None
+        found = self._unreported_crashes
+        self._unreported_crashes = []
+        kept = None
+        if crashes:
+            self._look_at_disk()  # their last lines are in their logs now
+            kept = self._keep_logs()
+        phase = CrashPhase.START if self._has_failed_to_start else CrashPhase.SERVICE
         for node, code in crashes:
             way = recovery_advice(node.folder, code if self.has_demo_exit_codes else None, kept)
             cause = self._exit_reason(node, code)
             what = f"{self._name_of(node.url)} exited unexpectedly: {cause}"
             short = short_exit_reason(code) if self.has_demo_exit_codes or code < 0 else "crashed"
-            found.append(EndedNode(node.url, short, f"{what}; {way}", what, cause))
+            found.append(
+                EndedNode(node.url, short, f"{what}; {way}", what, cause, phase, kept, node.has_ended_on_taken_port())
+            )
         self.crashes += found
         return found
+
+    def _conclude_shutdown(self, node: NodeProcess, exit_code: int | None) -> None:
+        """End what is left of a node that got SIGTERM, and note if it has crashed. ``exit_code`` is that from before
+        any SIGKILL of ours."""
+        if (shutdown := node.shutdown) is None:
+            return
+        node.shutdown = None
+        self._end(node)
+        if cause := shutdown.conclude(exit_code):
+            kept = self._keep_logs()
+            what = f"{self._name_of(node.url)} crashed during shutdown: {cause}"
+            explanation = f"{what}; the logs are in {kept}" if kept else what
+            crash = EndedNode(node.url, "crashed", explanation, what, cause, CrashPhase.SHUTDOWN, kept)
+            self._unreported_crashes.append(crash)
 
     def alive(self, node: str) -> bool:
         """Return whether the node's process exists, even if paused; False for an unknown node."""
@@ -266,6 +328,8 @@ class ProcessCluster:
                 with contextlib.suppress(subprocess.TimeoutExpired):
                     process.wait(max(0.0, end - time.monotonic()))
                 process.end(0.0)
+            for node in self._nodes.values():
+                self._conclude_shutdown(node, None)
             self._nodes = {}
             self._port_reservations.close()
             if self._folder is not None:
@@ -346,11 +410,22 @@ class ProcessCluster:
                 node.paused = number == signal.SIGSTOP or (node.paused and number != signal.SIGCONT)
             if number == signal.SIGKILL:
                 self._kill(found)
-                return [None] * len(nodes)
-            others = self._signal(found, number)
-            if number == signal.SIGTERM:
-                return list(map(_track_shutdown, processes, others))
+                for node in found:
+                    self._conclude_shutdown(node, None)
+            elif number == signal.SIGTERM:
+                return list(map(_track_shutdown, processes, self._begin_shutdowns(found)))
+            else:
+                self._signal(found, number)
             return [None] * len(nodes)
+
+    def _begin_shutdowns(self, nodes: Sequence[NodeProcess]) -> list[list[psutil.Process]]:
+        """Send SIGTERM, and return what `_signal` does."""
+        shutdowns = [node.shutdown or Shutdown(node.folder / LOG_FILE, node.group) for node in nodes]
+        trees = self._signal(nodes, signal.SIGTERM)
+        for node, shutdown, tree in zip(nodes, shutdowns, trees, strict=True):
+            shutdown.processes = tree
+            node.shutdown = shutdown
+        return trees
 
     def kill(self, node: str) -> None:
         """Send SIGKILL, and wait until the process is gone."""
@@ -378,6 +453,7 @@ class ProcessCluster:
                     f"{self._name_of(node)} is already running (process {found.pid}); "
                     "only an ended node can be restarted."
                 )
+            self._conclude_shutdown(found, found.exit_code)
             self._end(found)
             try:
                 self._spawn(found, folder, first=False)

@@ -14,8 +14,9 @@ from confman_tui.checks.reads.finding import read_promise
 from confman_tui.clients.errors import UnknownSystemError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.clock import Clock, now
-from confman_tui.core.errors import ClusterError
+from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError
 from confman_tui.core.event_loop import threadsafe
+from confman_tui.faults.control import CrashAtStartError
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import StopCause
 from confman_tui.load.engine import Engine
@@ -298,8 +299,13 @@ class Session:
     async def connect(self, *, demo: bool = False) -> ClusterConnection:
         """Find or start the cluster and wait for its leader, without writing. Returns at once after a stop. Raises as
         `open` does, and StoppedError if it was stopped before the system was identified."""
-        with environment_hint(self.settings):
-            return await self._connect(demo=demo)
+        try:
+            with environment_hint(self.settings):
+                return await self._connect(demo=demo)
+        except CrashAtStartError as error:
+            if self.settings.as_trial and not self.is_sample:  # it repeats a hunt's trial
+                error.exit_code = EXIT_UNAVAILABLE
+            raise
 
     async def _connect(self, *, demo: bool) -> ClusterConnection:
         await self._close_connection()

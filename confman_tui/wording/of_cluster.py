@@ -6,6 +6,7 @@ from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.end_state import NodeDown, NodeNotServing, NodeOutOfService
 from confman_tui.checks.observed import ClusterNotObserved
 from confman_tui.core.errors import Reason
+from confman_tui.faults.control import CrashPhase
 from confman_tui.faults.statements import WritesDidNotResume
 from confman_tui.results.formatting import counted, name_list
 from confman_tui.results.number import duration, format_number
@@ -19,13 +20,19 @@ from confman_tui.results.timeline.between_runs import (
 )
 from confman_tui.wording.base import Advice, NoteWording, Wording, in_brackets, nodes_text
 
+_CRASH_BY_PHASE = {
+    CrashPhase.START: "crashed while the cluster started",
+    CrashPhase.SERVICE: "exited unexpectedly",
+    CrashPhase.SHUTDOWN: "crashed during shutdown",
+}
+
 
 class NodeCrashedWording(Wording[NodeCrashed]):
     advice = Advice(Reason.NODE_CRASHED, "read the node's log in the run's folder")
 
     def sentence(self, found: NodeCrashed, names: NodeNames) -> str:
         times = f" ({found.times:,} times)" if found.times > len(found.nodes) else ""
-        return f"{nodes_text(found, names)} exited unexpectedly{times}: {found.cause}"
+        return f"{nodes_text(found, names)} {_CRASH_BY_PHASE[found.phase]}{times}: {found.cause}"
 
 
 class NodeDownWording(Wording[NodeDown]):

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from confman_tui.checks.data_location import DataInMemory
+from confman_tui.checks.data_location import DataInMemory, DiskFull
 from confman_tui.core.errors import Reason
+from confman_tui.faults.control import full_disk_text
 from confman_tui.faults.unsynced_report import (
     DemoWithoutFsync,
     FileLostData,
@@ -26,6 +27,14 @@ class DataInMemoryWording(Wording[DataInMemory]):
 
     def sentence(self, found: DataInMemory, names: NodeNames) -> str:
         return f"fsync costs nothing in RAM ({found.file_system}); put TMPDIR, or --demo-data, on a disk"
+
+
+class DiskFullWording(Wording[DiskFull]):
+    advice = Advice("disk full", "free some space or set TMPDIR to another disk, before you blame the store")
+
+    def sentence(self, found: DiskFull, names: NodeNames) -> str:
+        text = full_disk_text(found.folder, found.free_bytes, found.lacks_inodes)
+        return f"before this run, {text}" if found.was_before_run else text
 
 
 class NothingWrittenWording(Wording[NothingWritten]):

@@ -8,6 +8,7 @@ from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.end_state import NodeDown, NodeOutOfService
 from confman_tui.core.errors import Reason
 from confman_tui.core.quorum import quorum_of
+from confman_tui.faults.control import CrashPhase
 from confman_tui.faults.statements import DownAgain, NotRecovered
 from confman_tui.history.finding import Finding
 from confman_tui.results.reasons.statements import NodeLost, NoSuccess
@@ -49,11 +50,13 @@ def cause_of(finding: Finding, findings: Sequence[Finding]) -> Finding | None:
 
 
 def _follows_from_crash(finding: Finding, crash: Finding) -> bool:
-    crashed = NodeCrashed.read(crash.statements[0])
-    is_quorum_lost = crashed is not None and crashed.node_count - len(crash.nodes) < quorum_of(crashed.node_count)
+    crashes = list(filter(None, map(NodeCrashed.read, crash.statements)))
+    # a node that crashed in its shutdown was to end anyway
+    lost = {node for found in crashes if found.phase is not CrashPhase.SHUTDOWN for node in found.nodes}
+    is_quorum_lost = any(found.node_count - len(lost) < quorum_of(found.node_count) for found in crashes)
     if is_quorum_lost and (finding.brief in _OF_A_LOST_QUORUM or finding.kind == NoSuccess.kind):
         return True
     return bool(finding.statements) and all(
-        statement.kind in _OF_A_LOST_NODE and statement.nodes and set(statement.nodes) <= set(crash.nodes)
+        statement.kind in _OF_A_LOST_NODE and statement.nodes and set(statement.nodes) <= lost
         for statement in finding.statements
     )

@@ -300,7 +300,7 @@ class ClusterConnection(MonitoredCluster):
 
     async def close(self, report: Callable[[Finding], None]) -> None:
         """Resume paused nodes, and end the polls, the connections and the demo cluster's processes. ``report`` gets a
-        finding for each node that is left impaired."""
+        finding for each node that is left impaired, and for a full disk that no run has reported."""
         self.incidents.injector.resume_all()
         if self._external_nodes is not None:
             for down in self.incidents.fault_tracker.left_down_findings() if self.demo is None else ():
@@ -310,6 +310,8 @@ class ClusterConnection(MonitoredCluster):
                 report(Finding.of_reason(EXIT_UNAVAILABLE, Reason.FAULT_NOT_UNDONE, left.warning_text))
         if self.node_monitor is not None:
             await self.node_monitor.stop()
+            if not self.node_monitor.has_finding_on_disk and (full_disk := self.node_monitor.disk_finding()):
+                report(full_disk)
         await self.generator_monitor.stop()
         self.dataset.close()
         await self.disconnect()

@@ -11,8 +11,8 @@ from typing import Generic, TypeVar
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.core.errors import ConfmanTuiError
 from confman_tui.core.event_loop import threadsafe
-from confman_tui.faults.control import DemoControl, EndedNode
-from confman_tui.session.cluster_access.demo_start import MakeDemo
+from confman_tui.faults.control import CrashPhase, DemoControl, EndedNode, FullDisk
+from confman_tui.session.cluster_access.demo_start import MakeDemo, chosen_node_names
 from confman_tui.session.events import Event, Sink
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_scenarios_in_turn
@@ -71,7 +71,8 @@ class FreshRun:
     def __init__(
         self, settings: Settings, emit: Sink, make_demo: MakeDemo, folder: Path, make_session: MakeSession = Session
     ) -> None:
-        """The nodes' logs go below ``folder`` if one of them crashes."""
+        """The nodes' logs go below ``folder`` if one of them crashes. Those that a start error names go to the
+        output folder, since ``folder`` is removed if the first cluster never starts."""
         self.session = make_session(settings, self._on_event, self._make_watched_cluster)
         self.session.is_sample = True
         self.finished = False
@@ -81,10 +82,20 @@ class FreshRun:
         self.start_error: ConfmanTuiError | None = None
         """Why the cluster never became ready, even if that was a crash."""
         self.crashes: tuple[EndedNode, ...] = ()
+        """A crash in a shutdown is among them only in a trial; any other run warns of it."""
         self._emit = emit
         self._make_demo = make_demo
         self._folder = folder
         self._nodes: DemoControl | None = None
+
+    @property
+    def full_disk(self) -> FullDisk | None:
+        return None if self._nodes is None else self._nodes.full_disk
+
+    @property
+    def node_names(self) -> dict[str, str]:
+        """The names that this program gave the nodes, even if they never started."""
+        return chosen_node_names(self.session.settings, self._nodes)
 
     async def take(self) -> None:
         """Start the cluster, measure, and stop it."""
@@ -116,11 +127,12 @@ class FreshRun:
 
     def _make_watched_cluster(self, settings: Settings) -> DemoControl:
         nodes = self._nodes = self._make_demo(settings)
-        nodes.results_folder = self._folder
         nodes.before_stop = lambda: self._inspect(nodes)
         return nodes
 
     def _on_event(self, event: Event) -> None:
+        if self._nodes is not None:  # no event comes while they start
+            self._nodes.results_folder = self._folder
         self._note_crashes()
         if self.crashes and self.session.run is None and not self.session.stopping():
             self.session.stop()  # seeding would wait for the node
@@ -129,9 +141,13 @@ class FreshRun:
     def _note_crashes(self) -> None:
         # the signal that ends this program may reach its nodes too
         if self._nodes is not None and not self.session.user_quit.is_set():
-            self.crashes = tuple(self._nodes.crashes)
+            as_trial = self.session.settings.as_trial
+            self.crashes = tuple(
+                crash for crash in self._nodes.crashes if as_trial or crash.phase is not CrashPhase.SHUTDOWN
+            )
 
     def _inspect(self, nodes: DemoControl) -> None:
         """Look at the nodes for the last time, on the thread that is about to stop them and remove their folders."""
+        nodes.results_folder = self._folder
         nodes.take_ended()
         self._note_crashes()

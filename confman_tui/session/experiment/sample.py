@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from confman_tui.checks.data_location import full_disk_finding
 from confman_tui.core import errors
 from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.machine.file_systems import file_system_of
@@ -104,6 +105,9 @@ class SampleTaker(FreshRun):
             reasons = [reason for reason in reasons if reason.code in _ALWAYS_VALID]
         if self.crashes:
             reasons.append(ExitReason(errors.EXIT_UNAVAILABLE, self.crashes[0].reason, Reason.NODE_CRASHED))
+        full_disk = full_disk_finding(self.full_disk)
+        if full_disk is not None and all(reason.word != full_disk.word for reason in reasons):
+            reasons.append(saved_reason_of(full_disk, session.chosen_names))
         return tuple(reasons)
 
 

@@ -8,13 +8,15 @@ import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 
+from confman_tui.checks.data_location import full_disk_finding
 from confman_tui.core.child_process.pipes import MessagePipe
 from confman_tui.core.child_process.start import ChildProcess, StartChild, start
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
 from confman_tui.core.secret import known_secrets
-from confman_tui.faults.control import DemoControl, EndedNode
+from confman_tui.faults.control import CrashPhase, DemoControl, EndedNode, full_disk_text
 from confman_tui.faults.unsynced_report import kill_statement, untested_statements
+from confman_tui.history.finding import Finding
 from confman_tui.observer.node_reader import EventsRead, NodeReading, ReaderCommand, ReaderOptions
 from confman_tui.session.events import Level, NodesSampled, NoticeGiven, RaftEventsLogged, Sink
 from confman_tui.wording.finding_text import statement_text
@@ -43,6 +45,8 @@ class NodeMonitor:
         self._task: asyncio.Task[None] | None = None
         self._pids: dict[str, int] = {}
         self._reported_losses = len(nodes.unsynced_losses)
+        self._has_announced_full_disk = False
+        self.has_finding_on_disk = False
         self._request = 0
         self._request_done = asyncio.Event()
 
@@ -85,6 +89,12 @@ class NodeMonitor:
         latest = {crash.node: crash for _, crash in self.crashes if crash.node not in self._pids}
         return [crash for at, crash in self.crashes if at >= moment or latest.get(crash.node) is crash]
 
+    def disk_finding(self, run_began_at: float = 0.0, *, as_trial: bool = False) -> Finding | None:
+        """Return the finding on a full disk, for the caller to report."""
+        finding = full_disk_finding(self._nodes.full_disk, run_began_at, as_trial=as_trial)
+        self.has_finding_on_disk = finding is not None
+        return finding
+
     async def _watch_processes(self) -> None:
         while True:
             ended, pids = await asyncio.to_thread(lambda: (self._nodes.take_ended(), dict(self._nodes.pids)))
@@ -97,11 +107,16 @@ class NodeMonitor:
             await asyncio.sleep(EXIT_POLL_INTERVAL_S)
 
     def _report(self, crashes: Sequence[EndedNode]) -> None:
+        if (full := self._nodes.full_disk) is not None and not self._has_announced_full_disk:
+            self._has_announced_full_disk = True
+            text = full_disk_text(full.folder, full.free_bytes, full.lacks_inodes)
+            self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
         for crash in crashes:
             at = self._clock()
             self.crashes.append((at, crash))
             self._emit(NoticeGiven(Level.ERROR, crash.explanation, at, node=crash.node, word=crash.short_reason))
-            self._on_crash(crash)
+            if crash.phase is not CrashPhase.SHUTDOWN:  # its restart may still succeed
+                self._on_crash(crash)
 
     def _report_unsynced_losses(self) -> None:
         """Tell of each kill at once, since one from a key may belong to no run's result."""

@@ -158,8 +158,11 @@ async def _conclude_local_nodes(session: Session, run: ScenarioRun, started: flo
         with reporting_errors(run.report_write_error):
             await asyncio.to_thread(run.nodes.save_log, run.folder.path, started)
     is_tested = session.settings.launch_spec is not None or session.settings.no_quorum_guard
-    crashes = crashes_finding(monitor.crashes_since(run.nodes.began), len(session.cluster.nodes), launched=is_tested)
-    return list(filter(None, [crashes, data_location_finding(session.cluster.file_system)]))
+    as_trial = session.settings.as_trial
+    ended = monitor.crashes_since(run.nodes.began)
+    crashes = crashes_finding(ended, len(session.cluster.nodes), launched=is_tested, as_trial=as_trial)
+    full_disk = monitor.disk_finding(run.nodes.began, as_trial=as_trial)
+    return list(filter(None, [full_disk, crashes, data_location_finding(session.cluster.file_system)]))
 
 
 def _note_what_was_written(dataset: Dataset, plan: RunPlan, outcome: RunOutcome, log: OperationLog) -> None:

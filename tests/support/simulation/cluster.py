@@ -51,6 +51,7 @@ class SimulatedCluster(ClusterModel):
     issued_api_key = ""
     results_folder = None
     before_stop = None
+    full_disk = None
     writes_hang_until = 0.0
 
     def __init__(self, outage_s=1.0, return_s=0.5, rule=None):
@@ -81,6 +82,7 @@ class SimulatedCluster(ClusterModel):
             server.entries.clear()
         self.servers.namespaces.clear()
         self.crashes = []
+        self.full_disk = None
         self.unreported_crashes = ()
 
     def now(self):
