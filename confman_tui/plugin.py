@@ -71,7 +71,8 @@ class NodeStatus:
     """What one node reports about itself."""
 
     leader: str | int | None = None
-    """The leader's ID or address; None or empty if the node knows no leader."""
+    """The leader's ID or address; None or empty if the node knows no leader. If the store never tells it,
+    ``is_leader`` alone is enough."""
     id: str | int | None = None
     """This node's own ID or address, in the same form as ``leader``."""
     is_leader: bool | None = None

@@ -68,6 +68,8 @@ def _poll_from_status(node: str, sent: float, received: float, said: Status) -> 
         if leader is None:
             detail = f"leader {printable_line(json.dumps(said.leader), 60)} is not a node address"
             return Poll(node, sent, received, PollKind.WRONG, detail=detail)
+    if said.leads and said.has_only_role:
+        leader = leader or node
     role = "leader" if said.leads else "follower"
     return Poll(
         node,
@@ -86,6 +88,7 @@ def _poll_from_status(node: str, sent: float, received: float, said: Status) -> 
         proxy=said.proxy,
         reaches_members=said.reaches_members,
         intended_voters=said.intended_voters,
+        has_only_role=said.has_only_role,
     )
 
 

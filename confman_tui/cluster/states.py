@@ -97,6 +97,8 @@ class Poll:
     """None unless something is wrong with new connections to the node."""
     contacts: ContactReport | None = None
     """A new report of the leader on its followers, whichever node was polled."""
+    has_only_role: bool = False
+    """Whether the node named no leader. A follower's ``leader`` and ``ready`` then follow from the others' roles."""
 
     @property
     def reached_member(self) -> bool:
@@ -210,6 +212,8 @@ class NodeView:
     """Whether the last poll reached a node of a different cluster."""
     reaches_members: bool = True
     """False for a proxy that responds, but gets no response from any member."""
+    has_only_role: bool = False
+    """Whether ``names_leader`` is assumed from the nodes' roles."""
 
     @property
     def is_evidence(self) -> bool:

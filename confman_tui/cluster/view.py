@@ -20,6 +20,7 @@ _FAILURE_FACTS: dict[NodeState, FactKind] = {
     NodeState.NOT_CONFMAN: FactKind.NODE_WRONG,
     NodeState.WRONG: FactKind.NODE_WRONG,
 }
+_RIVAL_CLAIM = "another node claims to lead"
 _MAX_AGE_WHILE_REFUSED_S = 2.0
 """How long a node keeps its state while its polls are throttled or denied."""
 
@@ -181,6 +182,7 @@ class ViewMachine:
                 detail=poll.detail,
                 other_cluster=False,
                 reaches_members=poll.reaches_members,
+                has_only_role=poll.has_only_role,
             )
             if before in FAILED_STATES:
                 self._emit_fact(FactKind.NODE_BACK, poll, uncertainty_s, node.url, poll.term)
@@ -195,6 +197,8 @@ class ViewMachine:
         known = self._record
         if poll is None or poll.kind is not PollKind.ANSWER:
             return poll.detail if poll is not None else ""
+        if poll.has_only_role:
+            return _RIVAL_CLAIM if node.claims_leadership else "stepped down"
         if known.claims_to_lead(node):
             if node.term < known.proven_term:
                 return f"term {known.proven_term} has begun"
@@ -272,7 +276,9 @@ class ViewMachine:
                     continue
                 self._reported_stale_leaders.add(node.url)
                 against = f"term {known.proven_term} has begun" if superseded else "others name another leader"
-                if not superseded and known.lacks_majority(node):
+                if not superseded and node.poll.has_only_role:
+                    against = _RIVAL_CLAIM
+                elif not superseded and known.lacks_majority(node):
                     against = "no majority follows it"
                 self._emit_fact(FactKind.STALE_LEADER, poll, own, node.url, node.term, against)
 
@@ -307,5 +313,6 @@ class ViewMachine:
         if agreed and not self._agreed:
             # An earlier poll can be the last to get a response, but nodes can't agree on a leader before it leads.
             at = min(max(poll.sent, known.leader_since), poll.answered)
-            self._facts.append(Fact(FactKind.ALL_AGREE, at, on, self.leader_term, "", uncertainty_s, poll.answered))
+            how = "assumed, as no other claims to lead" if poll.has_only_role else ""
+            self._facts.append(Fact(FactKind.ALL_AGREE, at, on, self.leader_term, how, uncertainty_s, poll.answered))
         self._agreed = agreed

@@ -182,8 +182,10 @@ class LaunchedCluster(RelayedCluster):
             nodes = list(self._nodes.values())
             if unfinished := self._hooks.unfinished_text(nodes):
                 return unfinished
-        for node in nodes:
-            if not (status := readiness_of(node.url, self.system, self._api_key)).ready:
+        states = [(node, readiness_of(node.url, self.system, self._api_key)) for node in nodes]
+        # a node that tells only its role may well be ready
+        for node, status in sorted(states, key=lambda state: state[1].has_only_role):
+            if not status.ready:
                 logged = self.last_logged_error(node.url)
                 return f"{self._name_of(node.url)} {hide(status.problem)}; from its log: {logged}"
         return "no node is the leader"

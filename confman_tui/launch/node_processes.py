@@ -47,7 +47,7 @@ from confman_tui.launch.node_exit import (
 from confman_tui.launch.node_process import NodeProcess
 from confman_tui.launch.power_loss import PowerLoss, drop_unsynced
 from confman_tui.launch.process_tree import is_alive, stop_completely
-from confman_tui.launch.readiness import readiness_of
+from confman_tui.launch.readiness import is_cluster_ready, readiness_of
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import System
 
@@ -203,7 +203,7 @@ class ProcessCluster:
         end = time.monotonic() + deadline_s
         while True:
             states = [readiness_of(url, self.system, self._api_key) for url in self._surviving_urls()]
-            if all(state.ready for state in states) and any(state.leads for state in states):
+            if is_cluster_ready(states):
                 return True
             if time.monotonic() >= end:
                 return False

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import http.client
+from collections.abc import Sequence
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
@@ -15,6 +16,13 @@ class NodeReadiness(NamedTuple):
     leads: bool = False
     problem: str = ""
     """Why the node is not ready, worded to follow its URL."""
+    has_only_role: bool = False
+
+
+def is_cluster_ready(nodes: Sequence[NodeReadiness]) -> bool:
+    """Return whether a node leads and all know a leader, as far as they can tell."""
+    all_follow = all(node.ready for node in nodes) or all(node.has_only_role for node in nodes)
+    return all_follow and any(node.leads for node in nodes)
 
 
 def readiness_of(url: str, system: System, api_key: str) -> NodeReadiness:
@@ -37,7 +45,9 @@ def readiness_of(url: str, system: System, api_key: str) -> NodeReadiness:
         return NodeReadiness(False, problem=str(error))
     finally:
         connection.close()
-    return NodeReadiness(status.ready, status.leads, f"is not ready ({status.detail or 'it knows no leader'})")
+    return NodeReadiness(
+        status.ready, status.leads, f"is not ready ({status.detail or 'it knows no leader'})", status.has_only_role
+    )
 
 
 def accepts_connections(url: str) -> bool:

@@ -58,6 +58,7 @@ from confman_tui.observer.messages import (
 )
 from confman_tui.observer.registers import RegisterWorkloads
 from confman_tui.observer.reports import QUIET_REPORT_WITHIN_S, REPORT_WITHIN_S, Outbox, ProbeWriteReporter
+from confman_tui.observer.role_only import RoleOnlyPolls
 from confman_tui.observer.scraper import Scraper
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.signs import Signs, local_read_sign, signs_of
@@ -102,9 +103,10 @@ class ObserverService:
             when_throttled=WhenThrottled.SKIP,
             access=options.access,
         )
+        role_only = RoleOnlyPolls()
         self._poller = Poller(
             options.nodes,
-            self._on_poll,
+            lambda poll: self._on_poll(role_only.complete(poll)),
             poll_s=self._pace.poll_interval_s(fast=True),
             deadline_s=self._pace.poll_timeout_s,
             on_late=self._on_late_poll,

@@ -187,7 +187,7 @@ def _deposed_leader_conflicts(
         if membership.spare_votes(poll.node for poll in polls.values() if poll.leader == polls[name].leader) >= 0
     ]
     text = "two leaders in one cluster: {} claims to lead, but can't write, because the majority follows {}"
-    if len(followed) != 1:
+    if len(followed) != 1 or any(poll.has_only_role for poll in polls.values()):
         return {}
     return {name: (Problem.SPLIT_BRAIN, text.format(name, *followed)) for name in leaders.difference(followed)}
 

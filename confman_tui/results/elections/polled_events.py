@@ -87,7 +87,7 @@ def _report_of(view: NodeView) -> tuple[object, ...]:
 
 def _followed_leader(view: NodeView) -> str | None:
     is_follower = view.ready and view.names_leader != view.node and view.state not in _LEADING_STATES
-    return view.names_leader if is_follower else None
+    return view.names_leader if is_follower and not view.has_only_role else None
 
 
 def _back_event(failure: ElectionEvent, at: float) -> ElectionEvent:

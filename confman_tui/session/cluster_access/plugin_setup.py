@@ -14,7 +14,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.command_table import CLEAN
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.systems import SYSTEMS
-from confman_tui.systems.interface import System
+from confman_tui.systems.interface import Status, System
 from confman_tui.systems.plugins.adapter import PluginSystem
 from confman_tui.systems.plugins.guard import PluginCallError
 from confman_tui.systems.registry import LEADER_ONLY, reference
@@ -74,23 +74,35 @@ async def try_reads(client: ClusterClient, nodes: Sequence[str], timeout_s: floa
     system = client.system
     if not isinstance(system, PluginSystem) or system.facts.name in SYSTEMS:
         return {}
-    found = set(await asyncio.gather(*(_role_and_read(client, node, timeout_s) for node in nodes))) - {None}
+    statuses = await asyncio.gather(*(_status_of(client, node, timeout_s) for node in nodes))
+    responding = {node: status for node, status in zip(nodes, statuses, strict=True) if status is not None}
+    has_only_roles = any(status.leads and status.has_only_role for status in responding.values())
+    ready = [node for node, status in responding.items() if status.ready or (has_only_roles and status.has_only_role)]
+    served = await asyncio.gather(*(_serves_read(client, node, timeout_s) for node in ready))
+    found = {(responding[node].leads, serves) for node, serves in zip(ready, served, strict=True) if serves is not None}
     leader_only = found == {(True, True), (False, False)} and not system.facts.any_node_writes
     return {LEADER_ONLY: "yes"} if leader_only else {}
 
 
-async def _role_and_read(client: ClusterClient, node: str, timeout_s: float) -> tuple[bool, bool] | None:
-    """Return (whether the node leads, whether it serves a read); None if its responses don't show that."""
+async def _status_of(client: ClusterClient, node: str, timeout_s: float) -> Status | None:
     try:
         async with asyncio.timeout(timeout_s):
-            if not (status := await client.status(node)).ready:
-                return None
-            try:
-                await client.get_entry(node, PROBE_NAMESPACE, "key-none")
-            except (NotReplicatedError, RejectedError, RedirectedAwayError):
-                return status.leads, False
-            return status.leads, True
+            return await client.status(node)
     except PluginCallError:
         raise
     except (ClusterError, TimeoutError):
         return None
+
+
+async def _serves_read(client: ClusterClient, node: str, timeout_s: float) -> bool | None:
+    """Return whether the node serves a read or declines it; None if its response shows neither."""
+    try:
+        async with asyncio.timeout(timeout_s):
+            await client.get_entry(node, PROBE_NAMESPACE, "key-none")
+    except (NotReplicatedError, RejectedError, RedirectedAwayError):
+        return False
+    except PluginCallError:
+        raise
+    except (ClusterError, TimeoutError):
+        return None
+    return True

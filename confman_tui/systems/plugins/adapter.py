@@ -362,9 +362,15 @@ def _convert_status(reported: public.NodeStatus) -> Status:
         # Without IDs, names are matched as addresses. Any name will do, because the leader claims its own.
         leader = leader if "://" in leader else f"http://{leader}"
     leads = leader is not None and bool(own == leader if reported.is_leader is None else reported.is_leader)
+    has_only_role = reported.is_leader is not None and not (reported.not_ready or _printable_id(reported.leader))
+    if has_only_role:
+        leads = bool(reported.is_leader)
     version = line(reported.version)
     vitals = Vitals(version, unsigned(reported.commit_index), unsigned(reported.applied_index))
     term = unsigned(reported.term)
     detail = message_line(reported.not_ready)
     identity = tuple(filter(None, [line(reported.cluster_id)]))
-    return Status(leads, leader is not None, term, leader, own, version, identity, vitals=vitals, detail=detail)
+    ready = leads or leader is not None
+    return Status(
+        leads, ready, term, leader, own, version, identity, vitals=vitals, detail=detail, has_only_role=has_only_role
+    )

@@ -87,7 +87,7 @@ class NodePage:
             texts = [cards.state_text(view, self._frame), cards.failure_text(self._frame, view)]
             if self._member is not None and not self._member.voter:
                 texts.append("no vote")
-            if view.is_evidence and view.names_leader not in (None, self._node):
+            if view.is_evidence and not view.has_only_role and view.names_leader not in (None, self._node):
                 texts.append(f"follows {self._name(view.names_leader)}")
             if view.since is not None:
                 texts[0] += f" since {numbers.log_time(view.since, self._frame.now, 0)}"

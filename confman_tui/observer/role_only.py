@@ -1,0 +1,49 @@
+"""Completes the polls of a store whose status has a node's role, but names no leader. No I/O."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from confman_tui.cluster.states import Poll, PollKind
+
+
+class RoleOnlyPolls:
+    """Takes each follower to follow the responding node that began to claim the leader's role last, or has the highest
+    term. Such a poll keeps `Poll.has_only_role`, so that this is never shown as the follower's own report.
+
+    Example: A leads, is paused, and B is elected. A wakes up and still claims to lead, but its claim is the older one.
+
+    Elsewhere a follower without a leader's name has no leader. So nothing is completed once any node has named one.
+    """
+
+    def __init__(self) -> None:
+        self._nodes_name_leaders = False
+        self._has_seen_claim = False
+        self._claims: dict[str, Poll | None] = {}
+        """Each claimant's latest poll, the oldest claim first; None while it does not respond."""
+
+    def complete(self, poll: Poll) -> Poll:
+        if poll.leader is not None and not poll.has_only_role:
+            self._nodes_name_leaders = True
+        if not self._nodes_name_leaders:
+            self._record_claim(poll)
+        if not poll.has_only_role:
+            return poll
+        if self._nodes_name_leaders or not self._has_seen_claim:
+            return replace(poll, has_only_role=False)
+        if poll.role == "leader":
+            return poll
+        claims = [claim for claim in self._claims.values() if claim and (claim.term or 0) >= (poll.term or 0)]
+        if not claims:
+            return replace(poll, detail="no node is seen to lead it")
+        newest = max(reversed(claims), key=lambda claim: claim.term or 0)
+        return replace(poll, ready=True, leader=newest.leader)
+
+    def _record_claim(self, poll: Poll) -> None:
+        if poll.role == "leader":
+            self._has_seen_claim = True
+            self._claims[poll.node] = poll
+        elif poll.kind in (PollKind.ANSWER, PollKind.REFUSED):
+            self._claims.pop(poll.node, None)
+        elif poll.node in self._claims and not poll.kind.is_refusal:
+            self._claims[poll.node] = None
