@@ -163,6 +163,7 @@ class ObserverService:
             recording=False,
             clock=self._clock,
             run_id=options.run_id,
+            max_value_bytes=system.facts.largest_value,
         )
 
     async def serve(self, inbox: asyncio.Queue[ToObserver | None]) -> None:

@@ -61,6 +61,7 @@ class WriteProbe:
         recording: bool = True,
         clock: Clock = now,
         run_id: str | None = None,
+        max_value_bytes: int = 64,
     ) -> None:
         """``probe_s`` of 0 turns the probe off, and ``timeout_s`` is the deadline of one write. ``last_started``
         returns when any source last started a write, on the same ``clock``. ``live_nodes`` returns the nodes to try in
@@ -79,6 +80,7 @@ class WriteProbe:
         self._timeout_s = timeout_s
         self._max_in_flight = max_in_flight
         self._clock = clock
+        self._max_value_bytes = max_value_bytes
         self._run_id = run_id if run_id is not None else secrets.token_hex(3)
         self.sent_count = 0
         self._in_flight: dict[asyncio.Task[None], str] = {}
@@ -174,7 +176,7 @@ class WriteProbe:
         # overwritten after the run and it would seem lost.
         recording = self.recording
         key = f"{key_prefix(self._run_id)}{(1 + number) % (1 << 24):06x}" if recording else idle_key(self._run_id)
-        value = f"probe {self._run_id} {number}"
+        value = f"probe {self._run_id} {number}"[-self._max_value_bytes :]
         outcome, refused = WriteOutcome.UNKNOWN, False
         try:
             attempt = await self._client.attempt_put(node, PROBE_NAMESPACE, key, value, self._timeout_s)

@@ -27,15 +27,17 @@ def register_key(run_id: str, number: int) -> str:
     return f"register-{run_id}-{number}"
 
 
-def register_value(run_id: str, value: int) -> str:
-    """Return the text that a register stores for the number ``value``."""
-    return f"register {run_id} {value}"
+def register_value(run_id: str, value: int, max_bytes: int = MAX_VALUE_BYTES) -> str:
+    """Return the text that a register stores for the number ``value``; in a store with small values, its end."""
+    return f"register {run_id} {value}"[-max_bytes:]
 
 
-def parse_register_value(run_id: str, text: str) -> int | None:
+def parse_register_value(run_id: str, text: str, max_bytes: int = MAX_VALUE_BYTES) -> int | None:
     """Return the number in a `register_value` text; None if this run can't have written the text."""
-    found = re.fullmatch(rf"(?a)register {re.escape(run_id)} ([1-9]\d{{0,8}})", text)
-    return int(found[1]) if found else None
+    found = re.fullmatch(r"(?a)[1-9]\d{0,8}", text.rpartition(" ")[2])
+    if found is None or text != register_value(run_id, int(found[0]), max_bytes):
+        return None
+    return int(found[0])
 
 
 class RegisterWorkload:
@@ -60,6 +62,7 @@ class RegisterWorkload:
         self._write_targets = write_targets
         self._report = report
         self._run_id = run_id
+        self._max_value_bytes = client.system.facts.largest_value
         self._pace = pace
         self._clock = clock
         self._fast = False
@@ -111,7 +114,7 @@ class RegisterWorkload:
         node, outcome = self._write_targets()[0], WriteOutcome.UNKNOWN
         start = self._clock()
         try:
-            text = register_value(self._run_id, value)
+            text = register_value(self._run_id, value, self._max_value_bytes)
             attempt = await self._client.attempt_put(node, REGISTER_NAMESPACE, key, text, REQUEST_TIMEOUT_S)
             node, outcome = attempt.node, attempt.outcome
         finally:
@@ -143,6 +146,6 @@ class RegisterWorkload:
             outcome = WriteOutcome.REFUSED
         else:
             if entry is not None:
-                value = parse_register_value(self._run_id, entry.value) or INVALID_VALUE
+                value = parse_register_value(self._run_id, entry.value, self._max_value_bytes) or INVALID_VALUE
         kind, end = Kind.REGISTER_READ, self._clock()
         self._report(Operation(kind, REGISTER_NAMESPACE, key, value, start, end, node, outcome, client=client_id))

@@ -20,7 +20,7 @@ from confman_tui.settings.faults.kinds import (
 from confman_tui.settings.values import text
 from confman_tui.systems import ETCD
 from confman_tui.systems.launch import LaunchSpec
-from confman_tui.systems.placeholders import supports_relay
+from confman_tui.systems.placeholders import can_use_relay, missing_relay_text, supports_relay
 
 SIGNALS: Final = {kind: kind.traits.signal for kind in FaultKind if kind.traits.signal}
 """The value of ``{signal}`` for each kind."""
@@ -142,6 +142,7 @@ class FaultInjectionMethods:
     commands: Mapping[FaultKind, str] = field(default_factory=dict)
     relays_messages: bool = True
     """Whether this program carries the demo cluster's Raft messages itself, and so can drop single ones."""
+    launched_system: str = field(default="", kw_only=True, compare=False)
     has_relay: bool = True
     """False for launched nodes that connect to each other directly, so that a link fault needs a command."""
     guards_quorum: bool = True
@@ -158,7 +159,14 @@ class FaultInjectionMethods:
                 return cls(demo=True, relays_messages=not can_relay(settings), guards_quorum=guards_quorum)
             links = {kind: own[kind] for kind in LINK_COMMAND_KINDS if kind in own}
             has_relay = can_relay(settings) and not links
-            return cls(True, commands=links, relays_messages=False, has_relay=has_relay, guards_quorum=guards_quorum)
+            return cls(
+                True,
+                commands=links,
+                relays_messages=False,
+                has_relay=has_relay,
+                guards_quorum=guards_quorum,
+                launched_system=settings.launch_spec.system,
+            )
         commands: dict[FaultKind, str] = {}
         if (common := settings.fault_cmd) is not None:
             commands = dict.fromkeys(SIGNALS if "signal" in _PLACEHOLDER.findall(common) else FAULT_CMD_KINDS, common)
@@ -184,8 +192,9 @@ class FaultInjectionMethods:
         if not self.has_relay and kind not in self.commands and (kind.affects_links or kind is FaultKind.HEAL):
             if self.commands:
                 return f"{kind} has no command, and the relay is not used beside fault commands"
-            by_command = f", or give --{kind}-cmd and --heal-cmd" if kind in LINK_COMMAND_KINDS[:2] else ""
-            return f"{kind} needs a relay: use {{relay:NAME}} or {{proxy}} in the launch file{by_command}"
+            joint = ", or" if can_use_relay(self.launched_system) else ":"
+            by_command = f"{joint} give --{kind}-cmd and --heal-cmd" if kind in LINK_COMMAND_KINDS[:2] else ""
+            return f"{kind} needs {missing_relay_text(self.launched_system)}{by_command}"
         if not self.relays_messages and kind.drops_messages:
             return (
                 f"{kind} drops single Raft messages, which the relay can't do in a byte stream "

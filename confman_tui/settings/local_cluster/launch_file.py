@@ -34,6 +34,7 @@ MAX_COMMAND_CHARS = 100_000
 MAX_MARK_CHARS = 10_000
 _MAX_TIME_CHARS = 100
 _ALLOWED = f"a folder with {CONFMAN_PROGRAM}, an etcd program, or a launch file (.toml)"
+_HAVE_FILE_IN_MANUAL = ("consul", "vault")
 _SAMPLE_SECRET = "\0secret"
 """Stands for ``{secret}`` when the templates are checked; no template can contain it."""
 
@@ -47,6 +48,7 @@ def load_launch(source: str, variables: Mapping[str, str] | None = None) -> Laun
         raise UsageError(f"--launch: {values.quote_input(source)} must be {_ALLOWED}") from None
     if source.startswith("etcd") and not os.path.lexists(path) and (on_path := shutil.which(source)):
         path = Path(on_path)
+    _refuse_name_of_system(source, path)
     spec = _spec_at(path).with_variables(variables or {})
     if spec.kind is LaunchKind.FILE:
         try:
@@ -55,6 +57,27 @@ def load_launch(source: str, variables: Mapping[str, str] | None = None) -> Laun
         except ValueError as error:
             raise UsageError(f"{path}: {error}") from None
     return spec
+
+
+def _refuse_name_of_system(source: str, path: Path) -> None:
+    """Say what to give instead of a built-in system's name, or of a program that needs a launch file."""
+    exists = os.path.lexists(path)
+    name = path.name.lower()
+    if not exists:
+        name = name.removesuffix(".toml")
+    if name in _HAVE_FILE_IN_MANUAL and not os.path.lexists(path / CONFMAN_PROGRAM):
+        problem = f"{path} does not exist" if path.suffix else f"{name.title()} needs a launch file"
+        raise UsageError(
+            f"--launch: {problem}; save {name}.toml from `confman-tui docs launch`, and give --launch {name}.toml"
+        )
+    if exists or os.sep in source:
+        return
+    if source == "etcd":
+        raise UsageError("--launch: there is no etcd on the PATH; install it, or give its path")
+    if source.lower() == "confman":
+        raise UsageError(f"--launch: for Confman, give the folder with {CONFMAN_PROGRAM}; --demo needs no build")
+    if shutil.which(source):
+        raise UsageError(f"--launch: {source} needs a launch file (.toml); see `confman-tui docs own-store`")
 
 
 def _spec_at(path: Path) -> LaunchSpec:

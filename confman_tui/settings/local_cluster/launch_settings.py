@@ -10,7 +10,7 @@ from confman_tui.settings.local_cluster.launch_file import load_launch
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.sources.origins import Origin, Rank, SettingsDraft
 from confman_tui.systems.launch import LaunchKind
-from confman_tui.systems.placeholders import supports_relay
+from confman_tui.systems.placeholders import missing_relay_text, supports_relay
 
 _DEMO_ONLY = ("etcd", "demo-data", "demo-fsync")
 _TIMING = ("demo-election-timeout", "demo-heartbeat")
@@ -34,7 +34,7 @@ def resolve_launch(draft: SettingsDraft) -> None:
             draft.use_default(name, Rank.DEFAULT, "only a flag applies to --launch")
     if not supports_relay(spec):
         if draft.given_as_flag("demo-rtt") and draft.settings.demo_rtt_ms:
-            raise UsageError(f"--demo-rtt needs a relay: use {{relay:NAME}} or {{proxy}} in {spec.name}")
+            raise UsageError(f"--demo-rtt needs {missing_relay_text(spec.system, spec.name)}")
         draft.use_default("demo-rtt", Rank.DEFAULT, "not for a launch without a relay")
     if draft.given_as_flag("system") and draft.settings.system not in (AUTO, spec.system):
         raise UsageError(f"--launch {spec.name} says which system it starts; leave --system out")

@@ -10,6 +10,7 @@ from confman_tui.results.model import DrillRound, ScenarioResult
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Phase
 from confman_tui.settings.faults.kinds import ALL_FAULTS
+from confman_tui.systems.placeholders import can_use_relay
 from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
 from confman_tui.tui.layout import Pane
 from confman_tui.tui.node_names import name_of
@@ -250,7 +251,8 @@ def _why_fault_action_unavailable(action: str, state: UiState, selected_node: st
         return f"The drill causes the faults; {shown_key('stop', state.keymap)} stops it."
     if action == "power_cut":
         return None if state.config.demo else "Only a demo or launched cluster can have a power cut."
-    if action in ("isolate", "partition") and action not in state.config.faults and state.config.launch:
+    may_get_relay = state.config.launch and can_use_relay(state.config.system.partition(" ")[0].lower())
+    if action in ("isolate", "partition") and action not in state.config.faults and may_get_relay:
         return f"To {action} these nodes, use {{relay:NAME}} or {{proxy}} in the launch file, or give --{action}-cmd."
     if action in ("kill", "pause", "isolate", "partition") and action not in state.config.faults:
         return f"No command to {action} these nodes: give --{action}-cmd."

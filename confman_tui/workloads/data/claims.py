@@ -7,10 +7,12 @@ import asyncio
 import getpass
 import json
 import os
+import re
 import socket
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from datetime import datetime
+from hashlib import blake2b
 from pathlib import Path
 from typing import Final
 
@@ -27,6 +29,9 @@ EXPIRY_S = 20.0
 _WATCH_EVERY_S = 0.5
 _START_TIME_TOLERANCE_S: Final = 2.0
 """Process start times that differ by less are equal: their resolution is 10 ms, and the wall clock may be adjusted."""
+_SHORT_CLAIM: Final = re.compile(r"(@[0-9a-f]{5})[0-9a-f]{2}")
+"""A claim in a store with small values: a hash of its owner, and the last digits of the count of renewals."""
+_MANY_RENEWALS: Final = 10**9
 
 
 def _process_table() -> str:
@@ -63,6 +68,8 @@ class TierOwner:
 
     @classmethod
     def parse(cls, text: str) -> TierOwner | None:
+        if short := _SHORT_CLAIM.fullmatch(text):
+            return cls("", "", 0, 0.0, "", short[1])
         try:
             item = json.loads(text)
             owner = cls(
@@ -76,6 +83,24 @@ class TierOwner:
             return None
         return owner
 
+    def fitted_to(self, max_value_bytes: int) -> TierOwner:
+        """Return the owner as a store with this limit can hold it: whole, or anonymous."""
+        return self if len(self.claim_text(_MANY_RENEWALS)) <= max_value_bytes else self._anonymous()
+
+    def _anonymous(self) -> TierOwner:
+        digest = blake2b(repr((self.host, self.process_table, self.pid)).encode()).hexdigest()
+        return TierOwner("", "", 0, 0.0, "", f"@{digest[:5]}")
+
+    @property
+    def is_anonymous(self) -> bool:
+        """Whether only a hash of the program is known, in ``process_table``. It counts as on another machine."""
+        return self.process_table.startswith("@")
+
+    def claim_text(self, renewals: int = 0) -> str:
+        if self.is_anonymous:
+            return f"{self.process_table}{renewals % 256:02x}"
+        return json.dumps({**asdict(self), "renewals": renewals} if renewals else asdict(self))
+
     @property
     def on_this_machine(self) -> bool:
         """Whether the owner's pid means the same process here."""
@@ -84,10 +109,12 @@ class TierOwner:
     @property
     def may_expire(self) -> bool:
         """Whether only its renewals tell that the program runs."""
-        return bool(self.process_table) and not self.on_this_machine
+        return bool(self.process_table) and not (self.on_this_machine or self.is_this_program)
 
     @property
     def is_this_program(self) -> bool:
+        if self.is_anonymous:
+            return self == TierOwner.this_program()._anonymous()
         return self.on_this_machine and self.pid == os.getpid() and not self.has_exited
 
     @property
@@ -105,12 +132,16 @@ class TierOwner:
 
     def is_newer_than(self, other: TierOwner) -> bool:
         """Return whether this is another claim, made no earlier. An older one can come back with a restore."""
+        if self.is_anonymous or other.is_anonymous:
+            return self != other  # its renewals decide
         try:
             return self != other and datetime.fromisoformat(self.since) >= datetime.fromisoformat(other.since)
         except (ValueError, TypeError):
             return False
 
     def __str__(self) -> str:
+        if self.is_anonymous:
+            return "an unidentified program"
         return printable_line(f"{self.user}@{self.host}, pid {self.pid}, since {self.since}")
 
 

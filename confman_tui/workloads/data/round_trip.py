@@ -106,7 +106,10 @@ class _RoundTrip:
 
     def _new_value(self) -> str:
         """Return a unique value with the characters that a wrong encoding would change."""
-        self._values.append(value := json.dumps({"test": f"{secrets.token_hex(3)} +/="}))
+        value = json.dumps({"test": f"{secrets.token_hex(3)} +/="})
+        if len(value) > (max_bytes := self._system.facts.largest_value):
+            value = f'{secrets.token_hex(3)}"+ /='[:max_bytes]
+        self._values.append(value)
         return value
 
     async def _succeed(self, step: str, request: Awaitable[_T]) -> _T:
