@@ -224,6 +224,19 @@ class TestCase:
 
 
 @dataclass(frozen=True, slots=True)
+class OtherViolation:
+    """What a hunt has seen besides the violation in its verdict."""
+
+    title: str
+    remarks: tuple[Remark, ...]
+    repeat_title: str
+    repeat_commands: tuple[str, ...]
+
+    def brief(self, details_in: str) -> OtherViolation:
+        return replace(self, remarks=tuple(_with_brief_evidence(remark, details_in) for remark in self.remarks))
+
+
+@dataclass(frozen=True, slots=True)
 class ResultPage:
     """A result that has no warning has passed, and one that has a warning has not passed plainly."""
 
@@ -239,6 +252,7 @@ class ResultPage:
     repeat_commands: tuple[str, ...] = ()
     """For each run that failed, the line for a shell that repeats it. It is never wrapped or cut."""
     repeat_title: str = REPEAT_TITLE
+    other_violations: tuple[OtherViolation, ...] = ()
     events: Section = Section(NO_TABLE)
     sections: tuple[Section, ...] = ()
     graphs: tuple[Graph, ...] = ()
@@ -293,6 +307,7 @@ class ResultPage:
             warnings=tuple(_with_brief_evidence(warning, details_in) for warning in self.warnings),
             notes=tuple(_with_brief_evidence(note, details_in) for note in self.notes),
             passed_checks=(),
+            other_violations=tuple(other.brief(details_in) for other in self.other_violations),
             events=Section(replace(self.events.brief, rest_in=details_in), key_row=self.events.key_row),
             sections=tuple(
                 replace(section, table=replace(table, rest_in=details_in))

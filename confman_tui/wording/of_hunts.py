@@ -4,13 +4,17 @@ from __future__ import annotations
 
 from confman_tui.results.formatting import counted, name_list
 from confman_tui.results.hunt.coverage import dropped_bytes_in
-from confman_tui.results.hunt.model import Hunt, HuntTrial, ShrinkingEnd, TrialSetup
+from confman_tui.results.hunt.model import SKIPPED, Hunt, HuntTrial, ShrinkingEnd, TrialSetup, ViolationKind
 from confman_tui.results.hunt.result import HuntResult
+from confman_tui.results.hunt.seen import SeenViolation
 from confman_tui.results.verdict import label_of
 from confman_tui.settings.faults.patterns import ENDING, PATTERNS, RANDOM
 from confman_tui.settings.values import format_size
+from confman_tui.settings.workload import OperationKind
 
 NO_VIOLATION = "no violation found"
+_KIND_LABELS = {ViolationKind.SWAPS: "lost or doubled swaps", ViolationKind.READS: "non-linearizable reads"}
+_SENT_BY_CHECKS = (OperationKind.GET, OperationKind.PUT, OperationKind.OVERWRITE)
 _SHRINKING_ENDS = {
     ShrinkingEnd.TIME_LIMIT: " until --shrink-for ran out",
     ShrinkingEnd.STOPPED: " until it was stopped",
@@ -71,13 +75,55 @@ def unsynced_text(result: HuntResult) -> str:
 def shrinking_text(result: HuntResult) -> str:
     """Say what was removed, and how often the command that follows has failed."""
     hunt = result.hunt
-    runs = f"This failed in {len(result.failed_final_trials)} of {counted(len(result.final_trials), 'run')}:"
-    if hunt.finding_trial is None or hunt.smallest is None or len(hunt.trials) == hunt.finding_trial.number:
+    if result.main is None or hunt.finding_trial is None:
+        return ""
+    runs = _runs_text(result.main)
+    was_tried = any(not trial.pattern and trial.shrinks in (None, result.kind) for trial in hunt.trials)
+    if not was_tried and result.main.setup == hunt.finding_trial.setup:
         return f"Not shrunk. {runs}"
     end = _SHRINKING_ENDS.get(hunt.shrinking_end, "")
-    if removed := _removed_parts(hunt.finding_trial.setup, hunt.smallest):
+    if removed := _removed_parts(hunt.finding_trial.setup, result.main.setup):
         return f"Shrunk {', and '.join(removed)}{end and f',{end}'}. {runs}"
     return f"Nothing could be left out{end}. {runs}"
+
+
+def _runs_text(seen: SeenViolation) -> str:
+    if len(seen.runs) > 1:
+        return f"This failed in {len(seen.failed_runs)} of {len(seen.runs)} runs:"
+    if len(seen.trials) > 1:
+        return "Seen once with this command; not repeated:"
+    return "Seen once; not repeated:"
+
+
+def kind_label(kind: ViolationKind) -> str:
+    return _KIND_LABELS.get(kind, kind.value)
+
+
+def seen_text(seen: SeenViolation) -> str:
+    """Name a kind of violation with the patterns that have shown it."""
+    where = f"with {', '.join(seen.patterns)}" if seen.patterns else "while shrinking"
+    return f"{kind_label(seen.kind)}, {where}"
+
+
+def others_text(result: HuntResult) -> str:
+    return f"Also seen (below): {', '.join(kind_label(seen.kind) for seen in result.others)}."
+
+
+def run_and_repeats_text(seen: SeenViolation) -> str:
+    """Name the run that shows a violation, and say how often the command that follows has shown it."""
+    trial = seen.shown_trial
+    saved = f", saved as {trial.run_id}" if trial.run_id else ""
+    return f"Trial {trial.number}{saved}. {_runs_text(seen)}"
+
+
+def skipped_text(hunt: Hunt) -> str:
+    text = f"skipped (--skip): {', '.join(hunt.skipped)}"
+    patterns = (name for group in hunt.left_out if group.why == SKIPPED for name in group.patterns)
+    if with_skipped_faults := [name for name in patterns if name not in hunt.skipped]:
+        text += f"; that leaves out {', '.join(with_skipped_faults)}"
+    if still_sent := [name for name in hunt.skipped if name in _SENT_BY_CHECKS]:
+        text += f"; the checks still need {name_list(still_sent)}"
+    return text
 
 
 def _removed_parts(first: TrialSetup, smallest: TrialSetup) -> list[str]:
@@ -101,7 +147,11 @@ def trial_title(trial: HuntTrial) -> str:
 
 
 def stage_and_title(trial: HuntTrial) -> str:
-    return trial.pattern or f"shrinking: {trial_title(trial)}"
+    return trial.pattern or f"{shrinking_stage(trial)}: {trial_title(trial)}"
+
+
+def shrinking_stage(trial: HuntTrial) -> str:
+    return "shrinking" if trial.shrinks is None else f"shrinking {trial.shrinks}"
 
 
 def outcome_text(trial: HuntTrial) -> str:
@@ -137,4 +187,5 @@ def announcement_text(hunt: Hunt, limit_s: float | None, random_until_s: float |
     if random_until_s is not None:
         parts.append("random ones" if limit_s else f"random ones until {random_until_s / 60:g} min have passed")
     limit = f", for {limit_s:g} s" if limit_s else ""
-    return f"hunting on {hunt.tested}: {', then '.join(parts)}{limit} (--seed {hunt.seed})"
+    skipped = f", without {', '.join(hunt.skipped)}" if hunt.skipped else ""
+    return f"hunting on {hunt.tested}: {', then '.join(parts)}{limit}{skipped} (--seed {hunt.seed})"

@@ -42,7 +42,7 @@ def test_without_a_violation_it_says_what_was_tried_and_what_could_not_be():
         "not tried: power-cuts, since the hunt ended first",
         "not tried: late-leader, since they need a relay",
         "fsync is not tested with --lose-unsynced=no",
-        "stale reads are no violation",
+        "stale reads are not a violation",
     ):
         assert words in text
 

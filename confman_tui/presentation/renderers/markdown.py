@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Sequence
 
 from confman_tui import __version__
-from confman_tui.presentation.page import Remark, ResultPage, Section, Table, Tile, Tone
+from confman_tui.presentation.page import OtherViolation, Remark, ResultPage, Section, Table, Tile, Tone
 
 MAX_BYTES = 64 * 1024 - 512
 """The size at which the rendered report is cut off."""
@@ -58,6 +58,7 @@ def _summary_blocks(page: ResultPage, max_rows: int) -> list[str]:
         "\n".join(["| | | |", "|---|--:|---|", *tiles]) if tiles else "",
         "\n".join(_remark(remark, max_rows) for remark in (*page.leading_warnings, *page.notes)),
         _repeat_block(page.repeat_title, page.repeat_commands),
+        *(_other_violation(other, max_rows) for other in page.other_violations),
         *(_section(Section(section.below_tiles), max_rows) for section in folded if section.below_tiles),
         *(_section(section, max_rows) for section in page.sections if _is_in_summary(section)),
         "\n".join(_remark(warning, max_rows) for warning in page.closing_warnings),
@@ -80,6 +81,17 @@ def _repeat_block(title: str, commands: Sequence[str]) -> str:
     """Render the commands as an indented code block, which no text within a line can end."""
     lines = "\n".join(f"    {command}" for command in commands)
     return f"### {title}\n\n{lines}" if commands else ""
+
+
+def _other_violation(other: OtherViolation, max_rows: int) -> str:
+    return _joined(
+        [
+            f"### {escape_markdown(other.title)}",
+            "\n".join(_remark(remark, max_rows) for remark in other.remarks),
+            escape_markdown(other.repeat_title),
+            *(f"    {command}" for command in other.repeat_commands),
+        ]
+    )
 
 
 def _tile_row(tile: Tile, hint: str) -> str:

@@ -10,6 +10,7 @@ from math import ceil
 from confman_tui.presentation.page import (
     Evidence,
     Headline,
+    OtherViolation,
     Remark,
     ResultPage,
     Section,
@@ -54,6 +55,8 @@ def _page_blocks(page: ResultPage, width: int, *, with_tiles: bool) -> Iterator[
     for section in (*page.sections, page.events):
         if section.place != "setup":
             yield section_lines(section, width)
+    for other in page.other_violations:
+        yield other_violation_lines(other, width)
     yield remark_lines(page.closing_warnings, width)
     # a phrase of the footer is never wrapped, so that its path or command can be copied
     footer: list[StyledLine] = [[(line, "dim")] for line in packed(page.footer, width, " · ")]
@@ -144,6 +147,16 @@ def repeat_lines(page: ResultPage, width: int) -> list[StyledLine]:
     """Return the commands that repeat the failed runs, unwrapped, so that they can be copied."""
     commands: list[StyledLine] = [[(command, "plain")] for command in page.repeat_commands]
     return [*paragraph(page.repeat_title, width, "title"), *commands] if commands else []
+
+
+def other_violation_lines(other: OtherViolation, width: int) -> list[StyledLine]:
+    commands: list[StyledLine] = [[(command, "plain")] for command in other.repeat_commands]
+    return [
+        *paragraph(other.title, width, "title", hang="  "),
+        *remark_lines(other.remarks, width),
+        *paragraph(other.repeat_title, width),
+        *commands,
+    ]
 
 
 def evidence_chart_lines(evidence: Evidence, width: int) -> list[tuple[str, bool]]:

@@ -58,6 +58,8 @@ class HuntTrial(msgspec.Struct, frozen=True, kw_only=True):
     number: int
     pattern: str
     """The name of the pattern, ``random``, or empty while a violation is shrunk."""
+    shrinks: ViolationKind | None = None
+    """The kind of violation that it shrinks; only set in a hunt that shrinks several."""
     setup: TrialSetup
     started: float = 0.0
     seconds: float = 0.0
@@ -119,7 +121,7 @@ class Hunt(msgspec.Struct, frozen=True, kw_only=True):
     is_demo: bool = False
     trials: tuple[HuntTrial, ...] = ()
     smallest: TrialSetup | None = None
-    """The smallest setup that has shown the violation so far; None without a violation."""
+    """The smallest setup that has shown the worst of `found_kinds` so far; None without a violation."""
     shrinking_end: ShrinkingEnd = ShrinkingEnd.NOT_BEGUN
     was_stopped: bool = False
     """Whether the user ended the hunt before its time."""
@@ -131,9 +133,21 @@ class Hunt(msgspec.Struct, frozen=True, kw_only=True):
         return [trial for trial in self.trials if trial.pattern]
 
     @property
+    def found_kinds(self) -> list[ViolationKind]:
+        """The kinds of violation that the search has found, the worst first."""
+        found = {violation.kind for trial in self.search_trials for violation in trial.violations}
+        return [kind for kind in ViolationKind if kind in found]
+
+    @property
     def finding_trial(self) -> HuntTrial | None:
-        """The trial in which the search found a violation."""
-        return next((trial for trial in self.search_trials if trial.violations), None)
+        """The first trial in which the search found its worst kind of violation."""
+        kinds = self.found_kinds
+        if not kinds:
+            return None
+        return next(trial for trial in self.search_trials if trial.violation_of(kinds[0]))
+
+    def trials_showing(self, kind: ViolationKind) -> list[HuntTrial]:
+        return [trial for trial in self.trials if trial.violation_of(kind) and not trial.why_not_counted]
 
     def trials_with(self, setup: TrialSetup | None) -> list[HuntTrial]:
         """Return the trials of this setup that count."""

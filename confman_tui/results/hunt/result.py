@@ -10,6 +10,7 @@ from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_OK
 from confman_tui.history.finding import Finding
 from confman_tui.results.hunt.coverage import checked_operations_in
 from confman_tui.results.hunt.model import Hunt, HuntTrial, Violation, ViolationKind
+from confman_tui.results.hunt.seen import SeenViolation, with_best_setup
 from confman_tui.results.reasons.statements import NoTrialCounted, OperationsNotChecked, PatternsNotTried
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 
@@ -29,29 +30,43 @@ class HuntResult:
 
     @property
     def kind(self) -> ViolationKind | None:
-        """The worst kind of violation in the trial that found one; this is what is shrunk."""
-        trial = self.hunt.finding_trial
-        return None if trial is None else trial.violations[0].kind
+        """The worst kind of violation that the search has found. It decides the exit code."""
+        return next(iter(self.hunt.found_kinds), None)
 
     @cached_property
+    def main(self) -> SeenViolation | None:
+        """That kind with the setup of the final command."""
+        if self.kind is None or self.hunt.smallest is None:
+            return None
+        seen = SeenViolation(self.hunt, self.kind, self.hunt.smallest)
+        return seen if seen.failed_runs else None
+
+    @cached_property
+    def others(self) -> list[SeenViolation]:
+        """Each other kind that any trial has shown, the worst first."""
+        kinds = (kind for kind in ViolationKind if kind is not self.kind and self.hunt.trials_showing(kind))
+        return [with_best_setup(self.hunt, kind) for kind in kinds]
+
+    @property
+    def all_seen(self) -> list[SeenViolation]:
+        return [] if self.main is None else [self.main, *self.others]
+
+    @property
     def final_trials(self) -> list[HuntTrial]:
         """The runs of the command that repeats the violation."""
-        return self.hunt.trials_with(self.hunt.smallest)
+        return [] if self.main is None else self.main.runs
 
-    @cached_property
+    @property
     def failed_final_trials(self) -> list[HuntTrial]:
-        return [trial for trial in self.final_trials if self.kind is not None and trial.violation_of(self.kind)]
+        return [] if self.main is None else self.main.failed_runs
 
     @property
     def shown_trial(self) -> HuntTrial | None:
-        """The run of the final command whose evidence is shown: one whose nodes' data was kept, if there is one."""
-        failed = self.failed_final_trials
-        return next((trial for trial in (*(trial for trial in failed if trial.kept_data), *failed)), None)
+        return None if self.main is None else self.main.shown_trial
 
     @property
     def violation(self) -> Violation | None:
-        trial = self.shown_trial
-        return None if trial is None or self.kind is None else trial.violation_of(self.kind)
+        return None if self.main is None else self.main.violation
 
     @property
     def reproduce(self) -> tuple[str, ...]:
@@ -78,12 +93,14 @@ class HuntResult:
         troubles = list(map(Finding.of_saved_reason, self.hunt.troubles))
         if self.violation is None:
             return verdict_of_reasons(reasons_of([*troubles, *self._findings_on_the_search()]))
-        # Whatever ends the shrinking, the violation was seen.
+        # Whatever ends the hunt, the violation was seen.
         troubles = [
             trouble.as_warning() if trouble.exit_code == EXIT_INCONCLUSIVE else trouble
             for trouble in troubles
             if trouble.exit_code != EXIT_INTERRUPTED
         ]
+        if self.hunt.keep_going:
+            troubles += self._findings_on_the_search()
         return verdict_of_reasons(reasons_of([self.violation.finding, *troubles]))
 
     def _findings_on_the_search(self) -> Iterator[Finding]:

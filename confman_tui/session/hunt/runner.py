@@ -11,8 +11,11 @@ from msgspec.structs import replace
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_SAVE_FAILED, ExitReason, Reason
 from confman_tui.results.command import CommandResult
-from confman_tui.results.hunt.model import Hunt, HuntTrial, ShrinkingEnd, TrialSetup
+from confman_tui.results.hunt.model import Hunt, HuntTrial, ShrinkingEnd, TrialSetup, ViolationKind
 from confman_tui.results.hunt.result import HuntResult
+from confman_tui.results.hunt.seen import with_best_setup
+from confman_tui.results.hunt.violations import violations_in
+from confman_tui.results.model import ScenarioResult
 from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.experiment.fresh_run import FreshRun, MakeSession, StoppableRunner
 from confman_tui.session.experiment.pause_watch import PauseWatch
@@ -71,10 +74,10 @@ class HuntRunner(StoppableRunner[HuntResult]):
         try:
             for pattern, setup in self._search():
                 await self._run_trial(folder, pattern, setup)
-                if self._is_over or self._hunt.finding_trial is not None:
+                if self._is_over or (self._hunt.found_kinds and not self._hunt.keep_going):
                     break
-            if (found := self._hunt.finding_trial) is not None and self._plan.settings.shrink_s:
-                await self._shrink(folder, found)
+            if self._plan.settings.shrink_s:
+                await self._shrink_all(folder)
         finally:
             self._end(folder)
         return self.result
@@ -96,33 +99,70 @@ class HuntRunner(StoppableRunner[HuntResult]):
     def _has_searched_for(self, seconds: float) -> bool:
         return bool(self._hunt.trials) and self._clock() - self._hunt.started >= seconds
 
-    async def _shrink(self, folder: HuntFolder, found: HuntTrial) -> None:
+    @property
+    def _kinds_to_shrink(self) -> list[ViolationKind]:
+        kinds = self._hunt.found_kinds
+        return kinds if self._hunt.keep_going else kinds[:1]
+
+    async def _shrink_all(self, folder: HuntFolder) -> None:
+        """Shrink the worst kind first. Each kind but the last gets half of the time that is left, so that a known bug
+        can't use it all. What remains at the end goes to those that were cut short."""
         ends_at = self._clock() + self._plan.settings.shrink_s
+        kinds = self._kinds_to_shrink
+        cut_short = []
+        for kind in kinds[:-1]:
+            halfway = (self._clock() + ends_at) / 2
+            if await self._shrink(folder, kind, halfway) is ShrinkingEnd.TIME_LIMIT:
+                cut_short.append(kind)
+        for kind in (*kinds[-1:], *cut_short):
+            await self._shrink(folder, kind, ends_at)
+
+    async def _shrink(self, folder: HuntFolder, kind: ViolationKind, ends_at: float) -> ShrinkingEnd:
+        is_main = kind is self.result.kind
+        found = self._hunt.finding_trial if is_main else with_best_setup(self._hunt, kind).shown_trial
+        assert found is not None
+        shrinks = kind if len(self._kinds_to_shrink) > 1 else None
+        earlier_trials = len(self._hunt.trials)
 
         def has_time_for(trials: int) -> bool:
-            usual_s = median(trial.seconds for trial in self._hunt.trials[found.number - 1 :])
+            usual_s = median(trial.seconds for trial in (found, *self._hunt.trials[earlier_trials:]))
             return self._clock() + trials * usual_s <= ends_at
 
-        shrinker = Shrinker(found, lambda: self._hunt, has_time_for)
+        shrinker = Shrinker(found, lambda: self._hunt, has_time_for, kind)
         for setup, is_final in shrinker.trials():
-            self._change(smallest=shrinker.smallest)
+            if is_main:
+                self._change(smallest=shrinker.smallest)
             if self._is_over:
-                self._change(shrinking_end=ShrinkingEnd.STOPPED)
-                return
-            has_data = any(trial.kept_data for trial in self._hunt.trials_with(setup))
-            await self._run_trial(folder, "", setup, keeps_data=is_final and not has_data)
-        end = ShrinkingEnd.TIME_LIMIT if shrinker.was_cut_short else ShrinkingEnd.COMPLETE
-        self._change(smallest=shrinker.smallest, shrinking_end=end)
+                end = ShrinkingEnd.STOPPED
+                break
+            has_data = any(trial.kept_data and trial.violation_of(kind) for trial in self._hunt.trials_with(setup))
+            await self._run_trial(folder, "", setup, shrinks=shrinks, keeps_data=is_final and not has_data)
+        else:
+            end = ShrinkingEnd.TIME_LIMIT if shrinker.was_cut_short else ShrinkingEnd.COMPLETE
+        if is_main:
+            self._change(smallest=shrinker.smallest, shrinking_end=end)
+        return end
 
-    async def _run_trial(self, folder: HuntFolder, pattern: str, setup: TrialSetup, *, keeps_data: bool = True) -> None:
+    async def _run_trial(
+        self,
+        folder: HuntFolder,
+        pattern: str,
+        setup: TrialSetup,
+        *,
+        shrinks: ViolationKind | None = None,
+        keeps_data: bool = False,
+    ) -> None:
+        """Run and save a trial. Without ``keeps_data``, its nodes' data is only kept for a new kind of violation."""
         if self._is_over:
             return
-        trial = HuntTrial(number=len(self._hunt.trials) + 1, pattern=pattern, setup=setup, started=self._clock())
+        trial = HuntTrial(
+            number=len(self._hunt.trials) + 1, pattern=pattern, shrinks=shrinks, setup=setup, started=self._clock()
+        )
         settings = self._plan.settings_of_trial(setup, folder.workload_file(setup))
         logs = folder.path / f"trial-{trial.number}"
         fresh = FreshRun(settings, self.event_sink, self._make_demo, logs, self._make_session)
         fresh.session.saver.run_fields = {"parent": folder.id, "sample": f"{trial.number} {pattern or 'shrinking'}"}
-        fresh.session.saver.node_data.is_enabled = keeps_data
+        fresh.session.saver.node_data.is_wanted = lambda run: keeps_data or self._shows_new_kind(run, fresh)
         self._session = fresh.session
         self._report(HuntProgress(self.result, trial))
         try:
@@ -134,10 +174,16 @@ class HuntRunner(StoppableRunner[HuntResult]):
         ended = concluded_trial(trial, fresh, was_disturbed=watch.pause is not None)
         ended = replace(ended, seconds=self._clock() - trial.started, command=repeat_command(settings))
         self._change(trials=(*self._hunt.trials, ended))
-        if ended.violations and self._hunt.smallest is None:
+        if ended is self._hunt.finding_trial:
             self._change(smallest=setup)
         self._save(folder, has_ended=False)
         self._report(HuntProgress(self.result, ended, fresh.session.result))
+
+    def _shows_new_kind(self, run: ScenarioResult, fresh: FreshRun) -> bool:
+        kinds = set(violations_in(run))
+        if fresh.crashes:
+            kinds.add(ViolationKind.CRASH)
+        return not self._hunt.found_kinds or not all(map(self._hunt.trials_showing, kinds))
 
     def _count_error(self, fresh: FreshRun) -> None:
         """Raise the error of the first trial, and give up after several later ones in a row."""

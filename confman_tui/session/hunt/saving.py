@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from confman_tui.results.hunt.model import TrialSetup
+from confman_tui.results.hunt.model import TrialSetup, ViolationKind
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.manifest import verdict_fields
 from confman_tui.results.related_runs import HUNT
@@ -39,9 +39,10 @@ class HuntFolder(ParentFolder):
         verdict = verdict_fields(result.verdict)
         if not result.verdict.exit_code:
             verdict["verdict"] = NO_VIOLATION
-        if result.shown_trial is not None:
+        if result.main is not None:
             # A sum would count the same loss again for each repetition.
-            for shown in self.manifests([result.shown_trial.run_id]):
+            loss = next((seen for seen in result.others if seen.kind is ViolationKind.LOST), result.main)
+            for shown in self.manifests([loss.shown_trial.run_id]):
                 verdict["lost"] = shown.metrics.lost
         run_ids = [trial.run_id for trial in result.hunt.trials if trial.run_id]
         self.update(run_ids, verdict, ended=ended, stopped_early=result.hunt.was_stopped)

@@ -1,4 +1,22 @@
-"""Finds the smallest setup that still shows a violation, and how often it does. It only decides what to try."""
+"""Shrinks a failing trial to a smaller setup with the same kind of violation. It only decides what to try.
+
+A setup is a list of faults, a set of operations, and whether unsynced data is lost. We make one greedy pass over
+them: first the unsynced data, then the faults from the last to the first, then the operations. Each step removes a
+part, runs the rest up to `ATTEMPTS` times, and keeps the removal if the violation appears. The result is then repeated
+to measure how often it fails; if that is rare, we go back to a larger setup that fails more often.
+
+Invariants:
+- `smallest` has shown the violation at least once, so shrinking can stop at any time.
+- No step adds a kind of fault or an operation, and an operation that writes always stays.
+- Another kind of violation is a miss. The hunt reports it, but we don't follow it.
+- The hunt's trials are the only record of outcomes. Earlier runs of a setup count, whatever they were run for, so a
+  new `Shrinker` goes on where one has run out of time.
+- It ends, since the pass visits each part once, and runs no setup more than `FINAL_RUNS_IF_UNSTEADY` times.
+
+Example: [isolate, kill, pause] with get and put loses writes. So does [isolate, kill], and the pause is dropped.
+[isolate] passes twice, so the kill stays. [kill] fails, and no fault at all passes twice. [kill] with only put fails,
+and fails two more times: that is the result, "3 of 3 runs". One pass does not guarantee the smallest possible setup.
+"""
 
 from __future__ import annotations
 
@@ -8,6 +26,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from confman_tui.results.hunt.model import Hunt, HuntTrial, TrialSetup, ViolationKind
+from confman_tui.results.hunt.seen import RARE_BELOW
 from confman_tui.session.hunt.setups import faults_of, setup_of, without_fault
 from confman_tui.settings.workload import WRITE_KINDS, OperationKind
 
@@ -30,10 +49,17 @@ Trials = Generator[NextTrial, None, None]
 class Shrinker:
     """Yields the trials to run. Each must be in the hunt before the next is asked for."""
 
-    def __init__(self, found: HuntTrial, hunt: Callable[[], Hunt], has_time_for: Callable[[int], bool]) -> None:
-        """``has_time_for`` says whether that many further trials fit into the time limit."""
+    def __init__(
+        self,
+        found: HuntTrial,
+        hunt: Callable[[], Hunt],
+        has_time_for: Callable[[int], bool],
+        kind: ViolationKind | None = None,
+    ) -> None:
+        """``has_time_for`` says whether that many further trials fit into the time limit. ``kind`` is the violation
+        to keep; by default the trial's worst."""
         self.was_cut_short = False
-        self._kind: ViolationKind = found.violations[0].kind
+        self._kind = kind or found.violations[0].kind
         self._writes = found.acknowledged_writes
         self._hunt = hunt
         self._has_time_for = has_time_for
@@ -80,13 +106,13 @@ class Shrinker:
 
     def _try(self, setup: TrialSetup) -> Trials:
         """Run the setup until it shows the violation, which makes it the smallest, or it has had its attempts."""
-        while setup != self.smallest and self._attempts(setup) < ATTEMPTS:
+        while not self._failures(setup) and self._attempts(setup) < ATTEMPTS:
             if not self._has_time_for(FINAL_RUNS):
                 self.was_cut_short = True
                 return
             yield NextTrial(setup, is_final=False)
-            if self._failures(setup):
-                self._accepted.append(setup)
+        if setup != self.smallest and self._failures(setup):
+            self._accepted.append(setup)
 
     def _repeat_smallest(self) -> Trials:
         setup = self.smallest
@@ -106,4 +132,4 @@ class Shrinker:
         return self._failures(setup) / self._attempts(setup)
 
     def _is_rare(self, setup: TrialSetup) -> bool:
-        return self._failure_share(setup) < 0.5
+        return self._failure_share(setup) < RARE_BELOW

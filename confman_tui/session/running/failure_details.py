@@ -57,7 +57,7 @@ def _unsynced_finding(session: Session, run: ScenarioRun, *, has_failed: bool) -
 async def _with_node_data(session: Session, run: ScenarioRun, result: ScenarioResult) -> ScenarioResult:
     nodes = session.cluster.demo
     keeper = session.saver.node_data
-    if nodes is None or not (keeper.is_enabled and nodes.node_folders):
+    if nodes is None or not (keeper.is_enabled and nodes.node_folders and keeper.is_wanted(result)):
         return result
     if run.folder is None:
         return replace(result, findings=(*result.findings, not_kept_finding("the run has no folder")))

@@ -52,6 +52,8 @@ class NodeDataKeeper:
 
     def __init__(self, limit_bytes: int = MAX_BYTES) -> None:
         self.is_enabled = True
+        self.is_wanted: Callable[[ScenarioResult], bool] = lambda result: True
+        """Whether this failed run's data is worth its space."""
         self._limit_bytes = limit_bytes
         self._used_bytes = 0
 

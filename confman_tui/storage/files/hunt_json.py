@@ -11,6 +11,7 @@ from confman_tui import __version__
 from confman_tui.results.formatting import to_json
 from confman_tui.results.hunt.model import FORMAT_VERSION, Hunt
 from confman_tui.results.hunt.result import HuntResult
+from confman_tui.results.hunt.seen import SeenViolation
 from confman_tui.storage.files.formats import INVALID_DOCUMENT_ERRORS, from_json, read_json
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.wording.finding_text import finding_text
@@ -31,6 +32,7 @@ def hunt_document(result: HuntResult) -> dict[str, Any]:
         "reproduce_runs": len(result.final_trials),
         "reproduce_failures": len(result.failed_final_trials),
         "checked_operations": result.checked_operations,
+        "violations": [_seen_document(seen) for seen in result.all_seen],
         "state": str(verdict.state),
         "exit_code": verdict.exit_code,
         "reasons": [
@@ -38,6 +40,20 @@ def hunt_document(result: HuntResult) -> dict[str, Any]:
             for reason in verdict.reasons
         ],
         **to_json(result.hunt),
+    }
+
+
+def _seen_document(seen: SeenViolation) -> dict[str, Any]:
+    trial = seen.shown_trial
+    return {
+        "kind": seen.kind.value,
+        "text": finding_text(seen.violation.finding),
+        "patterns": seen.patterns,
+        "trial": trial.number,
+        "run_id": trial.run_id,
+        "reproduce": list(trial.command),
+        "reproduce_runs": len(seen.runs),
+        "reproduce_failures": len(seen.failed_runs),
     }
 
 

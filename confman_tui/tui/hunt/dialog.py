@@ -8,7 +8,7 @@ from textual.widgets import Static
 from confman_tui.presentation.page import ResultPage
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.result_dialog import ResultDialog, closing_blocks, head_block
+from confman_tui.tui.screens.result_dialog import ResultDialog, closing_blocks, head_block, other_violation_block
 
 
 class HuntDialog(ResultDialog):
@@ -25,4 +25,5 @@ class HuntDialog(ResultDialog):
     def update_content(self) -> None:
         page = self.page
         self.write("verdict", head_block(page))
-        self.write("rest", page.events, *page.sections, *closing_blocks(page))
+        others = map(other_violation_block, page.other_violations)
+        self.write("rest", page.events, *others, *page.sections, *closing_blocks(page))

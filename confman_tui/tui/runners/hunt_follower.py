@@ -46,12 +46,13 @@ class HuntFollower(RunnerFollower):
 
     def take(self, progress: HuntProgress) -> None:
         trial = progress.trial
+        is_searching = bool(trial.pattern) and progress.result.hunt.keep_going
+        self._page = page_so_far(progress.result, is_searching=is_searching)
         if progress.ended_runs is None:
             self.steps = self._steps_with_outlook(progress)
             self.begin_step(words.stage_and_title(trial), words.aim_text(trial), {"tries": words.trial_title(trial)})
         else:
             self._end_trial(trial, progress.ended_runs)
-            self._page = page_so_far(progress.result)
             self.status = replace(self.status, answer=self._page.head)
         self.publish()
 
@@ -70,9 +71,10 @@ class HuntFollower(RunnerFollower):
         plan = self._plan
         hunt = progress.result.hunt
         unplanned = replace(self.steps, planned=None, expected=None)
-        if (found := hunt.finding_trial) is not None:
-            deadline = found.started + found.seconds + plan.settings.shrink_s
-            return replace(unplanned, title=f"{HUNT}, shrinking", deadline=deadline)
+        if not progress.trial.pattern:
+            last = hunt.search_trials[-1]
+            deadline = last.started + last.seconds + plan.settings.shrink_s
+            return replace(unplanned, title=f"{HUNT}, {words.shrinking_stage(progress.trial)}", deadline=deadline)
         search_ends_at = hunt.started + plan.search_s
         if progress.trial.pattern == RANDOM:
             return replace(unplanned, title=f"{HUNT}, random patterns", deadline=search_ends_at)

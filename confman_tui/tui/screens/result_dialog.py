@@ -13,7 +13,7 @@ from textual.events import Resize
 from textual.widgets import Static
 
 from confman_tui.presentation.graphs.graph import Graph
-from confman_tui.presentation.page import Remark, ResultPage, Section, Table, Tone
+from confman_tui.presentation.page import OtherViolation, Remark, ResultPage, Section, Table, Tone
 from confman_tui.presentation.renderers import plain_text as text
 from confman_tui.presentation.tables.terminal import StyledLine
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
@@ -114,6 +114,10 @@ def head_block(page: ResultPage) -> Block:
 
 def remarks_block(remarks: Sequence[Remark]) -> Callable[[int, ThemeStyles], list[Content]]:
     return lambda width, look: _contents(text.remark_lines(remarks, width), look)
+
+
+def other_violation_block(other: OtherViolation) -> Block:
+    return lambda width, look: _contents(text.other_violation_lines(other, width), look)
 
 
 def sections_in(page: ResultPage, place: str) -> list[Section]:

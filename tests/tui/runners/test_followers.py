@@ -31,8 +31,8 @@ def experiment_follower(experiment, finished):
 @pytest.mark.parametrize(
     ("running", "progress", "answer"),
     [
-        (1, "trial 1 of 16", "no trial has ended yet"),
-        (2, "trial 2 of 16", "no violation in 1 finished trial"),
+        (1, "trial 1 of 17", "no trial has ended yet"),
+        (2, "trial 2 of 17", "no violation in 1 finished trial"),
         (3, "trial 3", "failed"),
     ],
 )
@@ -45,7 +45,7 @@ def test_a_trial_that_does_not_count_proves_nothing_and_is_planned_again():
     hunt = hunts.found_and_shrunk().hunt
     hunt = replace(hunt, trials=(replace(hunt.trials[0], why_not_counted="no effect"), hunt.trials[1]))
     follower = hunt_follower(hunt, 2)
-    assert (follower.steps.planned, follower.status.answer.badge.state) == (17, "no trial counts yet")
+    assert (follower.steps.planned, follower.status.answer.badge.state) == (18, "no trial counts yet")
 
 
 @pytest.mark.parametrize(("limit", "seconds"), [("60m", 3600), ("60s", 60)])
