@@ -5,8 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
+from confman_tui.checks.durability.node_reader import NodeReader
+from confman_tui.checks.durability.rules import WriteFate, expectation_of
+from confman_tui.checks.durability.slices import KeySlice
 from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.history.operation import Operation
 from confman_tui.history.statement import Statement
 from confman_tui.history.write_verdict import Breach, Verification
 
@@ -21,6 +25,18 @@ _CHECKS_OF_KEYS = ("counters", "watches", "leases", "reads")
 
 class ClaimLost(Statement, frozen=True):
     kind = "claim_lost"
+
+
+class ClaimDiverged(Statement, frozen=True):
+    """The claim is missing on a minority that has caught up: the statement's ``nodes``."""
+
+    kind = "claim_diverged"
+
+
+class ClaimUndecided(Statement, frozen=True):
+    """A read missed the claim, and its read-back was stopped or proved too little."""
+
+    kind = "claim_undecided"
 
 
 class ClaimExpired(Statement, frozen=True):
@@ -65,8 +81,31 @@ def claim_finding(
         return Finding.of_check(CHECK, FindingStatus.INCONCLUSIVE, ClaimGone())
     if has_expired:
         return Finding.of_check(CHECK, FindingStatus.INCONCLUSIVE, ClaimExpired())
-    status = FindingStatus.WARNING if is_loss_reported else FindingStatus.FAILED
-    return Finding.of_check(CHECK, status, ClaimLost())
+    return missed_claim_finding(ClaimLost(), is_loss_reported=is_loss_reported)
+
+
+def missed_claim_finding(found: Statement, *, is_loss_reported: bool) -> Finding:
+    if is_loss_reported:
+        return Finding.of_check(CHECK, FindingStatus.WARNING, found)
+    status = FindingStatus.INCONCLUSIVE if isinstance(found, ClaimUndecided) else FindingStatus.FAILED
+    return Finding.of_check(CHECK, status, found)
+
+
+async def read_claim_back(reader: NodeReader, write: Operation, node_count: int) -> Statement | None:
+    """Decide a claim that a read has missed, like any other acknowledged ``write``. Return None if it is there."""
+    expected = expectation_of([write])
+    claim = KeySlice(write.namespace, 1, {write.key: expected})
+    behind = await reader.read_until_expected(claim)
+    if behind is None:
+        return ClaimUndecided()
+    digests = claim.digests_of(write.key, reader.nodes)
+    fate = expected.fate(digests, behind, node_count)
+    if fate is WriteFate.LOST:
+        return ClaimLost()
+    if fate is WriteFate.DIVERGED:
+        wrong = (node for node, digest in digests.items() if digest >= 0 and expected.violated_by(digest))
+        return ClaimDiverged(nodes=tuple(node for node in wrong if node not in behind))
+    return None if fate is WriteFate.DURABLE else ClaimUndecided()
 
 
 def have_keys_expired(findings: Iterable[Finding]) -> bool:
@@ -74,7 +113,10 @@ def have_keys_expired(findings: Iterable[Finding]) -> bool:
 
 
 def were_keys_removed(findings: Iterable[Finding]) -> bool:
-    return any(finding.check == CHECK and finding.status is FindingStatus.INCONCLUSIVE for finding in findings)
+    return any(
+        finding.check == CHECK and finding.status is FindingStatus.INCONCLUSIVE and finding.kind != ClaimUndecided.kind
+        for finding in findings
+    )
 
 
 def without_losses(verification: Verification, *, expired: bool = False) -> Verification:

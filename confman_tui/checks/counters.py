@@ -4,28 +4,30 @@ A swap writes the count that it expects, plus one. So every count from 1 to a co
 exactly one swap, which was acknowledged or is indeterminate. An update is *lost* if two acknowledged swaps wrote the
 same count, or if the final value is below an acknowledged one. It is *doubled* if a count has no swap that may have
 written it: a swap was applied twice, or was applied although the client saw a conflict or a failure and retried.
+
+The final value is wrong only if a majority of the nodes is. A counter has *diverged* if fewer nodes are wrong, although
+they have caught up. `confman_tui.checks.durability.counter_reads` reads the nodes.
 """
 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Mapping
-from contextlib import aclosing, suppress
 from dataclasses import replace
 from heapq import nsmallest
 from itertools import count
 
+from confman_tui.checks.durability.read_back import BEHIND
+from confman_tui.checks.durability.rules import KeyExpectation
 from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars
-from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.leader_requests import LeaderRequests, StoppedError
 from confman_tui.clients.node_names import full_name
-from confman_tui.core.clock import Clock, now
-from confman_tui.core.errors import ClusterError, Reason
+from confman_tui.core.errors import Reason
+from confman_tui.core.text.plural import plural_s
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
+from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.statement import Statement
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.workloads.keyspace import KeySpace
 
 CHECK = "counters"
 COUNT_DIGITS = 10
@@ -47,26 +49,41 @@ def parse_count(text: str) -> int:
     return int(text[:COUNT_DIGITS]) if text[:COUNT_DIGITS].isdecimal() else 0
 
 
-async def read_counters(
-    client: ClusterClient, requests: LeaderRequests, keys: KeySpace, clock: Clock = now
-) -> list[Operation]:
-    """Read the final counts linearizably. Return a GET per counter and a LIST as an end marker; [] on failure."""
-    namespace = keys.namespaces.counters
-    ok = WriteOutcome.ACKNOWLEDGED
+def expected_counts(log: OperationLog) -> dict[str, KeyExpectation]:
+    """Return the counts that each counter may end with: its highest acknowledged one, or a higher indeterminate one."""
+    highest: dict[str, Operation] = {}
+    indeterminate = defaultdict[str, set[int]](set)
+    for swap in log.of_kinds(Kind.CAS):
+        known = highest.setdefault(swap.key, swap)
+        if swap.ok and (swap.value > known.value or not known.ok):
+            highest[swap.key] = swap
+        elif swap.outcome is WriteOutcome.UNKNOWN:
+            indeterminate[swap.key].add(swap.value)
+    expectations = {}
+    for key, swap in highest.items():
+        acknowledged = swap.value if swap.ok else 0
+        higher = (value for value in indeterminate.get(key, ()) if value > acknowledged)
+        expectations[key] = KeyExpectation(WriteOutcome.ACKNOWLEDGED, (acknowledged, *higher), (), swap)
+    return expectations
 
-    async def read(node: str) -> list[Operation]:
-        start = clock()
-        async with aclosing(client.each_entry(node, namespace)) as entries:
-            reads = [
-                Operation(Kind.GET, namespace, entry.key, parse_count(entry.value), start, clock(), node, ok)
-                async for entry in entries
-                if keys.contains(namespace, entry.key)
-            ]
-        return [*reads, Operation(Kind.LIST, namespace, "", len(reads), start, clock(), node, ok)]
 
-    with suppress(ClusterError, StoppedError):
-        return await requests.run_on_leader(read)
-    return []
+def diverged_counters(log: OperationLog, namespace: str, finals: Mapping[str, int]) -> dict[str, dict[str, int]]:
+    """Return the counts on the wrong nodes of each diverged counter, by key and node."""
+    differing = [
+        read
+        for read in log.of_kinds(Kind.VERIFY, namespace=namespace)
+        if read.ok and not read.revision & BEHIND and read.value != finals.get(read.key)
+    ]
+    expectations = expected_counts(log) if differing else {}
+    diverged = defaultdict[str, dict[str, int]](dict)
+    for read in differing:
+        expected = expectations.get(read.key)
+        if expected is None or not expected.violated_by(read.value):
+            continue
+        is_majority_wrong = read.key in finals and expected.violated_by(finals[read.key])
+        if not is_majority_wrong:
+            diverged[read.key].update(dict.fromkeys(read.node.split(), read.value))
+    return dict(diverged)
 
 
 class _CountSet:
@@ -86,19 +103,19 @@ class _CountSet:
 
 
 class _UpdateCounts:
-    """Counts lost and doubled updates in one pass. ``final_counts`` has each counter's last value; None if unknown."""
+    """Counts lost and doubled updates in one pass. If ``is_complete``, a counter without a final count is 0."""
 
-    def __init__(self, history: RunHistory, final_counts: Mapping[str, int] | None) -> None:
+    def __init__(self, history: RunHistory, final_counts: Mapping[str, int], *, is_complete: bool) -> None:
         self.outcomes = Counter[WriteOutcome]()
         self.lost = 0
         self.first_violation: tuple[str, int, str] | None = None
         """The first violation's counter key, count and description."""
         won = _CountSet()
         explained = _CountSet()
-        unexplained = Counter(final_counts or {})
+        unexplained = Counter(final_counts)
         for swap in history.log.of_kinds(Kind.CAS):
             self.outcomes[swap.outcome] += 1
-            final = swap.value if final_counts is None else final_counts.get(swap.key, 0)
+            final = final_counts.get(swap.key, 0 if is_complete else swap.value)
             if swap.ok and not won.add(swap.key, swap.value):
                 self._count_lost(swap, "was acknowledged twice")
             elif swap.ok and swap.value > final:
@@ -125,34 +142,63 @@ class SwapsCounted(Statement, frozen=True):
     doubled: int
     is_complete: bool
     """Whether the final values were read."""
+    diverged: int = 0
+    """Counters that are wrong on a minority: the statement's ``nodes``."""
+    was_partly_read: bool = False
+    """Whether nodes responded, but too few, or some that had not caught up."""
 
     @property
     def word(self) -> Reason:
         if self.lost or self.doubled:
             return Reason(f"{self.lost:,} lost and {self.doubled:,} doubled updates")
+        if self.diverged:
+            return Reason(f"{self.diverged:,} counter{plural_s(self.diverged)} diverged")
         return Reason.NONE
 
 
 def check_counters(history: RunHistory) -> Finding | None:
-    """Fail for a lost or doubled update. The check is inconclusive without final counts or a successful swap."""
+    """Fail for a lost or doubled update or a diverged counter. Inconclusive without final counts or a swap."""
     if (any_swap := next(history.log.of_kinds(Kind.CAS), None)) is None:
         return None
     reads = list(history.log.of_kinds(Kind.GET, Kind.LIST, namespace=any_swap.namespace))
     complete = any(read.kind is Kind.LIST for read in reads)
-    finals = {read.key: read.value for read in reads if read.kind is Kind.GET} if complete else None
-    tally = _UpdateCounts(history, finals)
+    finals = {read.key: read.value for read in reads if read.kind is Kind.GET}
+    tally = _UpdateCounts(history, finals, is_complete=complete)
+    diverged = diverged_counters(history.log, any_swap.namespace, finals)
     swapped, conflicts, unknown = (tally.outcomes[outcome] for outcome in _OUTCOME_TEXT)
     metrics: dict[str, int | float | str | None] = {
         "swapped": swapped,
         "conflicts": conflicts,
         "indeterminate": unknown,
     }
-    metrics |= {"lost": tally.lost, "doubled": tally.doubled}
-    statement = SwapsCounted(swapped, conflicts, unknown, tally.lost, tally.doubled, is_complete=complete)
+    metrics |= {"lost": tally.lost, "doubled": tally.doubled, "diverged": len(diverged)}
+    statement = SwapsCounted(
+        swapped,
+        conflicts,
+        unknown,
+        tally.lost,
+        tally.doubled,
+        is_complete=complete,
+        diverged=len(diverged),
+        was_partly_read=not complete and any(history.log.of_kinds(Kind.VERIFY, namespace=any_swap.namespace)),
+        nodes=tuple(sorted({node for counts in diverged.values() for node in counts})),
+    )
     finding = Finding.of_check(CHECK, FindingStatus.PASSED, statement, metrics=metrics)
     if tally.first_violation is not None:
         return replace(finding, status=FindingStatus.FAILED, evidence=_evidence(history, *tally.first_violation))
+    if diverged:
+        key, counts = next(iter(diverged.items()))
+        return replace(finding, status=FindingStatus.FAILED, evidence=_divergence_evidence(history, key, counts))
     return finding if complete and swapped else replace(finding, status=FindingStatus.INCONCLUSIVE)
+
+
+def _divergence_evidence(history: RunHistory, key: str, wrong_counts: Mapping[str, int]) -> Evidence:
+    node, found = next(iter(wrong_counts.items()))
+    acknowledged = min(expected_counts(history.log)[key].allowed)
+    if found < acknowledged:
+        return _evidence(history, key, acknowledged, f"was acknowledged, but {full_name(node)} has {found:,}")
+    why = f"was applied on {full_name(node)}, but no such swap was acknowledged or is indeterminate"
+    return _evidence(history, key, found, why)
 
 
 def _evidence(history: RunHistory, key: str, value: int, why: str) -> Evidence:

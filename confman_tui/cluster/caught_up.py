@@ -19,7 +19,7 @@ from confman_tui.cluster.states import (
 )
 
 GIVE_UP_AFTER_DOWN_S = 5.0
-"""A node without a valid response for longer than this is not waited for: it may never come back."""
+"""A node that has denied our polls for longer than this is not waited for: time does not fix credentials."""
 
 
 def why_behind(view: ClusterView, node: NodeView) -> str:
@@ -119,9 +119,9 @@ def nodes_to_wait_for(
     run_started_at: float = 0.0,
 ) -> tuple[LaggingNode, ...]:
     """Return the lagging nodes that are worth waiting for; none if a quorum can't recover. A node is waited for until
-    it has lagged for ``wait_s``, or been unresponsive for `GIVE_UP_AFTER_DOWN_S`. Nodes that were down before the run
+    it has lagged or been down for ``wait_s``. Nodes that were down before the run
     or still have an injected fault (``faulted``) are skipped. Members without an endpoint count as up."""
-    down_since = max(run_started_at, now - GIVE_UP_AFTER_DOWN_S)
+    down_since = max(run_started_at, now - wait_s)
     able = [one for one in lagging if one.node not in faulted and (one.responds or one.since > down_since)]
     lost = membership.votes(one.node for one in lagging if one not in able)
     if len(membership.voters) - lost < membership.quorum:

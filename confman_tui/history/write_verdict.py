@@ -74,7 +74,7 @@ class Verification:
     lost: int = 0
     """Acknowledged, but absent or different on a majority of the configured nodes. Includes ``unreadable``."""
     stale: int = 0
-    """Acknowledged, at first absent or different on a node, but correct within 5 s."""
+    """Acknowledged, at first absent or different on a node, but correct when read again."""
     recovered: int = 0
     """Indeterminate, but applied."""
     phantom: int = 0

@@ -4,7 +4,16 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from confman_tui.checks.claim import ClaimExpired, ClaimGone, ClaimLost, KeysExpired, KeysRemoved, TierTaken
+from confman_tui.checks.claim import (
+    ClaimDiverged,
+    ClaimExpired,
+    ClaimGone,
+    ClaimLost,
+    ClaimUndecided,
+    KeysExpired,
+    KeysRemoved,
+    TierTaken,
+)
 from confman_tui.checks.counters import SwapsCounted
 from confman_tui.checks.durability.finding import WritesReadBack, violations_text
 from confman_tui.core.errors import Reason
@@ -19,6 +28,7 @@ from confman_tui.wording.base import (
     Advice,
     AdviceContext,
     Wording,
+    nodes_text,
 )
 
 _KEYS_REMOVED = "somebody removed the run's keys"
@@ -140,12 +150,18 @@ class SwapsCountedWording(Wording[SwapsCounted]):
 
     def sentence(self, found: SwapsCounted, names: NodeNames) -> str:
         counts = f"({found.swapped:,} swapped, {found.conflicts:,} conflicts, {found.indeterminate:,} indeterminate)"
+        if found.diverged:
+            differ = "1 counter differs" if found.diverged == 1 else f"{found.diverged:,} counters differ"
+            diverged = f"{differ} on {nodes_text(found, names)} {counts}"
+            return f"{found.word}, and {diverged}" if found.lost or found.doubled else diverged
+        if found.was_partly_read and not (found.lost or found.doubled):
+            return f"the final values are unknown: nodes had not caught up, or could not be read {counts}"
         if found.lost or found.doubled or (found.is_complete and found.swapped):
             return f"{found.lost:,} lost and {found.doubled:,} doubled updates {counts}"
         return f"{'no swap succeeded' if found.is_complete else 'the final values were not read'} {counts}"
 
     def advice_on(self, found: SwapsCounted, context: AdviceContext) -> Advice:
-        if found.lost or found.doubled:
+        if found.lost or found.doubled or found.diverged:
             return self.advice
         return self.no_swap if found.is_complete else self.not_read
 
@@ -168,6 +184,20 @@ class ClaimLostWording(Wording[ClaimLost]):
         had_fault = any(not fault.not_done for run in context.runs for fault in run.faults)
         has_losses = any(run.verification is not None and run.verification.lost for run in context.runs)
         return self.with_writes if had_fault and has_losses else self.advice
+
+
+class ClaimDivergedWording(Wording[ClaimDiverged]):
+    advice = Advice("claim diverged", "look at how the node restores its data: the claim is one of the oldest keys")
+
+    def sentence(self, found: ClaimDiverged, names: NodeNames) -> str:
+        return f"the run's claim on its tier, an acknowledged write, is missing on {nodes_text(found, names)}"
+
+
+class ClaimUndecidedWording(Wording[ClaimUndecided]):
+    advice = Advice("claim undecided", "let the check finish, and give slow nodes a longer --wait")
+
+    def sentence(self, found: ClaimUndecided, names: NodeNames) -> str:
+        return "a read missed the run's claim on its tier, and the read-back did not show whether it is lost"
 
 
 class ClaimExpiredWording(Wording[ClaimExpired]):

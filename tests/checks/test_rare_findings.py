@@ -6,7 +6,6 @@ from types import SimpleNamespace
 import pytest
 
 from confman_tui.checks.alarms import alarms_finding
-from confman_tui.checks.counters import read_counters
 from confman_tui.checks.crashes import crashes_finding
 from confman_tui.checks.end_state import gray_failures
 from confman_tui.checks.reads import analysis
@@ -21,7 +20,6 @@ from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Severity
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import Poll, PollKind
-from confman_tui.core.errors import ClusterError
 from confman_tui.faults.control import EndedNode
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import FINAL, client_count_marker
@@ -132,14 +130,6 @@ def test_no_write_is_stalled_by_an_election_that_is_open_or_long_past(first_writ
 
 def test_reads_of_an_unknown_consistency_have_no_promise():
     assert read_promise(SimpleNamespace(stale_reads={"default": ""}), "other") == UNKNOWN_PROMISE
-
-
-async def test_counters_that_can_not_be_read_have_no_final_values():
-    async def fail(_):
-        raise ClusterError("no leader")
-
-    keys = SimpleNamespace(namespaces=SimpleNamespace(counters="counters"))
-    assert await read_counters(None, SimpleNamespace(run_on_leader=fail), keys) == []
 
 
 @pytest.mark.parametrize(("outcome", "logged"), [(WriteOutcome.REFUSED, 0), (WriteOutcome.UNKNOWN, 1)])

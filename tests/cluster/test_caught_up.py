@@ -5,7 +5,6 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cluster.caught_up import (
-    GIVE_UP_AFTER_DOWN_S,
     CatchUpTracker,
     LaggingNode,
     nodes_to_wait_for,
@@ -84,7 +83,8 @@ def behind(node, held, *, answers=True):
         ([behind(C, 31.0)], [], []),
         ([behind(C, 1.0)], [C], []),
         ([behind(C, 1.0, answers=False)], [], [C]),
-        ([behind(C, GIVE_UP_AFTER_DOWN_S + 0.1, answers=False)], [], []),
+        ([behind(C, 29.9, answers=False)], [], [C]),
+        ([behind(C, 30.1, answers=False)], [], []),
         ([behind(C, 1.0, answers=False)], [C], []),
         # Nobody leads: two of three can elect, one alone never will.
         ([behind(A, 60.0, answers=False), behind(B, 1.0), behind(C, 1.0)], [A], [B, C]),

@@ -12,6 +12,7 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.systems.interface import Access
 from tests.support.consul import consul_cluster
 from tests.support.program import run
+from tests.support.waiting import DEADLINE_S
 
 pytestmark = pytest.mark.consul
 
@@ -37,7 +38,10 @@ async def test_a_follower_is_read_without_its_leader_and_a_dead_one_is_named():
             await client.put_entry(leader.url, "space", "key", "value")
             dead.kill()
             reader = ReplicaReader(client)
-            assert [one.node for one in await reader.catch_up(cluster.urls, 2.0, asyncio.Event())] == [dead.url]
+            assert set(await reader.request_indexes(cluster.urls)) == {leader.url, follower.url}
+            async with asyncio.timeout(DEADLINE_S):
+                while await reader.get_entry(follower.url, "space", "key", 10) is None:  # noqa: ASYNC110
+                    await asyncio.sleep(0.05)
             leader.kill()
             assert (await reader.get_entry(follower.url, "space", "key", 10)).value == "value"
             assert [entry.key async for entry in reader.each_entry(follower.url, "space")] == ["key"]

@@ -1,6 +1,6 @@
 """Reads the value digests (hashes) of written keys from the nodes, by listing a namespace or key by key, whichever is
 cheaper. After an error, a read of another key shows whether the key or the node is at fault. A node that serves
-nothing is dropped, and the stop event ends all reading promptly."""
+nothing in its time is dropped, and the stop event ends all reading promptly."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from functools import partial
 from itertools import count
 from typing import Protocol, TypeVar
 
+from confman_tui.checks.durability.patience import RETRY_DELAYS_S, CatchUpStatus, Patience
 from confman_tui.checks.durability.rules import ERROR_RESPONSE, NO_USABLE_RESPONSE
 from confman_tui.checks.durability.slices import KeySlice
 from confman_tui.clients.errors import RETRYABLE, NoLeaderError, NotReplicatedError, RejectedError, UnreachableError
@@ -19,7 +20,6 @@ from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.history.operation import NO_VALUE
-from confman_tui.history.write_outcome import value_digest
 from confman_tui.systems.interface import Entry
 
 CONCURRENCY = 8
@@ -31,8 +31,6 @@ BLOB_BYTES = 65536
 LISTED_ENTRIES_PER_READ = 20
 """Reading one key costs the cluster about as much as listing this many entries."""
 KEYS_PER_PROGRESS_REPORT = 50
-RETRY_DELAYS_S = (0.25, 0.5, 1.0)
-"""Seconds before the second, third and each further attempt."""
 
 _ATTEMPTS = 6
 _SLOWER_NODES_REPORT_INTERVAL_S = 3.0
@@ -64,10 +62,18 @@ class _ReadFailedError(Exception):
 
 
 class NodeReader:
-    def __init__(self, client: EntryReader, nodes: Sequence[str], payload_bytes: int, stop: asyncio.Event) -> None:
+    def __init__(
+        self,
+        client: EntryReader,
+        nodes: Sequence[str],
+        payload_bytes: int,
+        stop: asyncio.Event,
+        patience: Patience | None = None,
+    ) -> None:
         """``payload_bytes``, the size of the values, affects the choice between listing and single reads."""
-        self.nodes = list(nodes)
-        self.unreadable: dict[str, str] = {}
+        self._patience = patience or Patience(CatchUpStatus(), stop)
+        self.nodes = [node for node in nodes if node not in self._patience.unreadable]
+        self.unreadable = self._patience.unreadable
         """The reason for each dropped node."""
         self._client = client
         self._payload = payload_bytes
@@ -88,6 +94,24 @@ class NodeReader:
         """Run the reads concurrently; after a stop, pending reads are soon cancelled."""
         with suppress(StoppedError):
             await unless_stopped(asyncio.gather(*reads), self._stop)
+
+    async def read_until_expected(self, key_slice: KeySlice) -> dict[str, str] | None:
+        """Read a slice from all nodes, and return the result of `reread`."""
+        await self.gather(self.read(key_slice, node, key_slice.expectations) for node in self.nodes)
+        return await self.reread([key_slice])
+
+    async def reread(self, key_slices: Collection[KeySlice]) -> dict[str, str] | None:
+        """Read wrong keys again while their nodes have time. Return why each lagging node lags; None if aborted."""
+
+        def wrong_nodes() -> set[str]:
+            return {node for node in self.nodes if any(part.mismatched_keys(node) for part in key_slices)}
+
+        async def read_again(nodes: Collection[str]) -> None:
+            for part in key_slices:
+                await self.gather(self.read(part, node, keys) for node in nodes if (keys := part.mismatched_keys(node)))
+
+        behind = await self._patience.reread(wrong_nodes, read_again)
+        return None if self.aborted else behind
 
     async def read(self, key_slice: KeySlice, node: str, keys: Collection[str]) -> None:
         """Read the keys' digests from a node into ``key_slice``; incomplete if stopped or if the node is dropped."""
@@ -115,7 +139,7 @@ class NodeReader:
                 if entry.key not in absent:
                     continue
                 absent.discard(entry.key)
-                digests[entry.key] = value_digest(entry.value)
+                digests[entry.key] = key_slice.digest_of(entry.value)
                 found += 1
                 if found % KEYS_PER_PROGRESS_REPORT == 0:
                     if self._stop.is_set():
@@ -131,7 +155,7 @@ class NodeReader:
             try:
                 async with self._request_slots:
                     entry = await self._with_retries(node, key_slice, read_key)
-                digests[key] = NO_VALUE if entry is None else value_digest(entry.value)
+                digests[key] = NO_VALUE if entry is None else key_slice.digest_of(entry.value)
             except _ReadFailedError as failure:
                 digests[key] = failure.digest
                 key_slice.errors.setdefault(key, {})[node] = str(failure)
@@ -161,13 +185,20 @@ class NodeReader:
                 if serves and served_before:
                     self._unanswered_reads[node] += isinstance(error, UnreachableError)
                     raise _ReadFailedError(error) from error
-                if is_last and not serves and node in self.nodes:
-                    self.nodes.remove(node)
-                    self.unreadable[node] = str(error)
+                if is_last and not serves:
+                    await self._drop_unless_recovering(node, error)
                 served_before = serves
             if not served_before and node in self.nodes:
-                await self.sleep_unless_stopped(RETRY_DELAYS_S[min(attempt, len(RETRY_DELAYS_S)) - 1])
+                await sleep_or_until_set(RETRY_DELAYS_S[min(attempt, len(RETRY_DELAYS_S)) - 1], self._stop)
         raise _ReadAbortedError
+
+    async def _drop_unless_recovering(self, node: str, error: ClusterError) -> None:
+        may_serve_later = isinstance(error, RETRYABLE) and self._unanswered_reads[node] < _MAX_UNANSWERED_READS
+        if may_serve_later and await self._patience.is_recovering(node):
+            return
+        if node in self.nodes and not self._stop.is_set():
+            self.nodes.remove(node)
+            self.unreadable[node] = str(error)
 
     def _may_concern_one_key(self, node: str, error: ClusterError, is_last_attempt: bool) -> bool:
         """Return whether to try another key. A node that did not respond is spared that until the last attempt."""
@@ -181,6 +212,3 @@ class NodeReader:
         except ClusterError:
             return False
         return True
-
-    async def sleep_unless_stopped(self, seconds: float) -> None:
-        await sleep_or_until_set(seconds, self._stop)

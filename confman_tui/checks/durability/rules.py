@@ -99,6 +99,9 @@ class KeyExpectation:
             return KeyState.NOTHING
         return KeyState.OTHER if digest else KeyState.ABSENT
 
+    def fate(self, digests: Mapping[str, int], lagging_nodes: Collection[str], node_count: int) -> WriteFate:
+        return write_fate(node_count, {node: self.classify(digest) for node, digest in digests.items()}, lagging_nodes)
+
 
 def expectation_of(writes: Iterable[Operation]) -> KeyExpectation:
     every = tuple(writes)

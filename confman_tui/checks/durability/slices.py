@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import random
-from collections.abc import AsyncGenerator, Collection, Iterable, Mapping
+from collections.abc import AsyncGenerator, Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from itertools import chain
 from typing import TypeVar
@@ -13,7 +13,7 @@ from typing import TypeVar
 from confman_tui.checks.durability.rules import KeyExpectation, expectation_of
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Operation
-from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.history.write_outcome import WriteOutcome, value_digest
 
 MAX_SLICE_KEYS = 40_000
 """This many keys take some 40 MB. A larger namespace is split, and listed from the cluster again for each slice."""
@@ -45,6 +45,7 @@ class KeySlice:
     """The digests (hashes) of the values last read, by node and key."""
     errors: dict[str, dict[str, str]] = field(default_factory=dict)
     """The text of the latest error of each failed read, by key and node."""
+    digest_of: Callable[[str], int] = value_digest
 
     def digests_of(self, key: str, nodes: Iterable[str]) -> dict[str, int]:
         """Return, by node, the digest of the value that each of ``nodes`` returned for the key."""

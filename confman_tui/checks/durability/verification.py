@@ -1,6 +1,6 @@
 """Verifies after a run that every acknowledged write is still on every node. All writes are read from all responding
-nodes. A missing, wrong or failing key is read again until it is correct, its node has been caught up for 5 s and still
-differs, or the node is no longer waited for. `confman_tui.checks.durability.rules` decides what that proves. An
+nodes. A missing, wrong or failing key is read again for as long as `confman_tui.checks.durability.patience` allows, and
+`confman_tui.checks.durability.rules` decides what the last responses prove. An
 indeterminate write that any node has counts as recovered. A refused write that any node has is called a phantom."""
 
 from __future__ import annotations
@@ -9,10 +9,11 @@ import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import aclosing
 from dataclasses import replace
-from typing import Literal, Protocol
+from typing import Literal
 
 from confman_tui.checks.durability.evidence import Violations
-from confman_tui.checks.durability.node_reader import RETRY_DELAYS_S, EntryReader, NodeReader
+from confman_tui.checks.durability.node_reader import EntryReader, NodeReader
+from confman_tui.checks.durability.patience import REREAD_S, CatchUpStatus, Patience
 from confman_tui.checks.durability.read_back import read_back_operations
 from confman_tui.checks.durability.rules import ERROR_RESPONSE, NO_USABLE_RESPONSE, VerificationCounts
 from confman_tui.checks.durability.slices import (
@@ -30,26 +31,6 @@ from confman_tui.history.operation import Operation
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 
-REREAD_S = 5.0
-"""A wrong value counts as permanent once its node has been caught up for this long."""
-
-
-class CatchUpStatus(Protocol):
-    def why_behind(self, node: str) -> str:
-        """Return why the node lags; empty if it is ready, names the leader and is in the leader's term."""
-
-    def is_expected_to_catch_up(self, node: str) -> bool: ...
-
-
-class _AllCaughtUp:
-    """The status to use when the nodes are not monitored."""
-
-    def why_behind(self, node: str) -> str:
-        return ""
-
-    def is_expected_to_catch_up(self, node: str) -> bool:
-        return False
-
 
 async def verify(
     client: EntryReader,
@@ -63,10 +44,9 @@ async def verify(
     progress: ProgressCallback = lambda done, total: None,
     stop: asyncio.Event | None = None,
     reread_s: float = REREAD_S,
-    wait_s: float = 0.0,
     clock: Clock = now,
     skipped_nodes: Sequence[UnreadNode] = (),
-    catch_up_status: CatchUpStatus | None = None,
+    patience: Patience | None = None,
     phantoms: set[str] | None = None,
     violations: Violations | None = None,
     has_other_members: bool = False,
@@ -79,8 +59,7 @@ async def verify(
     A namespace is read with one listing, but key by key if few keys are needed, the listing would exceed 256 MB, or
     values have 64 KB or more. ``payload_bytes`` and ``entries_before`` (keys not in ``log``) inform that choice.
 
-    A difference is permanent once its node has been caught up for ``reread_s``. Nodes that fall behind meanwhile get up
-    to ``wait_s``; without ``catch_up_status`` all count as caught up. ``skipped_nodes`` lists the other configured
+    Without the run's ``patience``, all nodes count as caught up and get ``reread_s``. ``skipped_nodes`` lists the other
     nodes. ``phantoms`` receives each phantom's ``namespace/key``, and ``violations`` each violated write.
     With ``has_other_members``, some members have no endpoint, so a key that no node returns may still be readable.
     """
@@ -90,15 +69,10 @@ async def verify(
         return _unchecked_result(log, len(nodes) + len(skipped_nodes), asked=mode != "off")
     counts = log.outcome_counts()
     by_probe = log.outcome_counts(PROBE_NAMESPACE)[0]
+    stop = stop or asyncio.Event()
+    patience = patience or Patience(CatchUpStatus(), stop, reread_s=reread_s)
     run = _ReadBack(
-        NodeReader(client, nodes, payload_bytes, stop or asyncio.Event()),
-        tuple(skipped_nodes),
-        catch_up_status or _AllCaughtUp(),
-        reread_s,
-        wait_s,
-        progress,
-        log,
-        clock,
+        NodeReader(client, nodes, payload_bytes, stop, patience), tuple(skipped_nodes), progress, log, clock
     )
     run.counts.violations = violations or Violations()
     run.has_other_members = has_other_members
@@ -125,9 +99,6 @@ class _ReadBack:
         self,
         reader: NodeReader,
         skipped_nodes: tuple[UnreadNode, ...],
-        catch_up_status: CatchUpStatus,
-        reread_s: float,
-        catch_up_wait_s: float,
         progress: ProgressCallback,
         log: OperationLog,
         clock: Clock,
@@ -144,9 +115,6 @@ class _ReadBack:
         self._keys_with_errors = 0
         self._reader = reader
         self._skipped_nodes = skipped_nodes
-        self._catch_up_status = catch_up_status
-        self._reread_s = reread_s
-        self._wait_s = catch_up_wait_s
         self._progress = progress
         self._mismatched: dict[str, KeySlice] = {}
         """By namespace, the keys that were missing or wrong on a node and will be read again."""
@@ -213,7 +181,7 @@ class _ReadBack:
         firsts = self._first_wrong_nodes
         self._mismatched = {}
         self._first_wrong_nodes = {}
-        late = await self._reread_until_settled(mismatched.values())
+        late = await self._reader.reread(mismatched.values())
         async for (namespace, key), first in iterate_cooperatively(firsts.items()):
             part = mismatched[namespace]
             expected = part.expectations[key]
@@ -257,39 +225,6 @@ class _ReadBack:
                 self._example_error = len(failing), f"{batch.namespace}/{key}: {batch.errors[key][failing[0]]}"
         unproven = (NO_USABLE_RESPONSE, ERROR_RESPONSE) if self.has_other_members else (NO_USABLE_RESPONSE,)
         return {node: digest for node, digest in digests.items() if digest not in unproven}
-
-    async def _reread_until_settled(self, mismatched: Collection[KeySlice]) -> dict[str, str] | None:
-        """Reread with back-off while a mismatch may resolve. Return each lagging node's reason; None if aborted."""
-        loop = asyncio.get_running_loop()
-        reader = self._reader
-        pauses = iter(RETRY_DELAYS_S)
-        until = loop.time() + self._reread_s + self._wait_s
-        since: dict[str, float] = {}
-        diverged = set[str]()
-        while not reader.aborted:
-            wrong = {node for node in reader.nodes if any(part.mismatched_keys(node) for part in mismatched)}
-            at = loop.time()
-            late = dict[str, str]()
-            left = dict[str, float]()
-            for node in wrong - diverged:
-                if why := self._catch_up_status.why_behind(node):
-                    since.pop(node, None)
-                    if at < until and self._catch_up_status.is_expected_to_catch_up(node):
-                        left[node] = until - at
-                    else:
-                        late[node] = why
-                elif (open_s := since.setdefault(node, at) + self._reread_s - at) > 0:
-                    left[node] = open_s
-                else:
-                    diverged.add(node)
-            if not left:
-                return late
-            await reader.sleep_unless_stopped(min(next(pauses, RETRY_DELAYS_S[-1]), *left.values()))
-            for part in mismatched:
-                await reader.gather(
-                    reader.read(part, node, keys) for node in left if (keys := part.mismatched_keys(node))
-                )
-        return None
 
     def _report_progress(self, done: int) -> None:
         """Report progress that never decreases, although a key read from one node may still wait for the others."""

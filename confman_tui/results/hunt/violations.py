@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from confman_tui.checks.claim import ClaimDiverged
 from confman_tui.checks.counters import CHECK as COUNTERS
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.leaders import CHECK as LEADERS
@@ -41,6 +42,12 @@ def _kinds_of(finding: Finding) -> Iterator[ViolationKind]:
         counted = [kind for name, kind in _KIND_BY_METRIC.items() if finding.metrics.get(name)]
         if finding.check == DURABILITY and counted:
             yield from counted
+        elif finding.check == COUNTERS and ViolationKind.DIVERGED in counted:
+            yield ViolationKind.DIVERGED
+            if finding.metrics.get("lost") or finding.metrics.get("doubled"):
+                yield ViolationKind.SWAPS
+        elif finding.kind == ClaimDiverged.kind:
+            yield ViolationKind.DIVERGED
         else:
             yield _KIND_BY_CHECK.get(finding.check, ViolationKind.LOST)
 

@@ -87,8 +87,7 @@ class Dataset:
         self.seeded_value_bytes = 0
         self.seeded_at = 0.0
         self._keys_before_fill: tuple[tuple[str, str], ...] = ()
-        self.seeded = False
-        """Whether all of the tier's keys exist."""
+        self._seeding_ended_at: float | None = None
         self.maybe_overwritten = False
         """Whether a locustfile has written since seeding, and so may have changed seeded values."""
         self.has_keys_of_runs = False
@@ -114,6 +113,17 @@ class Dataset:
         """The path of the JSON file that lists the seeded keys; empty until it is written."""
         self.before_removing: Callable[[], Awaitable[None]] | None = None
         """A hook that is called before the keys written by runs are removed."""
+
+    @property
+    def seeded(self) -> bool:
+        """Whether all of the tier's keys exist. They may not if the claim has been missed since they were written."""
+        since = self._seeding_ended_at
+        removals = self._lease.removals if self._lease is not None else []
+        return since is not None and all(removal.missed_at <= since for removal in removals)
+
+    @seeded.setter
+    def seeded(self, is_seeded: bool) -> None:
+        self._seeding_ended_at = self._clock() if is_seeded else None
 
     @property
     def namespaces(self) -> tuple[str, ...]:
@@ -190,9 +200,18 @@ class Dataset:
         lease.on_removal = self._note_removed_claim
         return lease
 
-    def _note_removed_claim(self) -> None:
-        self.seeded = False
-        self._notice(f"our claim on tier {self.tier.name} is gone from the cluster: its keys may be too", Level.WARNING)
+    def _note_removed_claim(self, removal: ClaimRemoval) -> None:
+        claim = f"our claim on tier {self.tier.name}"
+        if removal.is_explained:
+            self._notice(f"{claim} is gone from the cluster: its keys may be too", Level.WARNING)
+        else:
+            self._notice(f"a read did not find {claim}: the read was stale, or keys are gone", Level.WARNING)
+
+    def note_claim_found(self, removal: ClaimRemoval) -> None:
+        """Forget a removal that the read-back has disproved."""
+        if self._lease is not None:
+            self._lease.removals.remove(removal)
+            self._notice(f"our claim on tier {self.tier.name} is there: the read that missed it was stale")
 
     async def claim_removals(self, since: float, *, look_now: bool) -> list[ClaimRemoval]:
         """Return the removals of the tier's claim that were noticed since then; renewals notice them within seconds."""

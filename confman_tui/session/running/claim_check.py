@@ -4,28 +4,62 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.checks.claim import CHECK, claim_finding, is_accusation, were_keys_removed
+from confman_tui.checks.claim import (
+    CHECK,
+    ClaimUndecided,
+    claim_finding,
+    is_accusation,
+    missed_claim_finding,
+    read_claim_back,
+    were_keys_removed,
+)
 from confman_tui.core.errors import EXIT_DATA_LOSS
 from confman_tui.history.finding import Finding, worst_of_each
+from confman_tui.history.statement import Statement
+from confman_tui.session.running.read_back.sources import RunReadBack
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
+from confman_tui.workloads.data.lease import ClaimRemoval
+
+_MAX_CLAIM_BYTES = 4096
 
 
-async def check_claim(session: Session, run: ScenarioRun, started: float, findings: Sequence[Finding]) -> bool:
-    """Add a finding to the run if its claim has disappeared since ``started``, and return whether that is excused.
-    If one of the new ``findings`` accuses the cluster, the claim is read once more."""
-    is_loss_reported = any(
-        finding.exit_code == EXIT_DATA_LOSS and finding.check != CHECK for finding in (*run.findings, *findings)
-    )
-    look_now = any(finding.exit_code == EXIT_DATA_LOSS or is_accusation(finding) for finding in findings)
-    found = [
-        claim_finding(
-            str(removal.taken_by or ""),
-            is_marked=removal.is_marked,
-            has_expired=removal.has_expired,
-            is_loss_reported=is_loss_reported,
+class ClaimCheck:
+    def __init__(self, session: Session, run: ScenarioRun, started: float, read_back: RunReadBack) -> None:
+        self._dataset = session.cluster.dataset
+        self._run = run
+        self._started = started
+        self._read_back = read_back
+        self._decided: dict[ClaimRemoval, Statement] = {}
+
+    async def excuses(self, findings: Sequence[Finding]) -> bool:
+        """Add a finding to the run if its claim has disappeared, and return whether somebody else removed its keys.
+        If one of the new ``findings`` accuses the cluster, the claim is read once more."""
+        run = self._run
+        is_loss_reported = any(
+            finding.exit_code == EXIT_DATA_LOSS and finding.check != CHECK for finding in (*run.findings, *findings)
         )
-        for removal in await session.cluster.dataset.claim_removals(started, look_now=look_now)
-    ]
-    run.findings[:] = [*worst_of_each(found), *(finding for finding in run.findings if finding.check != CHECK)]
-    return were_keys_removed(run.findings)
+        look_now = any(finding.exit_code == EXIT_DATA_LOSS or is_accusation(finding) for finding in findings)
+        removals = await self._dataset.claim_removals(self._started, look_now=look_now)
+        found = [
+            claim_finding(str(removal.taken_by or ""), is_marked=removal.is_marked, has_expired=removal.has_expired)
+            for removal in removals
+            if removal.is_explained
+        ]
+        if not found:  # otherwise a claim that was missed earlier has been removed too, and can't be decided
+            for removal in removals:
+                if statement := self._decided.get(removal) or await self._decide(removal):
+                    self._decided[removal] = statement
+                    found.append(missed_claim_finding(statement, is_loss_reported=is_loss_reported))
+        run.findings[:] = [*worst_of_each(found), *(finding for finding in run.findings if finding.check != CHECK)]
+        return were_keys_removed(run.findings)
+
+    async def _decide(self, removal: ClaimRemoval) -> Statement | None:
+        if removal.write is None:
+            return ClaimUndecided()
+        await self._read_back.begin("the run's claim")
+        reader = self._read_back.node_reader(_MAX_CLAIM_BYTES)
+        statement = await read_claim_back(reader, removal.write, self._read_back.sources.node_count)
+        if statement is None:
+            self._dataset.note_claim_found(removal)
+        return statement

@@ -8,7 +8,6 @@ from typing import TypeVar
 
 from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.claim import have_keys_expired, without_accusations
-from confman_tui.checks.counters import read_counters
 from confman_tui.checks.crashes import crashes_finding
 from confman_tui.checks.data_location import data_location_finding
 from confman_tui.checks.end_state import absences_finding, end_state_finding, gray_failures, member_problems
@@ -17,7 +16,6 @@ from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.reads.finding import check_reads, read_promise
 from confman_tui.checks.registry import run_checks
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.clients.leader_requests import LeaderRequests
 from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.observation import MIN_UNOBSERVED_S
 from confman_tui.cluster.unobserved import Blindness
@@ -31,17 +29,17 @@ from confman_tui.results.timeline.node_times import unexplained_absences
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.events import CheckEnded, Phase
-from confman_tui.session.running.claim_check import check_claim
+from confman_tui.session.running.claim_check import ClaimCheck
 from confman_tui.session.running.failure_details import with_failure_details
 from confman_tui.session.running.fault_scheduler import wait_for_recovery
 from confman_tui.session.running.locustfiles import finding_on_locustfile
+from confman_tui.session.running.read_back.sources import RunReadBack
 from confman_tui.session.running.seeded_keys import seeds_to_read_back
-from confman_tui.session.running.write_check import verify_run
+from confman_tui.session.running.write_check import read_counters_back, verify_run
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.settings.tiers import PROBE_NAMESPACE
-from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.files.history_file import save_history, truncation_finding
 from confman_tui.storage.files.output_folder import ResultsError, reporting_errors
 
@@ -68,16 +66,15 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
         await wait_for_recovery(session)
     history = _history_of(run, cluster, log, outcome)
     log.extend(seeds := await seeds_to_read_back(session, run, history))
+    read_back = RunReadBack(session, outcome)
+    claim = ClaimCheck(session, run, started, read_back)
     # if the checks were stopped, this returns at once and reports that the writes were not checked
-    verification = await verify_run(session, run, history) if run.plan.write_share > 0 or seeds else None
+    verification = (
+        await verify_run(session, run, history, read_back, claim) if run.plan.write_share > 0 or seeds else None
+    )
     if seeds and verification is not None and not verification.inconclusive:
         cluster.dataset.seeds_checked_until = outcome.ended
-    # the swaps that a lost worker never reported would look like doubled updates
-    if run.plan.key_space is not None and OperationKind.CAS in run.plan.workload.mix and not outcome.invalid:
-        requests = LeaderRequests(
-            lambda: cluster.monitor.view.write_endpoint, session.stop_verifying, stall_timeout_s=session.settings.wait_s
-        )
-        log.extend(await read_counters(cluster.client, requests, run.plan.key_space, session.clock))
+    await read_counters_back(session, run, log, read_back)
     findings = await _compute(session, lambda: run_checks(history))
     if not session.stop_verifying.is_set():
         await UnlistedMembers().check(cluster)
@@ -99,7 +96,7 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
     findings += await _save_history(session, run, history)
     findings += await _conclude_local_nodes(session, run, started)
     cluster.incidents.update_election_events()
-    if await check_claim(session, run, started, findings):
+    if await claim.excuses(findings):
         findings = without_accusations(findings, expired=have_keys_expired(run.findings))
         reads = None
     for finding in findings:

@@ -2,7 +2,10 @@
 other's data. Two mechanisms are combined, because neither is enough alone. A file lock on this machine always ends with
 its process. A claim on the cluster is visible from other machines: an entry in the namespace ``bench-{tier}-owner``,
 one per program, so that of two that start at the same moment at least the later one sees the other. Renewals go to a
-second entry, so that they never hide a removal of the claim."""
+second entry, so that they never hide a removal of the claim.
+
+A read that misses the claim may only be stale. The tier is then claimed again under a new key, and the missed key is
+left as it is, so that the run's read-back can decide whether it was lost."""
 
 from __future__ import annotations
 
@@ -23,6 +26,8 @@ from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import EXIT_USAGE, ClusterError
+from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.settings.tiers import case_collisions, owner_namespace
 from confman_tui.workloads.data import claims
 from confman_tui.workloads.data.claims import TierOwner, expired_owners, list_claims
@@ -54,6 +59,17 @@ class ClaimRemoval:
     """Whether ``clean --force`` said that it removed the claim."""
     has_expired: bool = False
     """Whether the store said that it deleted the claim by its own setting."""
+    write: Operation | None = None
+    """The acknowledged write of the claim that was missed."""
+
+    @property
+    def is_explained(self) -> bool:
+        """Whether there is evidence of who removed the claim. Otherwise it was lost, or the read was stale."""
+        return self.taken_by is not None or self.is_marked or self.has_expired
+
+
+def _new_claim_key() -> str:
+    return f"owner-{secrets.token_hex(6)}"
 
 
 def _tier_in_use_error(tier: str, owner: TierOwner | None) -> LeaseHeldError:
@@ -107,9 +123,14 @@ class TierLease:
         self._clock = clock
         self.namespace = owner_namespace(tier)
         self.removals: list[ClaimRemoval] = []
-        self.on_removal: Callable[[], None] = lambda: None
+        self.on_removal: Callable[[ClaimRemoval], None] = lambda removal: None
         self._client, self._leader_of, self._tier, self._owner, self._lock = client, leader_of, tier, owner, lock
-        self._key = f"owner-{secrets.token_hex(6)}"
+        self._key = _new_claim_key()
+        self._write: Operation | None = None
+        """The acknowledged write of `_key`."""
+        self._missed_keys: list[str] = []
+        self._is_missed = False
+        """Whether no read has found a claim of ours since one was missed."""
         self._renewal_key = f"{self._key}-renewed"
         self._renewals = 0
         self._seen_at = self._clock()
@@ -169,8 +190,13 @@ class TierLease:
         client, space, owner = self._client, self.namespace, self._owner
         await requests.run_on_leader(client.put_namespace, space, f"in use by {owner}", str(owner))
         text = json.dumps(asdict(owner))
+        start = self._clock()
         await requests.run_on_leader(client.put_entry, space, self._key, text)
         self._seen_at = self._clock()
+        leader = self._leader_of() or ""
+        self._write = Operation(
+            Kind.PUT, space, self._key, value_digest(text), start, self._seen_at, leader, WriteOutcome.ACKNOWLEDGED
+        )
 
     async def _other_claims(self, requests: LeaderRequests) -> dict[str, TierOwner | None]:
         found = await requests.run_on_leader(lambda leader: list_claims(self._client, leader, self._tier))
@@ -211,6 +237,7 @@ class TierLease:
         if not await requests.run_on_leader(self._client.get_entry, self.namespace, self._key):
             return False
         self._seen_at = asked_at
+        self._is_missed = False
         self._taken_by = None
         return True
 
@@ -224,17 +251,28 @@ class TierLease:
             (owner for owner in others if owner.is_newer_than(self._owner) and not owner.has_exited), None
         )
         if self._taken_by is None:
-            # A leader that is still applying its log has done so by the time it acknowledges a write.
+            # Most leaders that are still applying their log have done so by the time they acknowledge a write.
             await self._write_renewal(requests)
             if await self._is_claim_present(requests):
                 return
         if not self.removals or self.removals[-1].last_seen_at != self._seen_at:
-            was_cleaned = await is_marked(self._client, requests, self._tier, self._owner)
-            has_expired = await requests.run_on_leader(self._client.has_expired, self.namespace, self._key)
-            self.removals.append(ClaimRemoval(self._seen_at, self._clock(), self._taken_by, was_cleaned, has_expired))
-            self.on_removal()
+            await self._record_removal(requests)
         if self._taken_by is None:
             await self._write_claim(requests)
+
+    async def _record_removal(self, requests: LeaderRequests) -> None:
+        was_cleaned = await is_marked(self._client, requests, self._tier, self._owner)
+        has_expired = await requests.run_on_leader(self._client.has_expired, self.namespace, self._key)
+        removal = ClaimRemoval(self._seen_at, self._clock(), self._taken_by, was_cleaned, has_expired, self._write)
+        if self._is_missed and not removal.is_explained:
+            return  # reads that missed the first claim say nothing new by missing its replacement
+        self._is_missed = True
+        if not (was_cleaned or has_expired):
+            self._missed_keys.append(self._key)
+            self._key = _new_claim_key()
+            self._write = None
+        self.removals.append(removal)
+        self.on_removal(removal)
 
     async def removals_since(self, since: float) -> list[ClaimRemoval]:
         """Return the removals that were noticed since then. A newer claim counts as evidence only if it is alive."""
@@ -267,7 +305,8 @@ class TierLease:
             raise _tier_in_use_error(self._tier, self._taken_by)
 
     async def _delete_own_claim(self, requests: LeaderRequests) -> None:
-        await requests.run_on_leader(self._client.delete_entry, self.namespace, self._key)
+        for key in (self._key, *self._missed_keys):
+            await requests.run_on_leader(self._client.delete_entry, self.namespace, key)
         if self._renewals:
             await requests.run_on_leader(self._client.delete_entry, self.namespace, self._renewal_key)
         if not await requests.run_on_leader(self._client.list_entries, self.namespace):

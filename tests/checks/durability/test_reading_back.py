@@ -4,9 +4,6 @@ import asyncio
 import json
 from types import SimpleNamespace
 
-import pytest
-
-from confman_tui.checks.durability import replicas
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.late_phantoms import RefusedWrites
 from confman_tui.checks.durability.replicas import ReplicaReader
@@ -21,42 +18,32 @@ from tests.support.operations import log_of, put
 A, B, C, D = NODES = tuple(f"http://127.0.0.1:{port}" for port in (1, 2, 3, 4))
 
 
-async def test_a_replica_is_read_only_once_it_has_applied_what_was_committed(monkeypatch):
-    stop, asked = asyncio.Event(), []
-    indexes = {A: [50], B: [40, 50], C: [47]}
+async def test_a_server_is_read_from_its_own_copy_and_a_client_agent_is_not(monkeypatch):
+    indexes = {A: 50, B: 40, C: 47}
 
     async def invoke(node, *_):
-        asked.append(node)
-        if asked.count(C) > 3:
-            stop.set()
-        left = indexes.get(node, [None])
-        index = left.pop(0) if len(left) > 1 else left[0]
+        index = indexes.get(node)
         raft = {} if index is None else {"raft": {"commit_index": str(index), "applied_index": str(index)}}
         return SimpleNamespace(body=json.dumps({"Stats": raft}).encode())
 
-    monkeypatch.setattr(replicas, "_POLL_S", 0)
     async with ClusterClient("", nodes=NODES, access=Access("consul")) as client:
         monkeypatch.setattr(client, "invoke", invoke)
         monkeypatch.setattr(client, "get_entry", lambda *_, local: local)
         monkeypatch.setattr(client, "each_entry", lambda *_, local: local)
         reader = ReplicaReader(client)
-        behind = await reader.catch_up(NODES, 60.0, stop)
-        assert [(one.node, one.why) for one in behind] == [(C, "3 log entries behind")]
-        assert [reader.get_entry(node, "space", "key", 1) for node in NODES] == [True, True, False, False]
-        assert [reader.each_entry(node, "space") for node in NODES] == [True, True, False, False]
+        reports = await reader.request_indexes(NODES)
+        assert {node: report.applied_index for node, report in reports.items()} == {**indexes, D: None}
+        assert [reader.get_entry(node, "space", "key", 1) for node in NODES] == [True, True, True, False]
+        assert [reader.each_entry(node, "space") for node in NODES] == [True, True, True, False]
 
 
-@pytest.mark.parametrize(("system", "unread"), [("consul", ["its applied index is unknown"]), ("etcd", [])])
-async def test_a_replica_whose_answer_says_nothing_is_not_counted(monkeypatch, system, unread):
-    stop = asyncio.Event()
-
+async def test_a_replica_whose_answer_says_nothing_is_not_counted(monkeypatch):
     async def invoke(*_):
-        stop.set()
         return SimpleNamespace(body=b"[]")
 
-    async with ClusterClient("", nodes=[A], access=Access(system)) as client:
+    async with ClusterClient("", nodes=[A], access=Access("consul")) as client:
         monkeypatch.setattr(client, "invoke", invoke)
-        assert [one.why for one in await ReplicaReader(client).catch_up([A], 60.0, stop)] == unread
+        assert await ReplicaReader(client).request_indexes([A]) == {}
 
 
 class Store:

@@ -4,8 +4,7 @@ import asyncio
 
 import pytest
 
-from confman_tui.checks.durability import node_reader
-from confman_tui.checks.durability import verification as verify_module
+from confman_tui.checks.durability import node_reader, patience
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.read_back import verify_again
@@ -28,7 +27,7 @@ BAD = NAMESPACE, "key-3"
 
 @pytest.fixture(autouse=True, params=["listing", "key by key"])
 def quick_reads(request, monkeypatch):
-    for module in (node_reader, verify_module):
+    for module in (node_reader, patience):
         monkeypatch.setattr(module, "RETRY_DELAYS_S", (0.002,))
     if request.param == "key by key":
         monkeypatch.setattr(node_reader, "MAX_LISTING_BYTES", 0)

@@ -9,6 +9,7 @@ import pytest
 
 from confman_tui.checks.durability import node_reader, slices
 from confman_tui.checks.durability import verification as verify_module
+from confman_tui.checks.durability.patience import CatchUp, CatchUpStatus, NodeStanding, Patience
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.clients.client import ClusterClient
 from confman_tui.history.log import OperationLog
@@ -240,22 +241,20 @@ async def test_a_node_that_answers_again_is_waited_for_and_one_that_does_not_is_
         assert "no node was left" in result.note
 
 
-class Behind:
-    """A node that is behind until it has been asked about ``times`` times; implements `Standing`."""
+class Behind(CatchUpStatus):
+    """A node that is behind until it has been asked about ``asked`` times."""
 
     def __init__(self, node, asked=1_000_000, *, worth=False):
         self.node = node
         self.left = asked
         self.worth = worth
 
-    def why_behind(self, node):
-        if node != self.node or self.left <= 0:
-            return ""
-        self.left -= 1
-        return "not ready for 30 s"
-
-    def is_expected_to_catch_up(self, node):
-        return self.worth
+    async def standings(self, nodes):
+        standings = await super().standings(nodes)
+        if self.node in nodes and self.left > 0:
+            self.left -= 1
+            standings[self.node] = NodeStanding(CatchUp.BEHIND, "not ready for 30 s", self.worth)
+        return standings
 
 
 async def test_writes_read_from_only_one_of_three_nodes_are_inconclusive():
@@ -287,7 +286,7 @@ async def test_writes_missing_on_a_node_that_is_behind_are_not_caught_up_and_it_
         trio.lose(*lost_at(3), 2)
         trio.lose(*lost_at(4), 1, 2)
         # Of the two others one lacks the second key, which differs there for good.
-        result = await verify(http, book.log, trio.urls, reread_s=0.1, catch_up_status=Behind(late))
+        result = await verify(http, book.log, trio.urls, patience=Patience(Behind(late), asyncio.Event(), reread_s=0.1))
         assert (result.checked, result.lost, result.diverged, result.not_caught_up) == (30, 0, 1, 1)
         assert (result.conclusive, result.failed) == (False, True)
         assert result.without == (UnreadNode(late, "not ready for 30 s"),)
@@ -295,7 +294,9 @@ async def test_writes_missing_on_a_node_that_is_behind_are_not_caught_up_and_it_
         assert result.note.startswith(f"checked without :{port} (not ready for 30 s); 1 acknowledged writes differ")
         assert list(result.broken[0].holds.values()) == ["as written", "nothing", "nothing (not caught up)"]
         # Nothing is amiss on it: what it shows counts, behind or not.
-        good = await verify(http, book.log, trio.urls[:1], reread_s=0.1, catch_up_status=Behind(trio.urls[0]))
+        good = await verify(
+            http, book.log, trio.urls[:1], patience=Patience(Behind(trio.urls[0]), asyncio.Event(), reread_s=0.1)
+        )
         assert (good.checked, good.without, good.passed) == (30, (), True)
         # It is left out from the beginning.
         left_out = (UnreadNode(late, "refused for 30 s"),)
@@ -315,12 +316,16 @@ async def test_a_node_that_is_behind_is_waited_for_and_then_has_all_its_time_to_
         late = trio.urls[2]
         trio.delay(*lost_at(3), 0.8, 2)
         standing = Behind(late, 2, worth=True)  # the first two looks: longer than what it may differ while in step
-        result = await verify(http, book.log, trio.urls, reread_s=0.7, wait_s=60.0, catch_up_status=standing)
+        result = await verify(
+            http, book.log, trio.urls, patience=Patience(standing, asyncio.Event(), reread_s=0.7, wait_s=60.0)
+        )
         assert (result.stale, result.diverged, result.not_caught_up, result.passed) == (1, 0, 0, True)
         # it never comes back: no longer than it is waited for
         trio.lose(*lost_at(3), 2)
         standing = Behind(late, worth=True)
-        result = await verify(http, book.log, trio.urls, reread_s=0.1, wait_s=0.3, catch_up_status=standing)
+        result = await verify(
+            http, book.log, trio.urls, patience=Patience(standing, asyncio.Event(), reread_s=0.1, wait_s=0.3)
+        )
         assert (result.diverged, result.not_caught_up, result.inconclusive) == (0, 1, True)
 
 

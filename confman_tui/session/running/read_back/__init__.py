@@ -1,0 +1,1 @@
+"""The nodes from which a run's keys, counters and claim are read back, and how far each has caught up."""
