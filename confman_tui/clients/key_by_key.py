@@ -46,6 +46,9 @@ class KeyByKeyClient(ClusterClient):
     def __init__(self, written: WrittenKeys, *arguments: Any, **keywords: Any) -> None:
         super().__init__(*arguments, **keywords)
         self._written_keys = written
+        self.max_read_lag_s = 0.0
+        """How long a leader that is not known to have caught up may take to show a write (``--wait``)."""
+        self.on_lagging_read: Callable[[], None] = lambda: None
 
     async def listed_keys(self, node: str, namespace: str) -> set[str]:
         """Return the keys that the plug-in lists in a namespace; none if it can't list keys."""

@@ -18,6 +18,8 @@ from confman_tui.cluster.states import (
     Poll,
 )
 
+REREAD_S = 5.0
+"""How long a node that has caught up may still return old data."""
 GIVE_UP_AFTER_DOWN_S = 5.0
 """A node that has denied our polls for longer than this is not waited for: time does not fix credentials."""
 

@@ -11,7 +11,7 @@ from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access, Account
 from confman_tui.systems.plugins.guard import PluginCallError
 from confman_tui.systems.registry import file_reference
-from confman_tui.workloads.data import round_trip
+from confman_tui.workloads.data import lagging_reads, round_trip
 from tests.support.plugins import COMPLETE, odd_store, plugin_flags
 from tests.support.program import StartedProgram, run
 
@@ -65,7 +65,7 @@ async def test_a_sound_plugin_passes_the_round_trip(store, tmp_path):
 )
 async def test_the_round_trip_shows_the_mistake_and_leaves_nothing(store, tmp_path, monkeypatch, method, said):
     monkeypatch.setattr(round_trip, "_RETRY_DELAYS_S", (0.0,))
-    monkeypatch.setattr(round_trip, "_APPLY_DELAYS_S", (0.0,))
+    monkeypatch.setattr(lagging_reads, "REREAD_S", 0.0)
     with pytest.raises(ConfmanTuiError, match=said) as raised:
         await try_round_trip(store, tmp_path, method)
     assert raised.value.exit_code == 2

@@ -32,10 +32,9 @@ from itertools import chain, repeat
 from math import inf
 
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
+from confman_tui.cluster.caught_up import REREAD_S
 from confman_tui.core.event_loop import sleep_or_until_set
 
-REREAD_S = 5.0
-"""How long a node that has caught up may return wrong data. No node gets less."""
 RETRY_DELAYS_S = (0.25, 0.5, 1.0)
 """Seconds before the second, third and each further attempt."""
 _POLL_S = 0.1

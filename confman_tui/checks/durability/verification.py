@@ -13,7 +13,7 @@ from typing import Literal
 
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.node_reader import EntryReader, NodeReader
-from confman_tui.checks.durability.patience import REREAD_S, CatchUpStatus, Patience
+from confman_tui.checks.durability.patience import CatchUpStatus, Patience
 from confman_tui.checks.durability.read_back import read_back_operations
 from confman_tui.checks.durability.rules import ERROR_RESPONSE, NO_USABLE_RESPONSE, VerificationCounts
 from confman_tui.checks.durability.slices import (
@@ -25,6 +25,7 @@ from confman_tui.checks.durability.slices import (
 )
 from confman_tui.clients.leader_requests import ProgressCallback
 from confman_tui.clients.node_names import short_names
+from confman_tui.cluster.caught_up import REREAD_S
 from confman_tui.core.clock import Clock, now
 from confman_tui.history.log import MAX_SAVED_OPERATIONS, OperationLog
 from confman_tui.history.operation import Operation

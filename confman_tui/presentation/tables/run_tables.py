@@ -274,7 +274,7 @@ def _violation_rows(v: Verification) -> list[NameValueRow]:
         ("unreadable", v.unreadable and f"{v.unreadable:,} of the lost (no node can return them)", "bad"),
         ("diverged", v.diverged and f"{v.diverged:,} (permanently different on one node)", "bad"),
         ("phantom", v.phantom and f"{v.phantom:,} (refused, but there{late})", "bad"),
-        ("stale", v.stale and f"{v.stale:,} (different for less than 5 s)", "warn"),
+        ("stale", v.stale and f"{v.stale:,} (correct only when read again)", "warn"),
     ]
 
 

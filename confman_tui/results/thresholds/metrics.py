@@ -160,7 +160,7 @@ METRICS: tuple[Metric, ...] = (
     _write_verification_metric("lost", "lost", "acknowledged writes that are missing or differ on a majority"),
     _write_verification_metric("diverged", "diverged", "acknowledged writes that permanently differ on a node"),
     _write_verification_metric("phantom", "phantom", "rejected writes that were applied"),
-    _write_verification_metric("writes.stale", "stale", "acknowledged writes that a node showed late, within 5 s"),
+    _write_verification_metric("writes.stale", "stale", "acknowledged writes that a node showed only when read again"),
     _write_verification_metric("writes.unknown", "unknown", "indeterminate writes"),
     _write_verification_metric("writes.acknowledged", "acknowledged", "acknowledged writes, including the probe's"),
     Metric(

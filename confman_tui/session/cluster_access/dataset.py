@@ -113,6 +113,10 @@ class Dataset:
         """The path of the JSON file that lists the seeded keys; empty until it is written."""
         self.before_removing: Callable[[], Awaitable[None]] | None = None
         """A hook that is called before the keys written by runs are removed."""
+        self._has_announced_lag = False
+        if isinstance(client, KeyByKeyClient):
+            client.max_read_lag_s = settings.wait_s
+            client.on_lagging_read = self._announce_lag
 
     @property
     def seeded(self) -> bool:
@@ -131,6 +135,13 @@ class Dataset:
 
     def _notice(self, text: str, level: Level = Level.INFO) -> None:
         self._emit(NoticeGiven(level, text, self._clock()))
+
+    def _announce_lag(self) -> None:
+        if not self._has_announced_lag:
+            self._has_announced_lag = True
+            self._notice(
+                f"waiting up to {self.settings.wait_s:g} s until the leader's reads show an acknowledged write"
+            )
 
     def _leader(self) -> str | None:
         return self._monitor.view.write_endpoint

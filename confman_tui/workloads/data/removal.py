@@ -24,10 +24,11 @@ from confman_tui.settings.tiers import (
 )
 from confman_tui.systems.interface import ForwardsReads
 from confman_tui.workloads.data.claims import TierOwner, tier_owners
+from confman_tui.workloads.data.lagging_reads import read_attempts, wait_until_read_shows
 from confman_tui.workloads.streams.lease_registry import revoke_registered
 
 MAX_PASSES = 5
-"""The maximum number of attempts to empty a namespace that late writes keep filling."""
+"""The attempts to empty a namespace that late writes keep filling. A plug-in, whose listing may lag, gets more."""
 _MAX_KEYS_DELETED_ONE_BY_ONE = 2
 """With more leftover keys than this, their namespace is deleted as a whole if the system can do that."""
 _MAX_KEYS_PER_DELETE_BATCH = 100_000
@@ -179,7 +180,7 @@ async def _other_tiers_in_use(client: ClusterClient, node: str, to_delete: Seque
 async def _empty_namespace(
     client: ClusterClient, requests: LeaderRequests, name: str, on_deleted: Callable[[], None]
 ) -> None:
-    for _ in range(MAX_PASSES):
+    async for _ in read_attempts(client, requests, MAX_PASSES):
         strays = await requests.run_on_leader(client.list_entries, name, first=_MAX_KEYS_DELETED_ONE_BY_ONE + 1)
         if not strays:
             return
@@ -224,7 +225,7 @@ async def delete_keys(
 
     async def check_deleted(key: str) -> None:
         # Without a listing, nothing else would notice a plug-in whose delete has no effect.
-        if await requests.run_on_leader(client.get_entry, namespace, key) is not None:
+        if not await wait_until_read_shows(client, requests, namespace, key, exists=False):
             raise ClusterError(f"{namespace}/{key} is still there after it was deleted")
 
     for _ in range(_MAX_DELETE_BATCHES):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import secrets
-from collections.abc import AsyncIterator, Awaitable
+from collections.abc import Awaitable
 from contextlib import suppress
 from typing import TypeVar
 
@@ -16,12 +16,11 @@ from confman_tui.clients.responses import NodeResponse, error_of
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.systems.interface import Entry, Meaning, message_line
+from confman_tui.workloads.data.lagging_reads import read_attempts
 
 _T = TypeVar("_T")
 _RETRY_DELAYS_S = (0.3, 1.0)
 """A mismatch must occur three times: a stale read or an election can cause one."""
-_APPLY_DELAYS_S = (0.02, 0.05, 0.1, 0.3, 0.5, 1.0)
-"""The waits for a store that acknowledges a write before it applies it. That is for the checks to report."""
 _NEVER_APPLIED_TEXT = "; either the plug-in is wrong, or the store acknowledges what it does not apply"
 _DELETE_TIMEOUT_S = 5.0
 
@@ -31,16 +30,21 @@ class _MismatchError(Exception):
         super().__init__(f"{step}: expected {expected}, got {got}")
 
 
+class _NeverAppliedError(_MismatchError):
+    """Reads showed an earlier state for the whole time that a store gets, so the round trip is not repeated."""
+
+
 async def check_round_trip(client: KeyByKeyClient, leader_of: LeaderGetter) -> None:
     """Write, read, list, swap and delete one key on the leader. Raises UsageError with what was expected and what came
     back, and ClusterError if the plug-in raises an exception or the cluster is unavailable."""
     key, requests = f"key-{secrets.token_hex(6)}", LeaderRequests(leader_of)
+    round_trip = _RoundTrip(client, requests, key)
     for delay_s in (*_RETRY_DELAYS_S, None):
         try:
-            await requests.run_on_leader(lambda leader: _RoundTrip(client, leader, key).run())
+            await requests.run_on_leader(round_trip.run)
             return
         except _MismatchError as mismatch:
-            if delay_s is not None:
+            if delay_s is not None and not isinstance(mismatch, _NeverAppliedError):
                 await asyncio.sleep(delay_s)
                 continue
             left = "" if await _remove(client, leader_of, key) else f"; {PROBE_NAMESPACE}/{key} may stay on the cluster"
@@ -63,26 +67,24 @@ async def _remove(client: KeyByKeyClient, leader_of: LeaderGetter, key: str) -> 
     return False
 
 
-async def _attempts() -> AsyncIterator[None]:
-    yield
-    for delay_s in _APPLY_DELAYS_S:
-        await asyncio.sleep(delay_s)
-        yield
-
-
 def _shown(value: str | None) -> str:
     return "no value" if value is None else f"'{message_line(value, 100)}'"
 
 
 class _RoundTrip:
-    """One attempt, through one node. It may be repeated after an error at any step."""
+    """Each `run` goes through one node, and may be repeated after an error at any step."""
 
-    def __init__(self, client: KeyByKeyClient, node: str, key: str) -> None:
-        self._client, self._system, self._node, self._key = client, client.system, node, key
+    def __init__(self, client: KeyByKeyClient, requests: LeaderRequests, key: str) -> None:
+        self._client = client
+        self._system = client.system
+        self._requests = requests
+        self._key = key
+        self._node = ""
         self._values: list[str | None] = [None]
         """The values that the key has had."""
 
-    async def run(self) -> None:
+    async def run(self, node: str) -> None:
+        self._node = node
         client, key, supports = self._client, self._key, self._system.guard.supports
         for step in ("put", "put of an existing key"):
             value = self._new_value()
@@ -119,7 +121,7 @@ class _RoundTrip:
             raise _MismatchError(step, "success", str(error)) from None
 
     async def _expect_value(self, step: str, expected: str | None, *, local: bool = False) -> None:
-        async for _ in _attempts():
+        async for _ in read_attempts(self._client, self._requests):
             entry = await self._succeed(
                 step, self._client.get_entry(self._node, PROBE_NAMESPACE, self._key, local=local)
             )
@@ -127,17 +129,17 @@ class _RoundTrip:
                 return
             if found not in self._values:
                 raise _MismatchError(step, _shown(expected), _shown(found))
-        raise _MismatchError(step, _shown(expected), _shown(found) + _NEVER_APPLIED_TEXT)
+        raise _NeverAppliedError(step, _shown(expected), _shown(found) + _NEVER_APPLIED_TEXT)
 
     async def _expect_listed(self, step: str, *, listed: bool) -> None:
         if not self._system.facts.lists_keys:
             return
-        async for _ in _attempts():
+        async for _ in read_attempts(self._client, self._requests):
             keys = await self._succeed(step, self._client.listed_keys(self._node, PROBE_NAMESPACE))
             if (self._key in keys) == listed:
                 return
         expected = f"a list {'with' if listed else 'without'} {PROBE_NAMESPACE}/{self._key}"
-        raise _MismatchError(step, expected, message_line(str(sorted(keys)), 100) + _NEVER_APPLIED_TEXT)
+        raise _NeverAppliedError(step, expected, message_line(str(sorted(keys)), 100) + _NEVER_APPLIED_TEXT)
 
     async def _check_swap(self) -> None:
         revision, value = await self._revision(), self._new_value()

@@ -13,6 +13,7 @@ from confman_tui.core.errors import ClusterError
 from confman_tui.settings.tiers import Tier, namespaces_of
 from confman_tui.systems.interface import Entry
 from confman_tui.workloads.data.key_registry import Key
+from confman_tui.workloads.data.lagging_reads import read_attempts, wait_until_read_shows
 from confman_tui.workloads.data.removal import MAX_PASSES, delete_keys, require_own_namespaces
 from confman_tui.workloads.data.seeded_values import seeded_sizes, seeded_value
 from confman_tui.workloads.keyspace import KeySpace
@@ -121,17 +122,24 @@ async def _write(
 ) -> None:
     """Write each key's `seeded_value`, in the largest batches that the system accepts. Raises StoppedError."""
     size = client.batch_size(value_bytes)
+    last_written: Key | None = None
 
     async def write(first: int) -> None:
+        nonlocal last_written
         some = keys[first : first + size]
         entries = [Entry(*key, seeded_value(*key, value_bytes)) for key in some]
         await requests.run_on_leader(client.put_entries, entries)
+        last_written = some[-1]
         on_written(some)
 
     small = size * value_bytes <= _MAX_SMALL_REQUEST_BYTES and not client.system.facts.connection_limit
     await requests.for_each(
         range(0, len(keys), size), write, SMALL_REQUEST_CONCURRENCY if small else client.concurrency
     )
+    if last_written and client.key_by_key:
+        # The load would miss keys that the store does not show yet. If it never does, the checks report that.
+        with contextlib.suppress(ClusterError):
+            await wait_until_read_shows(client, requests, *last_written, exists=True)
 
 
 def _random_keys(count: int) -> list[str]:
@@ -178,7 +186,7 @@ async def _reset_namespace(
     async def delete(key: str) -> None:
         await requests.run_on_leader(client.delete_entry, namespace, key)
 
-    for _ in range(MAX_PASSES):
+    async for _ in read_attempts(client, requests, MAX_PASSES):
         missing, extra = await requests.run_on_leader(
             lambda leader: _missing_and_extra_keys(client, leader, namespace, seeded_keys)
         )
