@@ -1,0 +1,61 @@
+"""The rule that a majority acknowledges writes."""
+
+from __future__ import annotations
+
+from math import inf
+
+from confman_tui.checks.progress.model import Attempt, Doubt, Situation
+from confman_tui.checks.progress.statements import MajorityWithoutWrites
+
+
+class WriteProgress:
+    def __init__(self) -> None:
+        self.doubts: dict[tuple[str, ...], Doubt] = {}
+        """By majority."""
+        self.acknowledged_at = -inf
+        self._failed_at: dict[str, float] = {}
+        """When the latest write was sent that each node has failed."""
+
+    @property
+    def stalled_s(self) -> float:
+        return max((doubt.counted_s for doubt in self.doubts.values()), default=0.0)
+
+    def record_acknowledgement(self, at: float) -> None:
+        self.acknowledged_at = max(self.acknowledged_at, at)
+
+    def record_failure(self, attempt: Attempt) -> None:
+        if not attempt.concerns_client:
+            self._failed_at[attempt.node] = attempt.sent_at
+        for majority, doubt in self.doubts.items():
+            if attempt.node in majority:
+                doubt.record_failure(attempt)
+
+    def advance(self, situation: Situation, elapsed_s: float) -> None:
+        for majority, doubt in tuple(self.doubts.items()):
+            doubt.counted_s += elapsed_s
+            if majority not in situation.majorities or self.acknowledged_at > doubt.began_at:
+                self.doubts.pop(majority).is_open = False
+        for majority in situation.majorities:
+            self.doubts.setdefault(majority, Doubt(situation.view.at))
+
+    def violation(self, situation: Situation, limit_s: float) -> MajorityWithoutWrites | None:
+        """State which nodes have had their time, as part of a majority in which each was offered a write."""
+        overdue = {
+            majority: doubt
+            for majority, doubt in self.doubts.items()
+            if doubt.counted_s >= limit_s and doubt.has_failed_retries
+            if all(self._failed_at.get(node, -inf) >= doubt.began_at for node in majority)
+        }
+        if not overdue:
+            return None
+        view = situation.view
+        nodes = tuple(dict.fromkeys(node for majority in overdue for node in majority))
+        doubt = next(iter(overdue.values()))
+        return MajorityWithoutWrites(
+            nodes=nodes,
+            seconds=doubt.counted_s,
+            faults=situation.faults_text,
+            error=doubt.last_error,
+            leader=next((node for node in nodes if node == view.leader), ""),
+            silent=" and ".join(node for node in nodes if node not in view.responding),
+        )

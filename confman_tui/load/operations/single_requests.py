@@ -1,0 +1,59 @@
+"""Sends single requests of a run's workload from an event loop, without Locust's users."""
+
+from __future__ import annotations
+
+from functools import cached_property
+
+from msgspec import structs
+
+from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.responses import NodeResponse
+from confman_tui.core.clock import Clock
+from confman_tui.history.operation import Operation
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.load.operations.mix import PreparedRequest, RequestFactory, request_factories
+from confman_tui.load.operations.reads_and_writes import Mutation, WriteMaker, seeded_key_reads
+from confman_tui.load.run_model import RunPlan
+from confman_tui.settings.workload import OperationKind
+from confman_tui.systems.interface import Meaning
+
+
+class SingleRequests:
+    """Its requests are in no statistics. They change the run's keys, so `writes` must be added to the history."""
+
+    def __init__(self, plan: RunPlan, client: ClusterClient, clock: Clock) -> None:
+        self.writes: list[Operation] = []
+        self._plan = plan
+        self._client = client
+        self._clock = clock
+        self._write_maker = WriteMaker(plan, digests=True)
+        self._reads = seeded_key_reads(plan)
+
+    async def send(self, kind: OperationKind, node: str) -> bool:
+        """Send one request, and return whether a write was acknowledged. Raises ClusterError if the request fails; a
+        conflict and a missing key are not failures."""
+        # A new factory knows of no conflict, so it never replaces a swap by a read.
+        _, prepared = request_factories(self._plan, self._reads, self._write_maker)[kind]()
+        if not isinstance(prepared, Mutation):
+            await self._send(prepared, node)
+            return False
+        prepared.started = self._clock()
+        outcome = WriteOutcome.UNKNOWN
+        try:
+            node = (await self._send(prepared, node)).node
+            outcome = prepared.outcome
+        finally:
+            write = prepared.as_operation(self._clock(), node, None, None, self._plan.users)
+            self.writes.append(structs.replace(write, outcome=outcome))
+        return outcome is WriteOutcome.ACKNOWLEDGED
+
+    async def _send(self, prepared: PreparedRequest, node: str) -> NodeResponse:
+        return await self._client.send_once(node, prepared.request, lambda response: _is_success(prepared, response))
+
+
+def _is_success(prepared: PreparedRequest, response: NodeResponse) -> bool:
+    if response.outcome.meaning is Meaning.DONE and prepared.is_in(response.body):
+        return True
+    if hasattr(prepared, "expects") and prepared.expects(response.outcome, response.body):
+        return True
+    return response.outcome.meaning is Meaning.MISSING and not isinstance(prepared, Mutation)
