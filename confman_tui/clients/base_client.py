@@ -114,6 +114,21 @@ class BaseClient:
         except (httpx.HTTPError, TimeoutError) as error:
             raise self._transport_error(node, error) from None
 
+    async def send_once(
+        self, node: str, request: HttpRequest, is_success: Callable[[NodeResponse], bool]
+    ) -> NodeResponse:
+        """Send any request without repeating it, and raise the response's error unless it ``is_success``."""
+        policy = self._sender.new_policy(node)
+        try:
+            response = await self._sender.send(node, request, bounds.MAX_BUFFERED_BYTES, once=policy)
+        except (httpx.HTTPError, TimeoutError) as error:
+            raise self._transport_error(node, error) from None
+        if is_success(response):
+            return response
+        if response.outcome.meaning is Meaning.DONE:
+            raise unknown_system_error(response, self.system)
+        raise self._error_from_response(response)
+
     async def run_plugin_method(
         self,
         node: str,

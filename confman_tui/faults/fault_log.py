@@ -52,7 +52,7 @@ class FaultLog:
         self.link_faults_end_with_process = link_faults_end_with_process
         self._tracked_cycles: list[FaultCycle] = []
         self._changes: deque[tuple[FaultCycle, FaultTransition]] = deque()
-        self._log_positions = LogPositions()
+        self.log_positions = LogPositions()
         self._blamed: set[FaultCycle] = set()
 
     def record(self, request: Fault, undo_error: str = "") -> None:
@@ -79,7 +79,7 @@ class FaultLog:
 
     def record_poll(self, poll: Poll) -> None:
         """Record the node's applied index and the leader's commit index, on systems that report them."""
-        self._log_positions.record_poll(poll, self.view)
+        self.log_positions.record_poll(poll, self.view)
 
     def observe(self, view: ClusterView) -> None:
         self.view = view
@@ -96,10 +96,10 @@ class FaultLog:
                 not removed.isdisjoint(cycle.fault.nodes) or leaderless
             )
             if cycle.ended_at is None or cycle.node not in view.responding:
-                cycle.missed_index = self._log_positions.committed
+                cycle.missed_index = self.log_positions.committed
             # A cluster that has lost its log counts anew. The read-back reports that loss.
-            target = min(cycle.missed_index, self._log_positions.committed or cycle.missed_index)
-            lagging = self._log_positions.is_behind(cycle.node, target)
+            target = min(cycle.missed_index, self.log_positions.committed or cycle.missed_index)
+            lagging = self.log_positions.is_behind(cycle.node, target)
             self._changes.extend((cycle, change) for change in cycle.observe(view, lagging))
         self._tracked_cycles = [cycle for cycle in self._tracked_cycles if cycle.needs_observation(view.at)]
 

@@ -16,6 +16,7 @@ from confman_tui.wording import (  # noqa: F401 (they fill WORDINGS)
     of_faults,
     of_messages,
     of_node_data,
+    of_progress,
     of_requests,
     of_runs,
     of_writes,

@@ -52,7 +52,8 @@ class MajorityWithoutWritesWording(Wording[MajorityWithoutWrites]):
         "a majority elected no leader",
     )
     with_leader = advice.unless(
-        "a majority had a leader", "look at how the leader advances its commit index, and whether it waits for every peer"
+        "a majority had a leader",
+        "look at how the leader advances its commit index, and whether it waits for every peer",
     )
     with_silent_node = advice.unless(
         "a node of the majority did not respond", "read the end of the silent node's log, and look for a deadlock"
@@ -75,7 +76,8 @@ class MajorityWithoutWritesWording(Wording[MajorityWithoutWrites]):
 
 class NodeStuckWording(Wording[NodeStuck]):
     advice = Advice(
-        "node stuck", "look at the leader's next index for that node, at snapshot transfers, and at the node's apply loop"
+        "node stuck",
+        "look at the leader's next index for that node, at snapshot transfers, and at the node's apply loop",
     )
     silent = advice.unless(
         "it did not respond", "read the end of the node's log, and look for a deadlock; raise --wait for a slow start"
@@ -96,7 +98,8 @@ class NodeStuckWording(Wording[NodeStuck]):
 
 class OperationFailsWording(Wording[OperationFails]):
     advice = Advice(
-        OperationFails.word, "look for state that this operation needs, and that a restart or a new leader does not rebuild"
+        OperationFails.word,
+        "look for state that this operation needs, and that a restart or a new leader does not rebuild",
     )
 
     def sentence(self, found: OperationFails, names: NodeNames) -> str:

@@ -57,6 +57,7 @@ class ProgressTracker:
         """Whether a doubt has had all its time, or the check was stopped. Nothing changes after that."""
         self._undecided: list[ProgressUndecided] = []
         self._fault_began_at = -inf
+        self._previous_at = -inf
 
     @property
     def is_serving(self) -> bool:
@@ -64,9 +65,10 @@ class ProgressTracker:
         since = max(self._fault_began_at, self.situation.view.at - self.limits.serving_s)
         return bool(self.situation.majorities) and self.writes.acknowledged_at > since
 
-    @property
-    def has_recovered(self) -> bool:
-        """Whether each node and operation was seen to work after the faults that were undone."""
+    def has_recovered_since(self, undone_at: float) -> bool:
+        """Return whether each node and operation was seen to work after the faults that were undone by this time."""
+        if self._previous_at <= undone_at:  # the situation still has those faults
+            return False
         return not any(question.doubt.follows_fault for question in self._questions())
 
     @property
@@ -80,6 +82,7 @@ class ProgressTracker:
         if not set(situation.faults).issubset(self.situation.faults):
             self._fault_began_at = situation.view.at
             self._note_doubts_cut_short(situation)
+        self._previous_at = self.situation.view.at
         self.situation = situation
         serving_s = elapsed_s if self.is_serving else 0.0
         self.writes.advance(situation, elapsed_s)
@@ -128,8 +131,9 @@ class ProgressTracker:
         return self._hold(suspects)
 
     def hold_before_fault(self) -> Hold:
-        """Wait for the suspects, unless the fault is meant to hit a cluster without a serving leader."""
-        return self.hold_for_suspects() if self.is_serving else self._hold(())
+        """Wait for the suspect nodes and operations. A fault during an outage is meant to be there."""
+        is_outage = not self.is_serving or self.writes.stalled_s >= self.limits.usual_s
+        return self._hold(()) if is_outage else self.hold_for_suspects()
 
     def hold_for_all(self) -> Hold:
         return self._hold(question.doubt for question in self._questions())

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from functools import cached_property
-
 from msgspec import structs
 
 from confman_tui.clients.client import ClusterClient
@@ -11,7 +9,7 @@ from confman_tui.clients.responses import NodeResponse
 from confman_tui.core.clock import Clock
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.load.operations.mix import PreparedRequest, RequestFactory, request_factories
+from confman_tui.load.operations.mix import PreparedRequest, request_factories
 from confman_tui.load.operations.reads_and_writes import Mutation, WriteMaker, seeded_key_reads
 from confman_tui.load.run_model import RunPlan
 from confman_tui.settings.workload import OperationKind
@@ -40,8 +38,11 @@ class SingleRequests:
         prepared.started = self._clock()
         outcome = WriteOutcome.UNKNOWN
         try:
-            node = (await self._send(prepared, node)).node
-            outcome = prepared.outcome
+            response = await self._send(prepared, node)
+            node = response.node
+            # A node may have applied the write before it redirected it.
+            if prepared.outcome is WriteOutcome.ACKNOWLEDGED or not response.redirected:
+                outcome = prepared.outcome
         finally:
             write = prepared.as_operation(self._clock(), node, None, None, self._plan.users)
             self.writes.append(structs.replace(write, outcome=outcome))

@@ -26,6 +26,7 @@ class ViolationKind(StrEnum):
     READS = "reads"
     CRASH = "crash"
     NO_RECOVERY = "no recovery"
+    FAILING_OPERATION = "failing operation"
 
 
 class Violation(msgspec.Struct, frozen=True):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple, Protocol, runtime_checkable
 
+from confman_tui.checks.progress.statements import CHECK as PROGRESS
 from confman_tui.core.errors import (
     EXIT_GENERATOR_BOUND,
     EXIT_INCONCLUSIVE,
@@ -13,7 +14,7 @@ from confman_tui.core.errors import (
     EXIT_THRESHOLD,
     Reason,
 )
-from confman_tui.history.finding import Finding
+from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.findings import LOCUSTFILE_CHECK, findings_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdState
 from confman_tui.results.reasons.statements import NothingMeasured
@@ -57,6 +58,12 @@ def _is_unknown_after_a_failed_restart(parent: object, part: object, finding: Fi
     return any(found.brief == Reason.NOT_RESTARTED for found in findings_of(parent))
 
 
+def _is_unknown_without_progress(parent: object, part: object, finding: Finding) -> bool:
+    if not (isinstance(parent, ScenarioResult) and finding.exit_code == EXIT_INCONCLUSIVE):
+        return False
+    return any(found.check == PROGRESS and found.status is FindingStatus.FAILED for found in findings_of(parent))
+
+
 def _is_answer_without_a_gate(parent: object, part: object, finding: Finding) -> bool:
     return isinstance(parent, _Experiment) and part is None and not parent.fail_on_worse
 
@@ -80,6 +87,7 @@ EXCUSES = (
         word=Reason.STOPPED_EARLY,
     ),
     Excuse("a failed restart is why nothing was read back", _is_unknown_after_a_failed_restart, leaves_warning=True),
+    Excuse("a store that makes no progress can't be read back", _is_unknown_without_progress, leaves_warning=True),
     Excuse("an experiment's answer fails only with --fail-on", _is_answer_without_a_gate, leaves_warning=True),
 )
 

@@ -40,6 +40,7 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -
     found = {} if run is None else violations_in(run)
     if was_disturbed or not fresh.finished:
         found.pop(ViolationKind.NO_RECOVERY, None)
+        found.pop(ViolationKind.FAILING_OPERATION, None)
     crash = crashes_finding(fresh.crashes, fresh.session.settings.demo_nodes, launched=True)
     if crash is not None and fresh.start_error is None:
         found[ViolationKind.CRASH] = crash

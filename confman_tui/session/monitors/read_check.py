@@ -47,17 +47,29 @@ class ReadCheck:
         self._last_stale_read_at = float("-inf")
         self._emit_timer: asyncio.TimerHandle | None = None
         self._running = False
-        self._run_id = ""
+        self._run_ids: list[str] = []
         monitor.register_listeners.append(self._on_operation)
 
     def begin(self, scenario: str) -> None:
         mode = self._settings.check_reads
         self._running = mode != "off" if mode is not None else scenario == DRILL_NAME
         self._registers.clear()
+        self._run_ids.clear()
         self._last_stale_read_at = float("-inf")
         if self._running:
-            self._run_id = secrets.token_hex(4)
-            self._monitor.observer.start_registers(self._run_id)
+            self._start_new_registers()
+
+    def set_paused(self, is_paused: bool) -> None:
+        if not self._running:
+            return
+        if is_paused:
+            self._monitor.observer.stop_registers_nowait()
+        else:
+            self._start_new_registers()
+
+    def _start_new_registers(self) -> None:
+        self._run_ids.append(secrets.token_hex(4))
+        self._monitor.observer.start_registers(self._run_ids[-1])
 
     async def stop(self) -> bool:
         """Stop reading and writing the registers and report the last reads. Returns whether the check was running."""
@@ -76,7 +88,7 @@ class ReadCheck:
 
     def _on_operation(self, operation: Operation) -> None:
         # other registers measure a recovery, or belong to an aborted run
-        if not self._running or self._run_id not in operation.key:
+        if not self._running or not any(run_id in operation.key for run_id in self._run_ids):
             return
         if operation.kind is Kind.REGISTER_WRITE:
             self._registers[operation.key].add(operation)

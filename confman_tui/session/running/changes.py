@@ -30,7 +30,7 @@ def configure(session: Session, chosen: NextRuns) -> None:
 def change_rate(session: Session, factor: float) -> None:
     """Multiply the current run's request rate, within the limits of ``--rate``; warn if no fixed-rate run is active."""
     run = session.run
-    if run is None or run.load.rate is None or run.outcome is not None:
+    if run is None or run.load.rate is None or run.outcome is not None or run.load.is_paused:
         session.notice("no fixed-rate run is in progress", Level.WARNING)
         return
     # rounded, so that a step up and a step down give the same rate again
@@ -48,6 +48,8 @@ def change_users(session: Session, factor: float) -> None:
     engine = session.engine.health()
     if run is None or run.load.rate is not None or not engine.running or engine.stopping or session.stopping():
         raise UsageError("no closed loop is sending requests now")
+    if run.load.is_paused:
+        raise UsageError("the load is paused, so that a node can catch up")
     if run.load.why_fixed:
         raise UsageError(run.load.why_fixed)
     before = run.load.users

@@ -10,6 +10,7 @@ from collections import deque
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from math import inf
 
+from confman_tui.checks.progress.tracker import ProgressTracker
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.clock import Clock
 from confman_tui.faults.control import FaultRefusedError
@@ -47,10 +48,12 @@ class FaultScheduler:
         clock: Clock,
         sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
         run_ends_s: float = inf,
+        progress_check: ProgressTracker | None = None,
     ) -> None:
         """``faults`` holds the schedule, and records which steps were carried out or missed. ``run_ends_s`` is the
-        latest offset at which the run is over."""
+        latest offset at which the run is over. A ``progress_check`` may hold back the steps that wait for events."""
         self._run_ends_s = run_ends_s
+        self._progress_check = progress_check
         self._tracker = tracker
         self._log = tracker.log
         self._faults = faults
@@ -75,6 +78,10 @@ class FaultScheduler:
     def _offset_s(self) -> float:
         return self._now() - (self._faults.began or self._now())
 
+    @property
+    def _has_violation(self) -> bool:
+        return self._progress_check is not None and bool(self._progress_check.violations)
+
     async def run_schedule(self, get_load_start: Callable[[], float | None]) -> None:
         """Carry out each step when it is due, and return after the last undo or at ``end``. ``get_load_start`` returns
         when the first users started, or None until then."""
@@ -88,6 +95,8 @@ class FaultScheduler:
                 await self._wait_for_events(step)
             else:
                 await self._wait_for_time(step, origin + step.at_s)
+            if self._has_violation:
+                return
             if step.verb == END:
                 self._faults.has_ended_the_run = True
                 self._progress.cycles_by_step[self._number] = ()
@@ -101,7 +110,7 @@ class FaultScheduler:
     async def finish(self, *, completed: bool) -> None:
         """Undo all faults, each once its command has taken effect; ``completed``: the run lasted as long as planned."""
         ended = self._faults.ended = self._now()
-        for step in self._steps:
+        for step in () if self._has_violation else self._steps:
             if step.kind is not None and (completed or self._wait_reason):
                 self._report_missed_step(step.kind, "", step, step.at_s, self._wait_reason or "the run ended first")
             self._wait_reason = ""
@@ -126,7 +135,7 @@ class FaultScheduler:
         self._undo_expired_faults()
         if self._halt_reason:
             return
-        waiting = self._waiting_for(step.after)
+        waiting = self._waiting_for(step.after, ends_the_load=step.verb == END)
         while not waiting.is_over(self._now()):
             await self._wait_until(self._now() + _CHECK_EVERY_S)
         if waiting.missed is not None:
@@ -134,11 +143,25 @@ class FaultScheduler:
             if step.kind is None or waiting.missed.without_writes_s is not None:
                 self._report_missed_event(self._number, waiting.missed)
             self._end_all_faults()
-        elif self._now() - self._prepared_at > FAST_POLLING_LEAD_S:
+            return
+        if step.kind is not None and self._progress_check is not None:
+            is_held = self._progress_check.hold_before_fault()
+            while is_held():
+                await self._wait_until(self._now() + _CHECK_EVERY_S)
+        if self._now() - self._prepared_at > FAST_POLLING_LEAD_S:
             await self._prepare_fault_ahead_of_step(step)
 
-    def _waiting_for(self, waits: Waits) -> Waiting:
-        return Waiting(waits, self._number, self._progress, self._log, self._tracker.writes, self._now())
+    def _waiting_for(self, waits: Waits, *, ends_the_load: bool = False) -> Waiting:
+        return Waiting(
+            waits,
+            self._number,
+            self._progress,
+            self._log,
+            self._tracker.writes,
+            self._now(),
+            self._progress_check,
+            ends_the_load=ends_the_load,
+        )
 
     async def _prepare_fault_ahead_of_step(self, step: FaultStep) -> None:
         if step.kind is not None and not self._halt_reason:
@@ -334,6 +357,7 @@ async def running_fault_schedule(session: Session, run: ScenarioRun) -> AsyncIte
         lambda text: session.notice(text, Level.WARNING),
         session.clock,
         run_ends_s=run_ends_s,
+        progress_check=run.progress,
     )
 
     def end_run(task: asyncio.Task[None]) -> None:

@@ -29,6 +29,7 @@ from confman_tui.session.running.locustfiles import (
     reject_unsupported_locustfile_options,
     with_locustfile_loaded,
 )
+from confman_tui.session.running.progress_check.monitor import ProgressMonitor, checking_progress
 from confman_tui.session.running.seeded_keys import return_to_seeded_keys, value_check_mode
 from confman_tui.session.running.warmup import after_separate_warmup, recount_keys_after_warmup, with_warmup_keys_seeded
 from confman_tui.session.saving.quota_guard import MAX_STOP_DELAY_S
@@ -168,11 +169,9 @@ async def run_scenario(
         if run is None:
             break
         with as_current_run(session, run):
-            with run.recording() as plan:
-                future = session.engine.run(plan, on_sample=run.post_sample, observer=session.cluster.monitor.recorder)
-                async with running_fault_schedule(session, run):
-                    run.outcome = await asyncio.wrap_future(future)
-            latest = await _finish_run(session, run)
+            async with checking_progress(session, run) as progress:
+                await _send_load(session, run)
+                latest = await _finish_run(session, run, progress)
         earlier = [] if done is None else runs_in(session.tree.with_amendments(done))
         done = run.save(latest, earlier) if previous is None else run.save(latest, earlier, previous.with_comparison)
         session.tree.add_part(done)
@@ -417,16 +416,24 @@ async def write_canaries(cluster: ClusterConnection, run: ScenarioRun, clock: Cl
     probe.start()
     try:
         while run.outcome is None and (throughout or clock() < warmup_ends):
-            if (endpoint := monitor.view.write_endpoint) is not None:
+            if (endpoint := monitor.view.write_endpoint) is not None and not run.load.is_paused:
                 probe.write_now(endpoint)
             await asyncio.sleep(CANARY_INTERVAL_S)
     finally:
         await probe.stop()
 
 
-async def _finish_run(session: Session, run: ScenarioRun) -> ScenarioResult:
+async def _send_load(session: Session, run: ScenarioRun) -> None:
+    with run.recording() as plan:
+        future = session.engine.run(plan, on_sample=run.post_sample, observer=session.cluster.monitor.recorder)
+        async with running_fault_schedule(session, run):
+            run.outcome = await asyncio.wrap_future(future)
+
+
+async def _finish_run(session: Session, run: ScenarioRun, progress: ProgressMonitor | None) -> ScenarioResult:
     cluster = session.cluster
     cluster.incidents.load_changed()
     cluster.monitor.observer.scrape_all()
     await asyncio.sleep(WRITE_STREAM_WAIT_S)
-    return await verify_and_build_result(session, run, open_ended=run.faults.has_ended_the_run)
+    open_ended = run.faults.has_ended_the_run or (run.has_made_no_progress and run.plan.duration_s is None)
+    return await verify_and_build_result(session, run, open_ended=open_ended, progress=progress)

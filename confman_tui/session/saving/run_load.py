@@ -35,6 +35,8 @@ class RunLoad:
         self.users = plan.users
         self.why_fixed = ""
         """A sentence on why this run's load can't be changed; empty if it can."""
+        self.is_paused = False
+        """Whether the progress check has paused the load."""
         self._scenario = plan.scenario
         self._engine = engine
         self._emit = emit

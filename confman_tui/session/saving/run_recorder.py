@@ -9,6 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from confman_tui.checks.failed_requests import FailedRequests, election_periods, unexplained_failures
+from confman_tui.checks.progress.tracker import ProgressTracker
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import Basis, NodeAvailability, ReadAvailability
 from confman_tui.cluster.polling_mode import MonitoringLoad
@@ -84,6 +85,8 @@ class ScenarioRun:
     """Set by the caller within `recording` when the engine's run has ended."""
     outages: tuple[Outage, ...] = ()
     """The write downtime, set by `record_downtime` when every write has ended."""
+    progress: ProgressTracker | None = None
+    """Only with ``--as-trial``."""
     name: str
     """The scenario's name, with its number of users."""
     stem: str
@@ -151,6 +154,11 @@ class ScenarioRun:
         """The run's own folder; None if it could not be created."""
         return self.writer.folder
 
+    @property
+    def has_made_no_progress(self) -> bool:
+        """Whether the progress check has found a violation, which ends the run."""
+        return self.progress is not None and bool(self.progress.violations)
+
     # -- events during the run
 
     def record_event(self, event: Event) -> None:
@@ -203,6 +211,9 @@ class ScenarioRun:
         self._trend.add(sample)
         self._stop_before_quota_is_full(sample)
         self.failures.record(sample)
+        if self.progress is not None and not self.plan.workload.locustfile:  # whose requests only it can repeat
+            for kind, counts in sample.operations.items():
+                self.progress.operations.record_second(kind, sample.start, counts.ok, counts.failed)
         self._warn_of_connection_limit()
         self._cluster.incidents.on_sample(sample)
         sample = sample.compacted()

@@ -212,9 +212,9 @@ class UseRate(msgspec.Struct, frozen=True, tag=True):
 
 
 class UseUsers(msgspec.Struct, frozen=True, tag=True):
-    """Closed loop: the whole run's number of users from now on."""
+    """Closed loop: the whole run's number of users from now on; 0 pauses the load."""
 
-    users: Annotated[int, Meta(ge=1, le=MAX_USERS)]
+    users: Annotated[int, Meta(ge=0, le=MAX_USERS)]
 
 
 class EndRun(msgspec.Struct, frozen=True, tag=True):

@@ -8,12 +8,9 @@ from collections.abc import AsyncIterator
 from math import inf
 
 from confman_tui.checks.progress.model import Doubt, ProgressLimits, Situation
-from confman_tui.checks.progress.statements import NodeStuck
 from confman_tui.checks.progress.tracker import ProgressTracker
-from confman_tui.core.event_loop import cancel_and_wait
 from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
-from confman_tui.load.run_model import SecondSample
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.session.events import Level, NoticeGiven, Phase
 from confman_tui.session.running.progress_check.load_pause import LoadPause
@@ -69,6 +66,7 @@ class ProgressMonitor:
             await asyncio.wait({self._task}, timeout=_TICK_S)
         await self.close()
         history.extend(self._retries.writes)
+        self._monitor.recorder.on_writes(self._retries.writes)
         if self.tracker.violations:
             await self._end_recoveries()
         return self.tracker.finding()
@@ -155,7 +153,7 @@ class ProgressMonitor:
 @contextlib.asynccontextmanager
 async def checking_progress(session: Session, run: ScenarioRun) -> AsyncIterator[ProgressMonitor | None]:
     """Check the store's progress within this context. Yields None without ``--as-trial``."""
-    if not session.settings.as_trial:
+    if not session.settings.as_trial or session.settings.read_only:
         yield None
         return
     monitor = ProgressMonitor(session, run)

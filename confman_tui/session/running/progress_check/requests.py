@@ -98,7 +98,7 @@ class ProgressRequests:
         try:
             async with asyncio.timeout(self._timeout_s):
                 entry = await self._client.get_entry(node, PROBE_NAMESPACE, self._marker_key, 1024, local=True)
-        except (ClusterError, PluginCallError, TimeoutError) as error:
+        except (ClusterError, TimeoutError) as error:
             self._tracker.nodes.record_read(_failed_attempt(node, sent_at, error))
             return
         marker = 0
@@ -112,7 +112,7 @@ class ProgressRequests:
         try:
             async with asyncio.timeout(self._timeout_s):
                 is_written = await self._of_load.send(kind, node)
-        except (ClusterError, PluginCallError, TimeoutError) as error:
+        except (ClusterError, TimeoutError) as error:
             self._retry_counts[kind] += 1
             self._tracker.operations.record_retry(kind, _failed_attempt(node, sent_at, error))
             return

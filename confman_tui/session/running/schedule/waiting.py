@@ -6,6 +6,7 @@ from collections import deque
 from dataclasses import dataclass
 from math import ceil
 
+from confman_tui.checks.progress.tracker import Hold, ProgressTracker
 from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND
 from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.faults.fault_log import FaultLog
@@ -31,10 +32,20 @@ class MissedEvent:
 
 class Waiting:
     """Awaits the events of one ``after`` or ``until`` in turn. The limit of each counts from the latest fault or undo
-    or, for writes, from the latest acknowledgement."""
+    or, for writes, from the latest acknowledgement. With a ``progress_check``, no limit ends a wait while that check
+    has yet to decide why the store is late."""
 
     def __init__(
-        self, waits: Waits, number: int, progress: ScheduleProgress, log: FaultLog, writes: WriteStream, now: float
+        self,
+        waits: Waits,
+        number: int,
+        progress: ScheduleProgress,
+        log: FaultLog,
+        writes: WriteStream,
+        now: float,
+        progress_check: ProgressTracker | None = None,
+        *,
+        ends_the_load: bool = False,
     ) -> None:
         """``number`` is that of the waiting step. If it is done already, these are the events of its ``until``."""
         self.missed: MissedEvent | None = None
@@ -44,6 +55,8 @@ class Waiting:
         self._progress = progress
         self._log = log
         self._writes = writes
+        self._progress_check = progress_check
+        self._ends_the_load = ends_the_load
         self._looked_at = now
         self._begin_next_wait(now)
 
@@ -59,6 +72,8 @@ class Waiting:
         while self._waits and self.missed is None:
             wait = self._waits[0]
             has_run_out = wait.or_s is not None and now >= self._began + wait.or_s
+            if has_run_out and wait.kind in _LIMITED_KINDS:
+                has_run_out = not self._is_held()
             if not (has_run_out or self._has_happened(wait, now)):
                 self.missed = self._reason_to_give_up(wait, now)
                 break
@@ -66,7 +81,17 @@ class Waiting:
             self._begin_next_wait(now)
         return not self._waits or self.missed is not None
 
+    def _is_held(self) -> bool:
+        """Return whether anything is undecided that was suspect when the wait first reached its limit."""
+        if (check := self._progress_check) is None:
+            return False
+        if self._hold is None:
+            # The end of the load cures nothing, and the check goes on after it.
+            self._hold = check.hold_for_writes() if self._ends_the_load else check.hold_for_suspects()
+        return self._hold()
+
     def _begin_next_wait(self, now: float) -> None:
+        self._hold: Hold | None = None
         self._began = now
         self._limit_from = now
         self._view_before = self._progress.view_at_latest_step
@@ -92,6 +117,8 @@ class Waiting:
                 return False
 
     def _has_recovered(self) -> bool:
+        if self._progress_check is not None and not self._progress_check.has_recovered_since(self._latest_request_at()):
+            return False
         if any(cycle.ended_at is not None for cycle in self._log.unrecovered()):
             return False
         return self._log.view.leader is not None and (self._writes.last_ack or 0.0) > self._latest_request_at()
@@ -129,6 +156,9 @@ class Waiting:
         without_writes_s = now - max(since, self._writes.last_ack or since)
         limit_s = self._limit_s(wait)
         if wait.or_s is not None or (without_writes_s if wait.kind is WaitKind.WRITES else now - since) < limit_s:
+            return None
+        if self._is_held():
+            self._limit_from = now
             return None
         is_stuck = without_writes_s >= limit_s and not self._progress.in_effect
         what = "write was acknowledged" if wait.kind is WaitKind.WRITES else f"{wait.kind} was seen"
