@@ -4,13 +4,13 @@ The model is a `Doubt`: something that the store has yet to show, with a clock. 
 
 - `writes`: a majority has yet to acknowledge its next write. There is one doubt for each majority of the voters that
   is up, undelayed and fully connected.
-- `nodes`: a node without a fault has yet to respond, and to reach the position that the leader had when the doubt began.
+- `nodes`: a node without a fault has yet to respond, and to reach the position that the leader had at its start.
   Its next doubt begins at once, so each node is checked again and again.
 - `operations`: a kind of operation that has worked has yet to work again, after a fault or a second of failures.
 
 `tracker` gets a `Situation` several times a second, and advances the clocks. It keeps these invariants:
 
-1. A clock runs only while the store could end the doubt, and while this program runs. The clocks of nodes and operations
+1. A clock runs only while the store could end the doubt, and while this program runs. Those of nodes and operations
    need a serving leader, so one outage is blamed on the majority alone.
 2. A doubt becomes a violation only after the whole time to recover, and only with evidence: failed requests, or a
    recent poll. Without evidence it is undecided, which is not a pass.
