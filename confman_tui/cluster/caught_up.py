@@ -79,6 +79,9 @@ class LogPositions:
         if poll.node == view.write_endpoint:
             self.committed = vitals.commit_index or vitals.applied_index or 0
 
+    def applied_by(self, node: str) -> int | None:
+        return self._applied.get(node)
+
     def is_behind(self, node: str, index: int) -> bool:
         """Return whether the node's last reported applied index is below ``index``; False if it reports none."""
         return self._applied.get(node, index) < index

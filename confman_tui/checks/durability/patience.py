@@ -100,6 +100,10 @@ class Patience:
         self._in_step_since: dict[str, float] = {}
         self._confirmed_since: dict[str, float] = {}
 
+    def end_recovery_of(self, nodes: Collection[str]) -> None:
+        """Record that these nodes have already had their whole time to recover."""
+        self._recover_by |= dict.fromkeys(nodes, self._now())
+
     async def wait_until_ready(self) -> dict[str, NodeStanding]:
         """Wait for the nodes that should not be read yet, and return those that remain so."""
         unready = await self._status.unready_nodes()

@@ -75,6 +75,10 @@ class ProgressTracker:
     def has_suspects(self) -> bool:
         return any(map(self._is_suspect, self._questions()))
 
+    @property
+    def nodes_out_of_time(self) -> set[str]:
+        return {node for violation in self.violations for node in violation.nodes}
+
     def observe(self, situation: Situation) -> None:
         if self.has_ended:
             return

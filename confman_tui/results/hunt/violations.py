@@ -8,6 +8,7 @@ from confman_tui.checks.claim import ClaimDiverged
 from confman_tui.checks.counters import CHECK as COUNTERS
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.leaders import CHECK as LEADERS
+from confman_tui.checks.progress.statements import MajorityWithoutWrites, NodeStuck, OperationFails
 from confman_tui.checks.values import CHECK as VALUES
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE, EXIT_OK, EXIT_SAVE_FAILED, Reason
 from confman_tui.faults.report import FAULTS_CHECK_NAME, NOT_INJECTED_LABEL
@@ -20,6 +21,11 @@ from confman_tui.results.verdict import verdict_of
 MIN_ACKNOWLEDGED_WRITES = 50
 _OF_NO_RECOVERY = (NotRecovered.kind, RecoveredTooLate.kind, WritesDidNotResume.kind)
 """What the check of the faults says only after the whole time for a recovery."""
+_KIND_BY_STATEMENT = {
+    MajorityWithoutWrites.kind: ViolationKind.NO_RECOVERY,
+    NodeStuck.kind: ViolationKind.NO_RECOVERY,
+    OperationFails.kind: ViolationKind.FAILING_OPERATION,
+}
 _KIND_BY_METRIC = {"lost": ViolationKind.LOST, "diverged": ViolationKind.DIVERGED, "phantom": ViolationKind.PHANTOM}
 _KIND_BY_CHECK = {COUNTERS: ViolationKind.SWAPS, LEADERS: ViolationKind.TWO_LEADERS, VALUES: ViolationKind.PHANTOM}
 
@@ -38,6 +44,8 @@ def _kinds_of(finding: Finding) -> Iterator[ViolationKind]:
         yield ViolationKind.READS
     elif finding.check == FAULTS_CHECK_NAME and finding.kind in _OF_NO_RECOVERY:
         yield ViolationKind.NO_RECOVERY
+    elif finding.kind in _KIND_BY_STATEMENT:
+        yield _KIND_BY_STATEMENT[finding.kind]
     elif finding.exit_code == EXIT_DATA_LOSS:
         counted = [kind for name, kind in _KIND_BY_METRIC.items() if finding.metrics.get(name)]
         if finding.check == DURABILITY and counted:

@@ -33,6 +33,7 @@ from confman_tui.session.running.claim_check import ClaimCheck
 from confman_tui.session.running.failure_details import with_failure_details
 from confman_tui.session.running.fault_scheduler import wait_for_recovery
 from confman_tui.session.running.locustfiles import finding_on_locustfile
+from confman_tui.session.running.progress_check.monitor import ProgressMonitor
 from confman_tui.session.running.read_back.sources import RunReadBack
 from confman_tui.session.running.seeded_keys import seeds_to_read_back
 from confman_tui.session.running.write_check import read_counters_back, verify_run
@@ -48,7 +49,9 @@ _LATE_ACK_S = 0.5
 """Writes that resume this soon after the load's end did so with its last requests."""
 
 
-async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_ended: bool = False) -> ScenarioResult:
+async def verify_and_build_result(
+    session: Session, run: ScenarioRun, *, open_ended: bool = False, progress: ProgressMonitor | None = None
+) -> ScenarioResult:
     """Close the run's history, read its writes back, run the checks, and return the result. ``open_ended`` means that
     the run has no duration. Such a run counts as stopped early only if the user stopped it."""
     cluster, outcome = session.cluster, run.outcome
@@ -62,11 +65,11 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
     cluster.monitor.drain_writes()
     log, started = cluster.monitor.stop_recording(), outcome.first_request_at(run.plan.warmup_s)
     _note_what_was_written(cluster.dataset, run.plan, outcome, log)
-    with session.final_checks.bounded_step():
-        await wait_for_recovery(session)
+    await _wait_for_cluster(session, run, log, progress)
     history = _history_of(run, cluster, log, outcome)
     log.extend(seeds := await seeds_to_read_back(session, run, history))
     read_back = RunReadBack(session, outcome)
+    read_back.patience.end_recovery_of(() if run.progress is None else run.progress.nodes_out_of_time)
     claim = ClaimCheck(session, run, started, read_back)
     # if the checks were stopped, this returns at once and reports that the writes were not checked
     verification = (
@@ -111,6 +114,18 @@ async def verify_and_build_result(session: Session, run: ScenarioRun, *, open_en
         interrupted=session.interrupted and not session.interactive,
     )
     return await with_failure_details(session, run, result)
+
+
+async def _wait_for_cluster(
+    session: Session, run: ScenarioRun, log: OperationLog, progress: ProgressMonitor | None
+) -> None:
+    """Finish the progress check, if the run has one, and let the nodes recover from their faults."""
+    with session.final_checks.bounded_step():
+        if progress is not None and (finding := await progress.conclude(log)) is not None:
+            run.findings.append(finding)
+            session.emit(CheckEnded(run.name, finding))
+        if progress is None or not progress.tracker.has_ended:
+            await wait_for_recovery(session)
 
 
 async def _compute(session: Session, work: Callable[[], _Result]) -> _Result:
@@ -194,8 +209,11 @@ def _cluster_findings(
     end_state = _end_state_finding(run, ended, members)
     absences = unexplained_absences(run.timeline, started, now, run.faults.periods_affecting)
     relapses, others = run.faults.relapses_among(absences)
+    of_faults = run.faults.finding(run.timeline.elections, relapses)
+    if run.has_made_no_progress:  # that finding says why the schedule, the nodes and the writes did not go on
+        return [alarms_finding(run.timeline.watched.health), unobserved_finding(gaps, ended - started)]
     return [
-        run.faults.finding(run.timeline.elections, relapses),
+        of_faults,
         late_recoveries_finding(run.faults.cycles, ended),
         alarms_finding(run.timeline.watched.health),
         end_state,

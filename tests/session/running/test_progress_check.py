@@ -158,10 +158,10 @@ async def test_an_operation_that_fails_after_a_restart_is_retried_and_named(meth
 
 
 async def test_a_stop_by_the_user_leaves_a_stuck_node_undecided():
-    line = f"{TRIAL} --wait 60s {TWO_POWER_CUTS}"
+    line = f"{TRIAL} --wait 20s {TWO_POWER_CUTS}"
     async with BehindAfterFirstRestart() as cluster, open_session(line, cluster) as (session, _):
         await session.seed_if_needed()
-        asyncio.get_running_loop().call_later(12, session.stop)
+        asyncio.get_running_loop().call_later(8, session.stop)
         result = await run_scenario(session, session.settings.scenario(session.settings.scenario_names[0]))
     found = statement_of(result)
     assert (type(found), found.cause, found.nodes) == (ProgressUndecided, UndecidedCause.STOPPED, NODES[2:])

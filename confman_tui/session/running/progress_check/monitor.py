@@ -69,6 +69,9 @@ class ProgressMonitor:
         self._monitor.recorder.on_writes(self._retries.writes)
         if self.tracker.violations:
             await self._end_recoveries()
+        elif self.tracker.has_ended:  # what is undecided must not become a failure during the read-back
+            for cycle in self._log.unrecovered():
+                cycle.extend_recovery_limit(self.tracker.limits.recovery_s)
         return self.tracker.finding()
 
     async def close(self) -> None:
