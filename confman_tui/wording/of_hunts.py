@@ -43,7 +43,7 @@ def _time_until_end_of(trial: HuntTrial, hunt: Hunt) -> str:
 
 def tried_text(result: HuntResult) -> str:
     """Say what the search has tried in the trials that count."""
-    trials = result.counted_trials
+    trials = [trial for trial in result.counted_trials if not trial.has_crashed_at_start]
     random_count = sum(trial.pattern == RANDOM for trial in trials)
     named_count = len({trial.pattern for trial in trials} - {RANDOM})
     patterns = f"{counted(named_count, 'named pattern')} and {counted(random_count, 'random one')}"
@@ -78,6 +78,8 @@ def shrinking_text(result: HuntResult) -> str:
     if result.main is None or hunt.finding_trial is None:
         return ""
     runs = _runs_text(result.main)
+    if result.kind is ViolationKind.CRASH_AT_START:
+        return runs
     was_tried = any(not trial.pattern and trial.shrinks in (None, result.kind) for trial in hunt.trials)
     if not was_tried and result.main.setup == hunt.finding_trial.setup:
         return f"Not shrunk. {runs}"
@@ -88,6 +90,9 @@ def shrinking_text(result: HuntResult) -> str:
 
 
 def _runs_text(seen: SeenViolation) -> str:
+    if seen.kind is ViolationKind.CRASH_AT_START:
+        starts = counted(len(seen.hunt.trials), "start")
+        return f"Seen in {len(seen.trials)} of {starts}, before any load or fault. Repeat this until it fails:"
     if len(seen.runs) > 1:
         return f"This failed in {len(seen.failed_runs)} of {len(seen.runs)} runs:"
     if len(seen.trials) > 1:
@@ -101,6 +106,8 @@ def kind_label(kind: ViolationKind) -> str:
 
 def seen_text(seen: SeenViolation) -> str:
     """Name a kind of violation with the patterns that have shown it."""
+    if seen.kind is ViolationKind.CRASH_AT_START:
+        return kind_label(seen.kind)
     where = f"with {', '.join(seen.patterns)}" if seen.patterns else "while shrinking"
     return f"{kind_label(seen.kind)}, {where}"
 

@@ -317,12 +317,11 @@ def _alarms_and_check_results(reports: EndpointReports) -> tuple[object, ...]:
 
 
 def _with_agreement(member: MemberHealth, node: NodeView, conflict: Conflict | None, is_suspect: bool) -> MemberHealth:
-    """Add whether the member agrees with the others. That is unknown while it has no status or tells only its role,
-    or ``is_suspect``."""
+    """Add whether the member agrees with the others. That is unknown while it has no status, or ``is_suspect``."""
     agrees: bool | None = True
     if conflict:
         agrees = False
-    elif is_suspect or node.has_only_role or node.state in _STATES_WITHOUT_STATUS or member.role is Role.NOT_READY:
+    elif is_suspect or node.state in _STATES_WITHOUT_STATUS or member.role is Role.NOT_READY:
         agrees = None
     return replace(member, evidence=replace(member.evidence, agrees=agrees, conflict=conflict))
 

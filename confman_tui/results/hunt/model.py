@@ -25,6 +25,7 @@ class ViolationKind(StrEnum):
     TWO_LEADERS = "two leaders"
     READS = "reads"
     CRASH = "crash"
+    CRASH_AT_START = "crash at start"
     NO_RECOVERY = "no recovery"
     FAILING_OPERATION = "failing operation"
 
@@ -82,6 +83,11 @@ class HuntTrial(msgspec.Struct, frozen=True, kw_only=True):
     """Only with a violation: its faults and elections, and the violation's time."""
     kept_data: str = ""
     """The folder that has its nodes' data, if that was kept."""
+
+    @property
+    def has_crashed_at_start(self) -> bool:
+        """Whether it ended before its load, and so says nothing about its pattern."""
+        return self.violation_of(ViolationKind.CRASH_AT_START) is not None
 
     def violation_of(self, kind: ViolationKind) -> Violation | None:
         return next((violation for violation in self.violations if violation.kind is kind), None)

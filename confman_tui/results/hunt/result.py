@@ -16,6 +16,7 @@ from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 
 HUNT_WAS_STOPPED = "the hunt was stopped"
 """Why the running trial does not count, and why the patterns after it were not tried."""
+_CRASHED_AT_START = "a node crashed while the cluster started"
 
 
 @dataclass(frozen=True)
@@ -85,7 +86,7 @@ class HuntResult:
     @property
     def patterns_without_trial(self) -> list[str]:
         """The planned patterns of which no trial counts."""
-        tried = {trial.pattern for trial in self.counted_trials}
+        tried = {trial.pattern for trial in self.counted_trials if not trial.has_crashed_at_start}
         return [name for name in self.hunt.planned_patterns if name not in tried]
 
     @cached_property
@@ -114,7 +115,7 @@ class HuntResult:
             yield Finding.of_statement(EXIT_OK, OperationsNotChecked(subject=", ".join(unchecked)))
         names_by_reason: dict[str, list[str]] = {}
         for name in self.patterns_without_trial:
-            reasons = [trial.why_not_counted for trial in hunt.trials if trial.pattern == name]
+            reasons = [trial.why_not_counted or _CRASHED_AT_START for trial in hunt.trials if trial.pattern == name]
             unbegun = HUNT_WAS_STOPPED if hunt.was_stopped else "the hunt ended first"
             names_by_reason.setdefault(reasons[-1] if reasons else unbegun, []).append(name)
         for left_out in hunt.left_out:

@@ -30,9 +30,10 @@ from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.options.hunt import BORROWED_FLAGS, DEFAULT_SEARCH_S, MIN_RECOVERY_S, TRIAL_FLAGS
 from confman_tui.settings.resolution import Flags
 from confman_tui.settings.setting import PROGRAM
-from confman_tui.settings.workload import OperationKind
+from confman_tui.settings.workload import MIN_UNIQUE_VALUE_BYTES, OperationKind
 from confman_tui.systems import CONFMAN, SYSTEMS, supports
 from confman_tui.systems.interface import System
+from confman_tui.systems.placeholders import missing_relay_text
 from confman_tui.systems.registry import reference
 from confman_tui.wording.of_hunts import announcement_text
 
@@ -52,13 +53,14 @@ users = 24
 think_time = ["30ms", "80ms"]
 keys = 200
 distribution = "zipfian"
-value_size = "64B"
 list_size = 20
 """
 """Few keys get most requests and the others hardly any, so there are both conflicts and swaps that succeed."""
 _OF_EVERY_TRIAL: Flags = {"headless": True, "as-trial": True}
 _SHARE_LOSING_UNSYNCED = 0.3
-_NO_RELAY = "they need a relay: use {relay:NAME} or {proxy} in the launch file"
+_VALUE_BYTES = 64
+_MIN_VALUE_BYTES = 8
+"""The size of the short form of a claim."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,6 +75,7 @@ class HuntPlan:
     """The flags that all trials share."""
     election_timeout_s: float
     made_at: float = field(default_factory=now)
+    value_bytes: int = _VALUE_BYTES
 
     @property
     def has_random_trials(self) -> bool:
@@ -121,10 +124,10 @@ class HuntPlan:
         return resolve(BENCH, {**self.trial_flags, **own}, {}).settings
 
 
-def workload_text(setup: TrialSetup) -> str:
+def workload_text(setup: TrialSetup, value_bytes: int = _VALUE_BYTES) -> str:
     """Return the content of a trial's workload file."""
     weights = "".join(f"{name} = {_WEIGHTS[OperationKind(name)]}\n" for name in setup.operations)
-    return f'{_WORKLOAD_FIELDS}routing = "{setup.routing}"\n\n[operations]\n{weights}'
+    return f'{_WORKLOAD_FIELDS}value_size = "{value_bytes}B"\nrouting = "{setup.routing}"\n\n[operations]\n{weights}'
 
 
 def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
@@ -149,7 +152,7 @@ def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
         started=now(),
         planned_patterns=tuple(name for name in remaining if not wanted or name in wanted),
         left_out=tuple(_with_skipped(left_out, skipped_names)) if not wanted or RANDOM in wanted else (),
-        operations=remaining_operations([kind.value for kind in _WEIGHTS if supports(system, kind)], skipped),
+        operations=remaining_operations(_operations_of(system), skipped),
         skipped=skipped,
         keep_going=settings.keep_going,
         allowed_staleness=_allowed_staleness(settings, system),
@@ -157,12 +160,29 @@ def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
     )
     flags = {**_given_trial_flags(resolved), **_OF_EVERY_TRIAL}
     flags |= {"wait": f"{max(settings.wait_s, MIN_RECOVERY_S):g}s", "demo-ports": "auto"}
+    value_bytes = min(_VALUE_BYTES, system.facts.largest_value)
+    if system.facts.largest_value < settings.payload_bytes:
+        flags["payload"] = str(value_bytes)  # for the tier's seeded keys
     own_timeout_s = settings.demo_election_timeout_ms[1] / 1000
     timeout_s = own_timeout_s if settings.sets_raft_timing else system.facts.longest_election_timeout_s
-    plan = HuntPlan(settings, hunt, possible, flags, timeout_s)
+    plan = HuntPlan(settings, hunt, possible, flags, timeout_s, value_bytes=value_bytes)
     if not (hunt.planned_patterns or plan.has_random_trials):
         raise UsageError("--skip leaves no pattern that can be tried on this cluster")
     return plan
+
+
+def _operations_of(system: System) -> list[str]:
+    """Return the operations that can be checked on the system. Raises UsageError if its values are too small."""
+    facts = system.facts
+    if facts.largest_value < _MIN_VALUE_BYTES:
+        raise UsageError(
+            f"a hunt needs values of {_MIN_VALUE_BYTES} bytes to tell its writes apart; "
+            f"{facts.title} takes {facts.largest_value}"
+        )
+    kinds = [kind for kind in _WEIGHTS if supports(system, kind)]
+    if facts.largest_value < MIN_UNIQUE_VALUE_BYTES:
+        kinds = [kind for kind in kinds if kind not in (OperationKind.OVERWRITE, OperationKind.CAS)]
+    return [kind.value for kind in kinds]
 
 
 def flags_of_form(texts: Mapping[str, str], dashboard_flags: Flags) -> Flags:
@@ -220,7 +240,7 @@ def _left_out_patterns(patterns: Sequence[Pattern], resolved: ResolvedSettings) 
         if any(step.kind is not None and step.kind.affects_links for step in pattern.faults(1.0))
     ]
     if not methods.has_relay:
-        yield LeftOut(tuple(needing_links), _NO_RELAY)
+        yield LeftOut(tuple(needing_links), f"they need {missing_relay_text(settings.system)}")
     losing = tuple(pattern.name for pattern in patterns if pattern.lose_unsynced)
     if resolved.origins["lose-unsynced"].rank is not Rank.DEFAULT and not settings.lose_unsynced:
         yield LeftOut(losing, "fsync is not tested with --lose-unsynced=no", is_by_request=True)

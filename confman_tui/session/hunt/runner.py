@@ -21,6 +21,7 @@ from confman_tui.session.experiment.fresh_run import FreshRun, MakeSession, Stop
 from confman_tui.session.experiment.pause_watch import PauseWatch
 from confman_tui.session.hunt.plan import HuntPlan
 from confman_tui.session.hunt.saving import HuntFolder
+from confman_tui.session.hunt.setups import without_any_fault
 from confman_tui.session.hunt.shrinking import Shrinker
 from confman_tui.session.hunt.trial import concluded_trial
 from confman_tui.session.session import Session
@@ -102,7 +103,9 @@ class HuntRunner(StoppableRunner[HuntResult]):
     @property
     def _kinds_to_shrink(self) -> list[ViolationKind]:
         kinds = self._hunt.found_kinds
-        return kinds if self._hunt.keep_going else kinds[:1]
+        if not self._hunt.keep_going:
+            kinds = kinds[:1]
+        return [kind for kind in kinds if kind is not ViolationKind.CRASH_AT_START]
 
     async def _shrink_all(self, folder: HuntFolder) -> None:
         """Shrink the worst kind first. Each kind but the last gets half of the time that is left, so that a known bug
@@ -172,7 +175,10 @@ class HuntRunner(StoppableRunner[HuntResult]):
             self._session = None
         self._count_error(fresh)
         ended = concluded_trial(trial, fresh, was_disturbed=watch.pause is not None)
-        ended = replace(ended, seconds=self._clock() - trial.started, command=repeat_command(settings))
+        if ended.has_crashed_at_start:
+            setup = without_any_fault(setup)
+            settings = self._plan.settings_of_trial(setup, folder.workload_file(setup))
+        ended = replace(ended, setup=setup, seconds=self._clock() - trial.started, command=repeat_command(settings))
         self._change(trials=(*self._hunt.trials, ended))
         if ended is self._hunt.finding_trial:
             self._change(smallest=setup)

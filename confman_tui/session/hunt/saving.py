@@ -21,11 +21,12 @@ class HuntFolder(ParentFolder):
 
     def __init__(self, plan: HuntPlan, started: float) -> None:
         super().__init__(plan.settings, HUNT, HUNT, started)
+        self._value_bytes = plan.value_bytes
         self._workload_files: dict[str, Path] = {}
 
     def workload_file(self, setup: TrialSetup) -> Path:
         """Return the file with the setup's workload, which stays for the command that repeats a trial."""
-        text = workload_text(setup)
+        text = workload_text(setup, self._value_bytes)
         if text not in self._workload_files:
             path = self.path / f"workload-{len(self._workload_files) + 1}.toml"
             with replacing(path) as stream:

@@ -7,6 +7,8 @@ from dataclasses import replace
 from random import Random
 from typing import TypeVar, cast
 
+from msgspec import structs
+
 from confman_tui.results.hunt.model import TrialSetup
 from confman_tui.settings.faults.patterns import ENDING
 from confman_tui.settings.faults.schedule import ALL, END, LEADER, FaultStep, Schedule, format_schedule, parse
@@ -102,6 +104,11 @@ def _with_random_end(random: Random, step: FaultStep, election_timeout_s: float)
 
 
 # -- smaller schedules
+
+
+def without_any_fault(setup: TrialSetup) -> TrialSetup:
+    """Return a short run that does little more than start the cluster."""
+    return structs.replace(setup, faults="end after 100 writes", fault_count=0, lose_unsynced=False)
 
 
 def without_fault(faults: Schedule, number: int) -> Schedule:

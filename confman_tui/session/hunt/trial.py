@@ -8,7 +8,6 @@ from itertools import groupby
 
 from msgspec import structs
 
-from confman_tui.checks.crashes import crashes_finding
 from confman_tui.faults.unsynced_report import CHECK as UNSYNCED_DATA
 from confman_tui.faults.unsynced_report import POWER_CUT_KEPT_UNSYNCED, DemoWithoutFsync
 from confman_tui.history.finding import Finding
@@ -24,6 +23,7 @@ from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.timeline.run_timeline import elected_at
 from confman_tui.session.experiment.fresh_run import FreshRun
+from confman_tui.session.hunt.failed_nodes import advice_without_run, crashes_in, full_disk_in, taken_port_in
 from confman_tui.session.saving.node_data import CHECK as NODE_DATA
 from confman_tui.settings.faults.kinds import format_fault
 from confman_tui.settings.faults.patterns import RANDOM
@@ -36,19 +36,22 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -
     """Return the trial with what its run has shown. ``was_disturbed``: this program was suspended meanwhile."""
     command = fresh.session.result
     run = command.scenarios[0] if command.scenarios else None
-    names = NodeNames({**command.node_names, **(run.node_names if run else {})})
+    names = NodeNames({**fresh.node_names, **command.node_names, **(run.node_names if run else {})})
     found = {} if run is None else violations_in(run)
-    if was_disturbed or not fresh.finished:
+    taken_port = taken_port_in(fresh)
+    if was_disturbed or taken_port or not fresh.finished:
         found.pop(ViolationKind.NO_RECOVERY, None)
         found.pop(ViolationKind.FAILING_OPERATION, None)
-    crash = crashes_finding(fresh.crashes, fresh.session.settings.demo_nodes, launched=True)
-    if crash is not None and fresh.start_error is None:
-        found[ViolationKind.CRASH] = crash
+    found |= crashes_in(fresh)
+    if full_disk := full_disk_in(fresh, run):
+        found.clear()
     violations = tuple(_violation(kind, found[kind], run, names) for kind in ViolationKind if kind in found)
+    if run is None:
+        violations = tuple(structs.replace(crash, advice=advice_without_run(fresh)) for crash in violations)
     trial = structs.replace(trial, violations=violations)
     if not violations:
         why = "this program was suspended" if was_disturbed else _why_not_counted(trial, fresh, run, names)
-        trial = structs.replace(trial, why_not_counted=why)
+        trial = structs.replace(trial, why_not_counted=full_disk or taken_port or why)
     if run is None:
         return trial
     trial = structs.replace(

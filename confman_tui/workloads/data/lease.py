@@ -154,7 +154,7 @@ class TierLease:
         me = TierOwner.this_program()
         cluster = blake2b("\n".join(sorted(nodes)).encode(), digest_size=8).hexdigest()
         lock = _FileLock.acquire(folder / f"lease-{cluster}-{tier}.lock", tier, me)
-        lease = cls(client, leader_of, tier, me, lock, clock)
+        lease = cls(client, leader_of, tier, me.fitted_to(client.system.facts.largest_value), lock, clock)
         try:
             await lease._claim(LeaderRequests(leader_of), say)
         except BaseException:
@@ -189,7 +189,7 @@ class TierLease:
     async def _write_claim(self, requests: LeaderRequests) -> None:
         client, space, owner = self._client, self.namespace, self._owner
         await requests.run_on_leader(client.put_namespace, space, f"in use by {owner}", str(owner))
-        text = json.dumps(asdict(owner))
+        text = owner.claim_text()
         start = self._clock()
         await requests.run_on_leader(client.put_entry, space, self._key, text)
         self._seen_at = self._clock()
@@ -229,7 +229,7 @@ class TierLease:
 
     async def _write_renewal(self, requests: LeaderRequests) -> None:
         self._renewals += 1
-        text = json.dumps({**asdict(self._owner), "renewals": self._renewals})
+        text = self._owner.claim_text(self._renewals)
         await requests.run_on_leader(self._client.put_entry, self.namespace, self._renewal_key, text)
 
     async def _is_claim_present(self, requests: LeaderRequests) -> bool:
