@@ -186,6 +186,11 @@ class Result:
         return self.json["reproduce"] if "planned_patterns" in self.json else None
 
     @property
+    def violations(self) -> dict[str, list[str]]:
+        """Each kind of violation that a hunt has seen, with the arguments of its command; empty for other commands."""
+        return {seen["kind"]: seen["reproduce"] for seen in self.json.get("violations", ())}
+
+    @property
     def elections(self) -> tuple[LeaderChange, ...]:
         """The elections of all runs, in order."""
         return tuple(election for run in self.runs for election in run.elections)

@@ -1,6 +1,6 @@
 """Checks Raft's election safety: at most one leader for each term (Ongaro, Ousterhout, 5.2).
 
-What a node says is no proof by itself: a resumed leader briefly claims its successor's term, and etcd can pair a new
+What a node says proves nothing alone: a resumed leader briefly claims its successor's term, and etcd can pair a new
 leader with the old term. So a claim counts only if the node also acknowledged a write that began and ended within it.
 
 Two such claims to one term are a violation if their writes overlap in time. If one follows the other, terms may have

@@ -108,19 +108,17 @@ class HuntRunner(StoppableRunner[HuntResult]):
         return [kind for kind in kinds if kind is not ViolationKind.CRASH_AT_START]
 
     async def _shrink_all(self, folder: HuntFolder) -> None:
-        """Shrink the worst kind first. Each kind but the last gets half of the time that is left, so that a known bug
-        can't use it all. What remains at the end goes to those that were cut short."""
+        """Shrink the worst kind first. Of several kinds, each first gets half of the time that is left, so that a
+        known bug can't use it all. Then each goes on where it was cut short."""
         ends_at = self._clock() + self._plan.settings.shrink_s
         kinds = self._kinds_to_shrink
-        cut_short = []
-        for kind in kinds[:-1]:
-            halfway = (self._clock() + ends_at) / 2
-            if await self._shrink(folder, kind, halfway) is ShrinkingEnd.TIME_LIMIT:
-                cut_short.append(kind)
-        for kind in (*kinds[-1:], *cut_short):
-            await self._shrink(folder, kind, ends_at)
+        if len(kinds) > 1:
+            for kind in kinds:
+                await self._shrink(folder, kind, (self._clock() + ends_at) / 2, goes_on_later=True)
+        for kind in kinds:
+            await self._shrink(folder, kind, ends_at, goes_on_later=False)
 
-    async def _shrink(self, folder: HuntFolder, kind: ViolationKind, ends_at: float) -> ShrinkingEnd:
+    async def _shrink(self, folder: HuntFolder, kind: ViolationKind, ends_at: float, *, goes_on_later: bool) -> None:
         is_main = kind is self.result.kind
         found = self._hunt.finding_trial if is_main else with_best_setup(self._hunt, kind).shown_trial
         assert found is not None
@@ -138,13 +136,14 @@ class HuntRunner(StoppableRunner[HuntResult]):
             if self._is_over:
                 end = ShrinkingEnd.STOPPED
                 break
+            if goes_on_later and shrinker.was_cut_short:
+                return  # repeating a command that may still get smaller would waste time
             has_data = any(trial.kept_data and trial.violation_of(kind) for trial in self._hunt.trials_with(setup))
             await self._run_trial(folder, "", setup, shrinks=shrinks, keeps_data=is_final and not has_data)
         else:
             end = ShrinkingEnd.TIME_LIMIT if shrinker.was_cut_short else ShrinkingEnd.COMPLETE
         if is_main:
             self._change(smallest=shrinker.smallest, shrinking_end=end)
-        return end
 
     async def _run_trial(
         self,

@@ -257,6 +257,8 @@ class HuntForm(FormDialog[HuntPlan]):
             yield from self.compose_field("for", "", "limit of the search", "5m or more")
             yield from self.compose_field("pattern", "", "such as power-cuts", "all")
             yield from self.compose_field("seed", "", "of an earlier hunt", "random")
+            yield from self.compose_field("skip", "", "such as delete, pause", "nothing")
+            yield from self.compose_field("keep-going", "", "yes: past a violation", "no")
             yield from self.compose_buttons()
 
     def read_form(self) -> HuntPlan:
