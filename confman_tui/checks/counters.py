@@ -6,7 +6,7 @@ same count, or if the final value is below an acknowledged one. It is *doubled* 
 written it: a swap was applied twice, or was applied although the client saw a conflict or a failure and retried.
 
 The final value is wrong only if a majority of the nodes is. A counter has *diverged* if fewer nodes are wrong, although
-they have caught up. `confman_tui.checks.durability.counter_reads` reads the nodes.
+they have caught up. `confman_tui.session.running.read_back.counter_reads` reads the nodes.
 """
 
 from __future__ import annotations
@@ -146,6 +146,7 @@ class SwapsCounted(Statement, frozen=True):
     """Counters that are wrong on a minority: the statement's ``nodes``."""
     was_partly_read: bool = False
     """Whether nodes responded, but too few, or some that had not caught up."""
+    unread_nodes: int = 0
 
     @property
     def word(self) -> Reason:
@@ -180,6 +181,7 @@ def check_counters(history: RunHistory) -> Finding | None:
         tally.doubled,
         is_complete=complete,
         diverged=len(diverged),
+        unread_nodes=sum(read.revision for read in reads if read.kind is Kind.LIST),
         was_partly_read=not complete and any(history.log.of_kinds(Kind.VERIFY, namespace=any_swap.namespace)),
         nodes=tuple(sorted({node for counts in diverged.values() for node in counts})),
     )

@@ -17,6 +17,7 @@ from confman_tui.checks.claim import (
 from confman_tui.checks.counters import SwapsCounted
 from confman_tui.checks.durability.finding import WritesReadBack, violations_text
 from confman_tui.core.errors import Reason
+from confman_tui.core.text.plural import plural_s
 from confman_tui.history.write_verdict import StopCause, Verification
 from confman_tui.results.formatting import counted
 from confman_tui.results.reasons.statements import KeysLeftBehind, LateWaitSkipped, RejectedWritesUnread
@@ -150,6 +151,8 @@ class SwapsCountedWording(Wording[SwapsCounted]):
 
     def sentence(self, found: SwapsCounted, names: NodeNames) -> str:
         counts = f"({found.swapped:,} swapped, {found.conflicts:,} conflicts, {found.indeterminate:,} indeterminate)"
+        if found.unread_nodes:
+            counts += f"; {found.unread_nodes} node{plural_s(found.unread_nodes)} could not be read"
         if found.diverged:
             differ = "1 counter differs" if found.diverged == 1 else f"{found.diverged:,} counters differ"
             diverged = f"{differ} on {nodes_text(found, names)} {counts}"

@@ -154,3 +154,15 @@ async def test_a_claim_that_one_read_misses_is_not_lost(cluster):
     ended = await run_during(WRITE, cluster, disturb)
     assert ended.exit_code == EXIT_OK
     assert all(finding.check != "claim" for finding in ended.result.findings)
+
+
+@pytest.mark.parametrize("line", [WRITE, "--scenario read-1u --duration 8"])
+async def test_a_claim_that_reads_miss_until_after_the_run_is_not_lost(cluster, line):
+    async def disturb():
+        (place,) = [place for place in cluster.nodes[0].entries if place[0] == OWNERS]
+        cluster.delay(*place, 25, 0, 1, 2)
+
+    ended = await run_during(line, cluster, disturb)
+    assert ended.exit_code == EXIT_OK
+    assert all(finding.check != "claim" for finding in ended.result.findings)
+    assert stored_namespaces(cluster) == set()

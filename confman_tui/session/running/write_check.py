@@ -6,7 +6,6 @@ from dataclasses import replace
 
 from confman_tui.checks.claim import have_keys_expired, were_keys_removed, without_losses
 from confman_tui.checks.counters import COUNT_DIGITS
-from confman_tui.checks.durability.counter_reads import read_counters
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.replicas import ReplicaReader
@@ -20,6 +19,7 @@ from confman_tui.results.findings import UNVERIFIED_WRITES_NOTE
 from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.events import Phase, VerificationEnded
 from confman_tui.session.running.claim_check import ClaimCheck
+from confman_tui.session.running.read_back.counter_reads import read_counters
 from confman_tui.session.running.read_back.sources import RunReadBack
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session

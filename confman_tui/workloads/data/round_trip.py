@@ -21,7 +21,7 @@ from confman_tui.workloads.data.lagging_reads import read_attempts
 _T = TypeVar("_T")
 _RETRY_DELAYS_S = (0.3, 1.0)
 """A mismatch must occur three times: a stale read or an election can cause one."""
-_NEVER_APPLIED_TEXT = "; either the plug-in is wrong, or the store acknowledges what it does not apply"
+_NEVER_APPLIED_TEXT = "; either the plug-in is wrong, or the store acknowledges what it does not apply in time"
 _DELETE_TIMEOUT_S = 5.0
 
 

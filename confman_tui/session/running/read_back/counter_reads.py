@@ -3,7 +3,7 @@ count, so the rules for keys decide what the responses prove. The log gets, in t
 
 - `Kind.VERIFY`: each node's last response, as for any key;
 - `Kind.GET`: the cluster's final count, where the responses show one;
-- `Kind.LIST`: a marker that every counter was decided.
+- `Kind.LIST`: a marker that every counter was decided. Its ``revision`` is the number of nodes that did not return all.
 """
 
 from __future__ import annotations
@@ -33,8 +33,9 @@ async def read_counters(reader: NodeReader, log: OperationLog, namespace: str, n
         return
     end = clock()
 
-    def log_result(kind: Kind, key: str, value: int) -> None:
-        log.extend([Operation(kind, namespace, key, value, start, end, reader.nodes[0], WriteOutcome.ACKNOWLEDGED)])
+    def log_result(kind: Kind, key: str, value: int, revision: int = 0) -> None:
+        outcome = WriteOutcome.ACKNOWLEDGED
+        log.extend([Operation(kind, namespace, key, value, start, end, reader.nodes[0], outcome, revision=revision)])
 
     decided = 0
     async for key, expected in iterate_cooperatively(expectations.items()):
@@ -45,7 +46,8 @@ async def read_counters(reader: NodeReader, log: OperationLog, namespace: str, n
             log_result(Kind.GET, key, final)
             decided += 1
     if decided == len(expectations):
-        log_result(Kind.LIST, "", decided)
+        fully_read = [node for node in reader.nodes if min(counters.digests_by_node[node].values(), default=0) >= 0]
+        log_result(Kind.LIST, "", decided, node_count - len(fully_read))
 
 
 def _final_count(
