@@ -257,6 +257,8 @@ class LeaderTracker:
             return None
         highest_term = max(node.term for node in valid)
         rivals = [node for node in valid if node.term == highest_term]
+        if all(node.view.has_only_role for node in rivals):  # no follower tells whom it follows
+            return max(rivals, key=lambda node: node.claim_since)
         best = current if current is not None and current in rivals else rivals[0]
         for node in rivals:
             if not node.claim_jumped_term and self.follower_count(node) > self.follower_count(best):
@@ -363,7 +365,7 @@ class LeaderTracker:
         """Return whether the leader that this follower reports is unresponsive or no longer leads. To rule out old
         data, the follower's poll must be later than the leader's loss, and the leader's poll later than the follower's
         first report of that leader."""
-        if node.poll is None or node.named_leader == self.leader:
+        if node.poll is None or node.poll.has_only_role or node.named_leader == self.leader:
             return False
         if self.leader is not None and self.leader_term >= node.term and node.poll.sent > self.leader_since:
             return True

@@ -20,7 +20,8 @@ class RoleOnlyPolls:
         self._nodes_name_leaders = False
         self._has_seen_claim = False
         self._claims: dict[str, Poll | None] = {}
-        """Each claimant's latest poll, the oldest claim first; None while it does not respond."""
+        """Each claimant's latest poll; None while it does not respond."""
+        self._claimed_since: dict[str, float] = {}
 
     def complete(self, poll: Poll) -> Poll:
         if poll.leader is not None and not poll.has_only_role:
@@ -36,12 +37,14 @@ class RoleOnlyPolls:
         claims = [claim for claim in self._claims.values() if claim and (claim.term or 0) >= (poll.term or 0)]
         if not claims:
             return replace(poll, detail="no node is seen to lead it")
-        newest = max(reversed(claims), key=lambda claim: claim.term or 0)
+        newest = max(claims, key=lambda claim: (claim.term or 0, self._claimed_since[claim.node]))
         return replace(poll, ready=True, leader=newest.leader)
 
     def _record_claim(self, poll: Poll) -> None:
         if poll.role == "leader":
             self._has_seen_claim = True
+            if poll.node not in self._claims:
+                self._claimed_since[poll.node] = poll.sent
             self._claims[poll.node] = poll
         elif poll.kind in (PollKind.ANSWER, PollKind.REFUSED):
             self._claims.pop(poll.node, None)

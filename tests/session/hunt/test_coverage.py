@@ -13,7 +13,7 @@ from tests.support.simulation.cluster import SimulatedCluster
 
 @pytest.fixture
 def hunt_where_requests_fail(simulation, monkeypatch):
-    fields = 'name = "trial"\nusers = 3\nthink_time = "100ms"\nkeys = 10\nvalue_size = "64B"\nlist_size = 2\n'
+    fields = 'name = "trial"\nusers = 3\nthink_time = "100ms"\nkeys = 10\nlist_size = 2\n'
     monkeypatch.setattr(plan, "_WORKLOAD_FIELDS", fields)
 
     async def hunt(fails, flags=""):

@@ -22,7 +22,7 @@ SHORT = "--pattern isolated-leader --pattern power-cuts"
 @pytest.fixture(autouse=True)
 def light_load(monkeypatch):
     """Fewer simulated requests take less real time."""
-    fields = 'name = "trial"\nusers = 3\nthink_time = "100ms"\nkeys = 10\nvalue_size = "64B"\nlist_size = 2\n'
+    fields = 'name = "trial"\nusers = 3\nthink_time = "100ms"\nkeys = 10\nlist_size = 2\n'
     rates = {"register-reads": "0.5", "register-writes": "0.5", "poll": "500ms", "poll-alert": "500ms"}
     monkeypatch.setattr(plan, "_WORKLOAD_FIELDS", fields)
     monkeypatch.setattr(plan, "_OF_EVERY_TRIAL", plan._OF_EVERY_TRIAL | rates)
