@@ -7,11 +7,13 @@ import pytest
 from msgspec.structs import replace
 
 from confman_tui import cli
+from confman_tui.core.errors import ExitReason
+from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.hunt_page import hunt_page
 from confman_tui.presentation.printed_summary import brief_text
-from confman_tui.results.hunt.model import LeftOut
+from confman_tui.results.hunt.model import LeftOut, Violation, ViolationKind
 from confman_tui.results.hunt.result import HuntResult
-from tests.support.hunts import found_and_shrunk, keep_hunt
+from tests.support.hunts import LOST, found_and_shrunk, keep_hunt, plan_of
 
 COMMAND = "confman-tui --headless --demo --faults 'kill all after 9 writes for 1s'"
 
@@ -84,3 +86,43 @@ def test_its_json_and_its_reports_for_ci_and_the_browser_have_the_command(tmp_pa
 def test_commands_for_single_runs_refuse_a_hunt(tmp_path, line):
     keep_hunt(tmp_path, found_and_shrunk())
     assert cli.main([*line.split(), "--output-dir", str(tmp_path)]) == 2
+
+
+def crash_with_a_loss_while_shrinking():
+    hunt = found_and_shrunk().hunt
+    crash = Violation(ViolationKind.CRASH, Finding.of_saved_reason(ExitReason(4, "node-1 crashed", "node crashed")))
+    trials = [replace(trial, violations=(crash,)) if trial.violations else trial for trial in hunt.trials]
+    setup = replace(hunt.smallest, faults="stop follower")
+    trials[-1] = replace(trials[-1], setup=setup, violations=(LOST,), run_id="lossy", command=("repeat", "loss"))
+    return HuntResult(replace(hunt, trials=tuple(trials)))
+
+
+@pytest.mark.parametrize("form", ["", "markdown", "html", "junit"])
+def test_another_kind_that_was_seen_while_shrinking_has_its_run_and_command(tmp_path, capsys, form):
+    keep_hunt(tmp_path, crash_with_a_loss_while_shrinking())
+    line = f"report latest --format {form} -o -" if form else "runs show latest"
+    cli.main([*line.split(), "--output-dir", str(tmp_path)])
+    printed = capsys.readouterr().out
+    for words in ("21 writes lost", "saved as lossy", "Seen once; not repeated", "repeat loss"):
+        assert words in printed
+
+
+def test_a_worse_kind_that_was_seen_while_shrinking_does_not_change_the_exit_code():
+    result = crash_with_a_loss_while_shrinking()
+    assert (result.verdict.exit_code, [seen.kind for seen in result.all_seen]) == (4, ["crash", "lost data"])
+    assert "Also seen: lost data, while shrinking" in summary_of(result.hunt)
+    assert "Also seen" not in summary_of(found_and_shrunk().hunt)
+
+
+def test_a_finding_of_two_kinds_is_shown_once():
+    hunt = found_and_shrunk().hunt
+    found = replace(hunt.trials[1], violations=(LOST, replace(LOST, kind=ViolationKind.DIVERGED)))
+    text = summary_of(replace(hunt, trials=(found,), smallest=found.setup))
+    assert ("Also seen: diverged data, with leader-returns-last" in text, text.count("✗")) == (True, 1)
+
+
+@pytest.mark.parametrize("trials", [1, 5], ids=["no violation", "violation"])
+def test_the_result_says_what_was_skipped(trials):
+    found = found_and_shrunk().hunt
+    hunt = replace(plan_of("--demo --skip pause,get").hunt, trials=found.trials[:trials], smallest=found.smallest)
+    assert "skipped (--skip): pause, get; that leaves out paused-leader; the checks still need get" in summary_of(hunt)

@@ -19,8 +19,11 @@ def test_a_store_without_a_journal_is_found_out_and_the_command_repeats_that(tmp
     write_manual_files(tmp_path)
     monkeypatch.chdir(tmp_path)
     monkeypatch.setitem(os.environ, "PATH", PATH_WITH_PYTHON)
-    result = api.hunt("mykv.toml", pattern="power-cuts", shrink_for=0, for_="10m")
+    [plugin] = (path for path in tmp_path.glob("*.py") if "(Plugin)" in path.read_text())
+    plugin.write_text(plugin.read_text() + "\n    def delete(self, key):\n        raise RuntimeError('skipped')\n")
+    result = api.hunt("mykv.toml", pattern="power-cuts", skip="delete", keep_going=True, shrink_for=0, for_="10m")
     assert (result.exit_code, result.json["violation"]) == (5, "lost data"), result.summary
+    assert result.violations["lost data"] == result.reproduce
     program, *arguments = result.reproduce
     repeated = run([*arguments, "--json"], tmp_path, timeout_s=280, PATH=PATH_WITH_PYTHON)
     assert (program, repeated.returncode) == ("confman-tui", 5), repeated.stderr

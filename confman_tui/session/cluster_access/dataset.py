@@ -196,9 +196,19 @@ class Dataset:
         """Reserve the tier on this cluster; raises ClusterError, naming the owner, if it is taken. These are the
         first writes, so a plug-in is checked first, which may raise UsageError."""
         if isinstance(self._client, KeyByKeyClient):
-            await check_round_trip(self._client, self._leader)
+            await check_round_trip(self._client, self._leader, self._unused_operations())
         self._lease = await self._acquire_tier_lease(self.tier.name)
         self.dirty = True
+
+    def _unused_operations(self) -> set[OperationKind]:
+        """Return what a trial's workload file leaves out: it may be skipped because the store is known to fail it."""
+        settings = self.settings
+        if not settings.as_trial or settings.workload is None or settings.demo_data is not None:
+            return set()
+        for scenario in settings.custom_scenarios:
+            if settings.scenario_names == (scenario.name,):
+                return set(OperationKind) - set(scenario.workload.mix)
+        return set()
 
     async def _acquire_tier_lease(self, tier: str) -> TierLease:
         folder = paths.writable_folder_or_fallback(paths.runtime_dir())

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import secrets
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Collection
 from contextlib import suppress
 from typing import TypeVar
 
@@ -15,6 +15,7 @@ from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests
 from confman_tui.clients.responses import NodeResponse, error_of
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.settings.tiers import PROBE_NAMESPACE
+from confman_tui.settings.workload import OperationKind
 from confman_tui.systems.interface import Entry, Meaning, message_line
 from confman_tui.workloads.data.lagging_reads import read_attempts
 
@@ -34,11 +35,14 @@ class _NeverAppliedError(_MismatchError):
     """Reads showed an earlier state for the whole time that a store gets, so the round trip is not repeated."""
 
 
-async def check_round_trip(client: KeyByKeyClient, leader_of: LeaderGetter) -> None:
+async def check_round_trip(
+    client: KeyByKeyClient, leader_of: LeaderGetter, unused: Collection[OperationKind] = ()
+) -> None:
     """Write, read, list, swap and delete one key on the leader. Raises UsageError with what was expected and what came
-    back, and ClusterError if the plug-in raises an exception or the cluster is unavailable."""
+    back, and ClusterError if the plug-in raises an exception or the cluster is unavailable. The swap and the
+    delete are left out if they are ``unused``."""
     key, requests = f"key-{secrets.token_hex(6)}", LeaderRequests(leader_of)
-    round_trip = _RoundTrip(client, requests, key)
+    round_trip = _RoundTrip(client, requests, key, unused)
     for delay_s in (*_RETRY_DELAYS_S, None):
         try:
             await requests.run_on_leader(round_trip.run)
@@ -74,11 +78,14 @@ def _shown(value: str | None) -> str:
 class _RoundTrip:
     """Each `run` goes through one node, and may be repeated after an error at any step."""
 
-    def __init__(self, client: KeyByKeyClient, requests: LeaderRequests, key: str) -> None:
+    def __init__(
+        self, client: KeyByKeyClient, requests: LeaderRequests, key: str, unused: Collection[OperationKind]
+    ) -> None:
         self._client = client
         self._system = client.system
         self._requests = requests
         self._key = key
+        self._unused = unused
         self._node = ""
         self._values: list[str | None] = [None]
         """The values that the key has had."""
@@ -93,13 +100,15 @@ class _RoundTrip:
         if supports("get_own_copy"):
             await self._expect_value("get_own_copy after put", value, local=True)
         await self._expect_listed("keys after put", listed=True)
-        if supports("swap"):
+        if supports("swap") and OperationKind.CAS not in self._unused:
             await self._check_swap()
         if supports("put_many"):
             request = self._system.batch([Entry(PROBE_NAMESPACE, key, value := self._new_value())])
             assert request is not None
             self._expect_outcome("put_many", await client.invoke(self._node, request), Meaning.DONE)
             await self._expect_value("get after put_many", value)
+        if OperationKind.DELETE in self._unused:
+            return
         await self._succeed("delete", client.delete_entry(self._node, PROBE_NAMESPACE, key))
         await self._expect_value("get after delete", None)
         if supports("get_own_copy"):

@@ -60,7 +60,7 @@ async def test_a_slow_store_passes_too():
 
 async def test_a_violation_ends_the_search_and_is_shrunk_to_its_cause():
     async with Forgetful() as cluster:
-        result = await simulated_runner(f"{SHORT} --pattern graceful-stops", cluster).run()
+        result = await simulated_runner(f"{SHORT} --pattern crash-in-election", cluster).run()
     hunt = result.hunt
     assert [trial.pattern for trial in hunt.search_trials] == ["isolated-leader", "power-cuts"]
     assert (result.kind, result.verdict.exit_code) == (ViolationKind.LOST, 5)
@@ -166,3 +166,41 @@ async def test_a_stopped_hunt_names_its_untried_patterns_together():
     assert len(result.hunt.trials) == 2
     untried_names = ", ".join(result.hunt.planned_patterns[1:])
     assert finding_text(untried.finding) == f"not tried: {untried_names}, since the hunt was stopped"
+
+
+class WithTwoBugs(Forgetful):
+    """A node also crashes when it is healed or resumed."""
+
+    def apply(self, kind, node):
+        super().apply(kind, node)
+        if kind in (FaultKind.HEAL, FaultKind.RESUME):
+            self.later(0.7, lambda: self.crash(node, "log entry out of range"))
+
+
+async def test_keep_going_reports_each_kind_once_and_shrinks_the_worst_first():
+    async with WithTwoBugs() as cluster:
+        result = await simulated_runner(f"{SHORT},paused-leader --keep-going --shrink-for 10m", cluster).run()
+    seen = {seen.kind: seen for seen in result.all_seen}
+    assert (result.kind, result.verdict.exit_code, result.hunt.finding_trial.number) == (ViolationKind.LOST, 5, 3)
+    assert seen[ViolationKind.CRASH].patterns == ["isolated-leader", "paused-leader"]
+    assert result.hunt.trials[3].shrinks is ViolationKind.LOST
+    for kind in (ViolationKind.LOST, ViolationKind.CRASH):
+        assert (seen[kind].setup.fault_count, seen[kind].setup.operations) == (1, ("put",))
+    assert HuntResult(RunStore(Path("results")).find("latest").hunt()).reproduce == result.reproduce
+
+
+async def test_the_time_for_shrinking_is_the_total_of_all_kinds():
+    async with WithTwoBugs() as cluster:
+        result = await simulated_runner(f"{SHORT} --keep-going --shrink-for 40s", cluster).run()
+    assert 0 < sum(trial.seconds for trial in result.hunt.trials if not trial.pattern) <= 40
+
+
+async def test_an_interrupted_hunt_that_keeps_going_has_its_violation_and_names_the_untried_patterns():
+    def interrupt_second_trial(progress):
+        if progress.trial.number == 2:
+            runner.stop(interrupted=True)
+
+    async with WithTwoBugs() as cluster:
+        runner = simulated_runner(f"{SHORT} --keep-going", cluster, interrupt_second_trial)
+        result = await runner.run()
+    assert (result.verdict.exit_code, result.verdict.reasons[-1].word) == (4, "patterns not tried")

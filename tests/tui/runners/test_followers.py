@@ -90,3 +90,13 @@ def test_the_samples_of_a_pair_that_is_taken_again_do_not_count():
     begin_sample(follower, replace(experiment, samples=(first, second, replace(third, finished=False), third)), 4)
     assert [step.cells["verdict"] for step in follower.steps.finished] == ["passed", "passed", "does not count"]
     assert progress_text(follower.steps) == "sample 4 of 17"
+
+
+def test_a_hunt_that_keeps_going_is_not_said_to_shrink_until_it_does():
+    hunt = replace(hunts.found_and_shrunk().hunt, keep_going=True)
+    first, second, third, *rest = hunt.trials
+    hunt = replace(hunt, trials=(first, second, replace(third, pattern="paused-leader"), *rest))
+    searching = hunt_follower(hunt, 3, "--keep-going").steps
+    shrinking = hunt_follower(hunt, 4, "--keep-going").steps
+    assert (searching.title, progress_text(searching)) == ("hunt, named patterns", "trial 3 of 17")
+    assert (shrinking.title, shrinking.deadline) == ("hunt, shrinking", third.started + third.seconds + 300)
