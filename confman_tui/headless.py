@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
+from confman_tui.checks.progress.statements import ProgressAwaited
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core import errors, event_loop, signals
 from confman_tui.core.errors import Reason
@@ -36,6 +37,7 @@ from confman_tui.session.event_printer import QUIET_PHASES as QUIET_PHASES
 from confman_tui.session.event_printer import TOPIC_PREFIXES as TOPIC_PREFIXES
 from confman_tui.session.event_printer import WARMUP_LABEL as WARMUP_LABEL
 from confman_tui.session.event_printer import Printer as Printer
+from confman_tui.session.events import Event, NoticeGiven
 from confman_tui.session.experiment.fresh_run import StoppableRunner
 from confman_tui.session.experiment.plan import ExperimentPlan, time_text
 from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
@@ -300,8 +302,13 @@ def run_hunt(plan: HuntPlan, make_demo: MakeDemo, printer: Printer | None = None
             printed_trials += 1
             output.print_line(trial_line(trial))
 
+    def print_long_wait(event: Event) -> None:
+        if isinstance(event, NoticeGiven) and event.statement and event.statement.kind == ProgressAwaited.kind:
+            output.print_line(f"  {event.text}")
+
     output.print_line(plan.announcement)
     runner = HuntRunner(plan, make_demo, print_progress)
+    runner.event_sink = print_long_wait
     return _run_until_signal(runner, output, "the result so far", lambda result: report_hunt(plan, result, output))
 
 

@@ -86,10 +86,10 @@ class NodeStuckWording(Wording[NodeStuck]):
     def sentence(self, found: NodeStuck, names: NodeNames) -> str:
         failure = "catch up" if found.responds else "respond"
         time = f"for {found.seconds:.0f} s under a serving leader, the last {found.without_load_s:.0f} s without load"
-        past = f"it had been {found.last_fault}" if found.last_fault else "no fault had hit it"
+        past = f"{found.last_fault} earlier" if found.last_fault else "never hit by a fault"
         return names.resolve(
-            f"{nodes_text(found, names)} did not {failure} {time}, {_faults_text(found.faults)}: "
-            f"{past}, and was still {found.why}{_error_text(found.error)}"
+            f"{nodes_text(found, names)} ({past}) did not {failure} {time}, {_faults_text(found.faults)}: "
+            f"it was still {found.why}{_error_text(found.error)}"
         )
 
     def advice_on(self, found: NodeStuck, context: AdviceContext) -> Advice:
@@ -127,7 +127,7 @@ class ProgressAwaitedWording(NoteWording[ProgressAwaited]):
     label = "progress"
 
     def sentence(self, found: ProgressAwaited, names: NodeNames) -> str:
-        return f"waiting {found.left_s:.0f} s more for {_awaited_text(found, names)}"
+        return f"waiting up to {found.left_s:.0f} s for {_awaited_text(found, names)}"
 
 
 class ProgressMadeWording(NoteWording[ProgressMade]):

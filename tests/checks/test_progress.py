@@ -101,11 +101,11 @@ def test_a_node_must_reach_an_earlier_position_of_the_leader(position_of_c, has_
     assert [violation.nodes for violation in tracker.violations] == stuck
 
 
-@pytest.mark.parametrize(("ok_at_first", "failing"), [(1, ["cas"]), (0, [])])
-def test_only_an_operation_that_has_worked_must_work_again(ok_at_first, failing):
+@pytest.mark.parametrize(("ok", "failing"), [(1, ["cas"]), (0, [])])
+def test_swaps_that_have_worked_must_pass_a_retry_whatever_conflicts_the_load_gets(ok, failing):
     def act(tracker, at):
         tracker.writes.record_acknowledgement(at)
-        tracker.operations.record_second(OperationKind.CAS, at, ok_at_first if at < 2 else 0, failed=1)
+        tracker.operations.record_second(OperationKind.CAS, at, ok, failed=1)
         tracker.operations.record_retry(OperationKind.CAS, Attempt(A, at, "500"))
 
     assert [violation.subject for violation in tracker_after(70, act).violations] == failing

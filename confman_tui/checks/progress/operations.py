@@ -19,9 +19,12 @@ class OperationProgress:
 
     def record_second(self, kind: OperationKind, start: float, ok: int, failed: int) -> None:
         """Record how many of the load's requests succeeded and failed in the second from ``start``."""
-        if ok:
+        if ok and kind is not OperationKind.CAS:
             self._record_success(kind, start)
-        elif failed:
+            return
+        if ok:  # They may all have been conflicts of outdated revisions, so only a retry ends a doubt.
+            self.worked_at.setdefault(kind, start)
+        if failed:
             self._failed_at[kind] = start
 
     def record_retry(self, kind: OperationKind, attempt: Attempt) -> None:

@@ -72,6 +72,9 @@ class CasRequests:
         number = self._choose_key_number()
         if self._writes.is_warming_up:  # a counter's first swap adds a key
             number %= MAX_WARMUP_KEYS
+        return self.next_for(number)
+
+    def next_for(self, number: int) -> tuple[OperationKind, _Increment | _CounterRead]:
         namespace, key = self._keys.namespaces.counters, self._keys.name(number)
         seen = self._cached_states.get(number, _ABSENT)
         on_state = partial(self._update_cache, number, seen)

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import random
+
 from msgspec import structs
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.responses import NodeResponse
 from confman_tui.core.clock import Clock
+from confman_tui.core.errors import ClusterError
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.load.operations.cas_requests import CasRequests
 from confman_tui.load.operations.mix import PreparedRequest, request_factories
 from confman_tui.load.operations.reads_and_writes import Mutation, WriteMaker, seeded_key_reads
 from confman_tui.load.run_model import RunPlan
@@ -25,13 +29,35 @@ class SingleRequests:
         self._client = client
         self._clock = clock
         self._write_maker = WriteMaker(plan, digests=True)
-        self._reads = seeded_key_reads(plan)
+        self._factories = request_factories(plan, seeded_key_reads(plan), self._write_maker)
 
     async def send(self, kind: OperationKind, node: str) -> bool:
         """Send one request, and return whether a write was acknowledged. Raises ClusterError if the request fails; a
         conflict and a missing key are not failures."""
-        # A new factory knows of no conflict, so it never replaces a swap by a read.
-        _, prepared = request_factories(self._plan, self._reads, self._write_maker)[kind]()
+        if kind is OperationKind.CAS:
+            return await self._swap(node)
+        _, prepared = self._factories[kind]()
+        return await self._send_and_record(prepared, node)
+
+    async def _swap(self, node: str) -> bool:
+        """Increment a counter. The first attempt only guesses its revision, so a conflict is followed by a second."""
+        keys = self._plan.key_space
+        assert keys is not None
+        swaps = CasRequests(self._plan, keys, self._write_maker)
+        number = random.randrange(keys.count)
+        _, guess = swaps.next_for(number)
+        if await self._send_and_record(guess, node):
+            return True
+        kind, prepared = swaps.next_for(number)
+        if kind is OperationKind.GET:
+            try:
+                await self._send(prepared, node)
+            except ClusterError:  # which is not the swap's failure
+                return False
+            _, prepared = swaps.next_for(number)
+        return await self._send_and_record(prepared, node)
+
+    async def _send_and_record(self, prepared: PreparedRequest, node: str) -> bool:
         if not isinstance(prepared, Mutation):
             await self._send(prepared, node)
             return False

@@ -118,7 +118,7 @@ PATTERNS = (
         (
             "kill follower after 50 writes until step:2",
             f"kill follower after {_PAST_A_SNAPSHOT} until step:4",
-            f"kill leader after undo + 50 writes until {_REPLACED}",
+            f"kill leader after undo + {_SETTLED} until {_REPLACED}",
             "kill step:1 after effect for 100ms",
         ),
     ),

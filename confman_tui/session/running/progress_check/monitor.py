@@ -11,7 +11,7 @@ from confman_tui.checks.progress.model import Doubt, ProgressLimits, Situation
 from confman_tui.checks.progress.tracker import ProgressTracker
 from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
-from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.session.events import Level, NoticeGiven, Phase
 from confman_tui.session.running.progress_check.load_pause import LoadPause
 from confman_tui.session.running.progress_check.requests import ProgressRequests
@@ -48,6 +48,7 @@ class ProgressMonitor:
         )
         self._pause = LoadPause(session, run)
         self._announced: Doubt | None = None
+        self._shown_as_phase: Doubt | None = None
         self._poll_count = 0
         self._polled_at = -inf
         self._task = asyncio.create_task(self._follow(), name="progress check")
@@ -55,7 +56,6 @@ class ProgressMonitor:
     async def conclude(self, history: OperationLog) -> Finding | None:
         """Wait after the load until every doubt is decided, and add the check's own writes to the ``history``."""
         session = self._session
-        self._announced = None
         self._observe()
         self._observe()  # the first may still have had the faults that were undone at the load's end
         is_held = self.tracker.hold_for_all()
@@ -130,16 +130,16 @@ class ProgressMonitor:
         if (longest := self.tracker.longest_wait()) is None:
             return
         doubt, awaited = longest
-        is_load_over = self._run.outcome is not None
-        after_s = self.tracker.limits.usual_s if is_load_over else _ANNOUNCE_AFTER_S
-        if doubt is self._announced or doubt.counted_s < after_s:
+        if doubt.counted_s < self.tracker.limits.usual_s:
             return
-        self._announced = doubt
         session = self._session
-        if is_load_over:
-            session.report_phase(Phase.VERIFYING, statement_text(awaited, NodeNames(self._monitor.short_node_names)))
-        else:
-            session.emit(NoticeGiven(Level.INFO, statement_text(awaited), session.clock(), statement=awaited.saved()))
+        text = statement_text(awaited, NodeNames(display_names(self._monitor.nodes, self._monitor.health.current)))
+        if self._run.outcome is not None and doubt is not self._shown_as_phase:
+            self._shown_as_phase = doubt
+            session.report_phase(Phase.VERIFYING, text)
+        if doubt.counted_s >= _ANNOUNCE_AFTER_S and doubt is not self._announced:
+            self._announced = doubt
+            session.emit(NoticeGiven(Level.INFO, text, session.clock(), statement=awaited.saved()))
 
     async def _end_recoveries(self) -> None:
         """Keep the later checks from giving the nodes their time to recover once more."""

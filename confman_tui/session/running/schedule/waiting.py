@@ -57,6 +57,7 @@ class Waiting:
         self._writes = writes
         self._progress_check = progress_check
         self._ends_the_load = ends_the_load
+        self._hold: Hold | None = None
         self._looked_at = now
         self._begin_next_wait(now)
 
@@ -91,8 +92,8 @@ class Waiting:
         return self._hold()
 
     def _begin_next_wait(self, now: float) -> None:
-        self._hold: Hold | None = None
-        self._began = now
+        self._hold = None
+        self._began: float = now
         self._limit_from = now
         self._view_before = self._progress.view_at_latest_step
         self._was_leaderless = False
