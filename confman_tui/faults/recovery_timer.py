@@ -50,6 +50,8 @@ class _RecoveryMeasurement:
     index_read_at: float = 0.0
     responded_at: float | None = None
     followed_at: float | None = None
+    has_only_role: bool = False
+    """Whether the node names no leader, so that only its catching up shows that it follows one."""
     fresh_read_at: float | None = None
     last_poll_sent_at: float = 0.0
     last_checked_read_at: float = 0.0
@@ -68,7 +70,10 @@ class _RecoveryMeasurement:
         caught_up = None
         if evidence is not None and self.followed_at is not None and not self.behind:
             caught_up = max(evidence, self.followed_at, self.applied_at or evidence)
-        seconds = [None if at is None else at - found.at for at in (self.responded_at, self.followed_at, caught_up)]
+        followed = self.followed_at
+        if self.has_only_role and caught_up is not None:
+            followed = caught_up
+        seconds = [None if at is None else at - found.at for at in (self.responded_at, followed, caught_up)]
         return replace(
             found, answers_s=seconds[0], follows_s=seconds[1], caught_up_s=seconds[2], uncertainty_s=self.uncertainty_s
         )
@@ -137,6 +142,7 @@ class RecoveryTimer:
                 self._record_applied_index(timing, poll)
                 is_of_now = poll.sent >= timing.recovery.at
                 if timing.followed_at is None and is_of_now and not why_behind(view, view.node(poll.node)):
+                    timing.has_only_role = poll.has_only_role
                     timing.followed_at = timing.record_step(poll.answered, timing.last_poll_sent_at)
             timing.last_poll_sent_at = poll.sent
 

@@ -1,6 +1,7 @@
 """The manual's guide: a PySyncObj store under power cuts and isolation."""
 
 import json
+from pathlib import Path
 
 import pytest
 
@@ -66,3 +67,36 @@ def test_a_cluster_that_does_not_start_again_fails_with_the_cause_once(tmp_path)
     (statement,) = crashes["statements"]
     assert (crashes["summary"].count(CRASH_CAUSE), len(statement["nodes"])) == (1, 3)
     assert any(CRASH_CAUSE in log.read_text() for log in tmp_path.glob("results/node-logs/*/node-3.log"))
+
+
+@pytest.mark.slow
+def test_a_store_with_only_a_role_small_values_and_no_delete_can_be_hunted(tmp_path):
+    smallest = """
+    max_value_bytes = 16
+
+    def status(self):
+        node = (yield Request("GET", "/status")).json()
+        return NodeStatus(is_leader=node["self"] == node["leader"])
+
+    def put(self, key, value):
+        assert len(value) <= 16
+        return Request("PUT", f"/{key}", value)
+
+    def get(self, key):
+        return (yield Request("GET", f"/{key}")).text or None
+
+    def delete(self, key):
+        return self.put(key, "")
+"""
+    (tmp_path / "smallest.py").write_text(MANUAL_FILES["mykv.py"] + smallest)
+    (tmp_path / "smallest.toml").write_text(MANUAL_FILES["mykv.toml"].replace("mykv.py", "smallest.py"))
+    code, hunt = run_manual_file(tmp_path, "smallest.toml", "hunt --headless --pattern power-cuts --shrink-for 0")
+    assert (code, hunt["violation"]) == (5, "lost data")
+
+
+def test_the_logs_that_a_hunt_names_stay_if_its_first_cluster_never_starts(tmp_path):
+    build, path = confman_build(tmp_path / "kept")
+    done = run(["hunt", "--headless", "--launch", str(build), "--launch-env", "CRASH=start"], tmp_path, PATH=path)
+    assert done.returncode == 3
+    logs = Path(done.stderr.partition("The logs are in ")[2].splitlines()[0])
+    assert any(CRASH_CAUSE in log.read_text() for log in logs.iterdir())

@@ -105,6 +105,7 @@ class MemberAssessor:
             unobservable=tuple(unobservable),
             lacks_credentials=reports.check.lacks_credentials,
             reads_elsewhere=not reports.check.offered,
+            has_only_role=node.has_only_role,
             read_error=reports.check.error,
             read_advice=reports.check.advice,
             connect_error=reports.new_connections.error,

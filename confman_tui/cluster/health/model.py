@@ -152,6 +152,8 @@ class MemberEvidence:
     """Whether it agrees with the others on the members, the leader and the data."""
     reads_elsewhere: bool = field(default=False, kw_only=True)
     """Whether it is a follower of a store that serves only on the leader, so that no read checks it."""
+    has_only_role: bool = field(default=False, kw_only=True)
+    """Whether its status names no leader."""
     refuses_polls: bool = field(default=False, kw_only=True)
     """Whether it throttles or denies the status requests, so that nothing else is known."""
     cut_from: tuple[str, ...] = ()
@@ -295,6 +297,8 @@ class ClusterHealth:
         for sign in HEALTH_SIGNALS:
             if who := [voter.name for voter in voters if getattr(voter.evidence, sign) is None]:
                 labels.append(wording.get(sign, sign) + (f" ({', '.join(who)})" if len(who) < len(voters) else ""))
+        if any(voter.evidence.has_only_role for voter in voters):
+            labels.append("whom followers follow")
         labels += [finding.subject for finding in self.findings if finding.kind is Problem.NOT_CHECKED]
         return (*labels, *filter(None, ("cluster size" if self.size_assumed else "", self.data_not_compared)))
 

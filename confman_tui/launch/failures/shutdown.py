@@ -24,7 +24,7 @@ _OF_A_RUNTIME = re.compile(
     r"|(.*: +\d+ )?(Segmentation fault|Bus error|Illegal instruction|Floating point exception|Aborted)( +\(core|  |$)"
 )
 """How Rust, .NET, Java, C++ and Go report a crash, and how a shell reports that of its child."""
-_FATAL_WITHOUT_LEVEL = re.compile(r"(?i)(\S+ ){0,3}(panic|fatal|fatal error): ")
+_FATAL_WITHOUT_LEVEL = re.compile(r"(?i)(\S*[\d:\]]Z? ){0,3}(panic|fatal|fatal error): ")
 _ORDINARY_SENTENCE = re.compile(r"[Cc]ritical \w|[Pp]anic (handler|hook|recovery)")
 
 

@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.core.errors import ClusterError
+from confman_tui.faults.control import CrashAtStartError, CrashPhase, EndedNode, FullDisk
 from confman_tui.results.hunt.model import ShrinkingEnd, ViolationKind
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.session.events import SampleRecorded
@@ -204,3 +205,34 @@ async def test_an_interrupted_hunt_that_keeps_going_has_its_violation_and_names_
         runner = simulated_runner(f"{SHORT} --keep-going", cluster, interrupt_second_trial)
         result = await runner.run()
     assert (result.verdict.exit_code, result.verdict.reasons[-1].word) == (4, "patterns not tried")
+
+
+async def test_a_trial_with_a_full_disk_does_not_count_whatever_it_lost():
+    class OnFullDisk(Forgetful):
+        def start(self):
+            self.full_disk = FullDisk(self.now(), "/data", 0, False)
+
+    async with OnFullDisk() as cluster:
+        result = await simulated_runner("--pattern power-cuts --for 1s", cluster).run()
+    assert (result.verdict.exit_code, result.violation) == (11, None)
+    assert "disk was full" in result.hunt.trials[0].why_not_counted
+
+
+@pytest.mark.parametrize(("error", "kind"), [(CrashAtStartError, ViolationKind.CRASH_AT_START), (ClusterError, None)])
+async def test_only_a_crash_at_a_later_start_is_a_violation_and_its_pattern_is_tried_again(error, kind):
+    class FailsSecondStart(SimulatedCluster):
+        starts = 0
+
+        def wait_ready(self, deadline_s):
+            self.starts += 1
+            if self.starts == 2:
+                self.crashes.append(EndedNode(self.urls[0], "", "", cause="panic", phase=CrashPhase.START))
+                self.before_stop()
+                raise error("it ended at once")
+            return True
+
+    async with FailsSecondStart() as cluster:
+        result = await simulated_runner(f"{SHORT} --keep-going", cluster).run()
+    assert result.kind is kind
+    assert [trial.pattern for trial in result.hunt.trials] == ["isolated-leader", "power-cuts", "power-cuts"]
+    assert "kill" not in " ".join(result.reproduce)
