@@ -8,6 +8,7 @@ import tempfile
 import weakref
 from struct import Struct
 
+_IN_MEMORY = "/dev/shm"
 _TIMESTAMP_FORMAT = Struct("d")
 """Eight aligned bytes, which the processors supported by Python load and store atomically."""
 
@@ -56,7 +57,7 @@ def _create_anonymous_file() -> int:
     try:
         descriptor = os.memfd_create("confman-tui-stamp")
     except (AttributeError, OSError):  # Linux only; Pythons built for older systems and some sandboxes lack it
-        with tempfile.TemporaryFile() as file:
+        with tempfile.TemporaryFile(dir=_IN_MEMORY if os.access(_IN_MEMORY, os.W_OK) else None) as file:
             descriptor = os.dup(file.fileno())
-    os.truncate(descriptor, mmap.PAGESIZE)
+    os.write(descriptor, bytes(mmap.PAGESIZE))  # on a full disk, a store into a mapped hole would raise SIGBUS
     return descriptor

@@ -97,6 +97,8 @@ def check_can_start_threads(count: int) -> None:
 
 def exit_reason_of(error: BaseException) -> ExitReason:
     """Return the exit reason for an unexpected error: a local limit, or else an internal error."""
+    if isinstance(error, OSError) and error.errno == errno.ENOSPC:
+        return ExitReason(EXIT_USAGE, f"this machine's disk is full: {error}")
     limit = local_limit_of(error)
     if limit is not None and limit in _HOW_TO_RAISE_LIMIT:
         return ExitReason(EXIT_USAGE, f"this machine can't run it ({limit}): raise {_HOW_TO_RAISE_LIMIT[limit]}")

@@ -409,6 +409,7 @@ async def write_canaries(cluster: ClusterConnection, run: ScenarioRun, clock: Cl
         lambda: None,
         tuple,
         probe_s=CANARY_INTERVAL_S,
+        max_value_bytes=cluster.system.facts.largest_value,
         max_in_flight=_MAX_CANARIES_IN_FLIGHT,
         clock=clock,
         run_id=keys.token if keys is not None else None,
