@@ -126,7 +126,9 @@ def without_losses(verification: Verification, *, expired: bool = False) -> Veri
         return v
     phantoms = tuple(violation for violation in v.broken if violation.breach in (Breach.PHANTOM, Breach.LATE_PHANTOM))
     note = _EXPIRED_TEXT if expired else _REMOVED_TEXT
-    excused = replace(v, lost=0, diverged=0, unreadable=0, lost_seeded=0, lost_deletes=0)
+    excused = replace(
+        v, lost=0, diverged=0, unreadable=0, lost_seeded=0, lost_deletes=0, lost_interrupted=0, diverged_nodes=()
+    )
     return replace(excused, unread=v.unread + missing, broken=phantoms, note=note)
 
 

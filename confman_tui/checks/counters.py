@@ -12,17 +12,20 @@ they have caught up. `confman_tui.session.running.read_back.counter_reads` reads
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from heapq import nsmallest
 from itertools import count
 
 from confman_tui.checks.durability.read_back import BEHIND
 from confman_tui.checks.durability.rules import KeyExpectation
+from confman_tui.checks.examples.clues import responded_at
+from confman_tui.checks.examples.of_counters import WrongCount, counter_example
 from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars
 from confman_tui.clients.node_names import full_name
 from confman_tui.core.errors import Reason
 from confman_tui.core.text.plural import plural_s
+from confman_tui.history.example import Example, ExampleKind
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind, Operation
@@ -110,6 +113,8 @@ class _UpdateCounts:
         self.lost = 0
         self.first_violation: tuple[str, int, str] | None = None
         """The first violation's counter key, count and description."""
+        self.lost_counts: dict[str, WrongCount] = {}
+        """The last of each counter."""
         won = _CountSet()
         explained = _CountSet()
         unexplained = Counter(final_counts)
@@ -123,13 +128,17 @@ class _UpdateCounts:
             if (swap.ok or swap.outcome is WriteOutcome.UNKNOWN) and swap.value <= final:
                 unexplained[swap.key] -= explained.add(swap.key, swap.value)
         self.doubled = (+unexplained).total()
+        self.doubled_counts = [
+            WrongCount(key, next(value for value in count(1) if not explained.has(key, value)), is_unexplained=True)
+            for key in +unexplained
+        ]
         if self.doubled and self.first_violation is None:
-            key = next(iter(+unexplained))
-            value = next(value for value in count(1) if not explained.has(key, value))
+            key, value, _ = self.doubled_counts[0]
             self.first_violation = key, value, "was applied, but no such swap was acknowledged or is indeterminate"
 
     def _count_lost(self, swap: Operation, why: str) -> None:
         self.lost += 1
+        self.lost_counts[swap.key] = WrongCount(swap.key, swap.value)
         self.first_violation = self.first_violation or (swap.key, swap.value, why)
 
 
@@ -186,12 +195,31 @@ def check_counters(history: RunHistory) -> Finding | None:
         nodes=tuple(sorted({node for counts in diverged.values() for node in counts})),
     )
     finding = Finding.of_check(CHECK, FindingStatus.PASSED, statement, metrics=metrics)
+    finding = finding.with_examples(_examples(history, any_swap.namespace, tally, diverged))
     if tally.first_violation is not None:
         return replace(finding, status=FindingStatus.FAILED, evidence=_evidence(history, *tally.first_violation))
     if diverged:
         key, counts = next(iter(diverged.items()))
         return replace(finding, status=FindingStatus.FAILED, evidence=_divergence_evidence(history, key, counts))
     return finding if complete and swapped else replace(finding, status=FindingStatus.INCONCLUSIVE)
+
+
+def _examples(
+    history: RunHistory, namespace: str, tally: _UpdateCounts, diverged: Mapping[str, Mapping[str, int]]
+) -> Iterator[Example]:
+    if tally.lost_counts:
+        yield counter_example(history, namespace, ExampleKind.LOST_UPDATE, list(tally.lost_counts.values()))
+    if tally.doubled_counts:
+        yield counter_example(history, namespace, ExampleKind.DOUBLED_UPDATE, tally.doubled_counts)
+    if not diverged:
+        return
+    expectations = expected_counts(history.log)
+    wrong = []
+    for key, counts in diverged.items():
+        acknowledged = min(expectations[key].allowed)
+        found = min(counts.values())
+        wrong.append(WrongCount(key, max(found, acknowledged), found > acknowledged, tuple(sorted(counts))))
+    yield counter_example(history, namespace, ExampleKind.DIVERGED_COUNTER, wrong)
 
 
 def _divergence_evidence(history: RunHistory, key: str, wrong_counts: Mapping[str, int]) -> Evidence:
@@ -215,7 +243,8 @@ def _evidence(history: RunHistory, key: str, value: int, why: str) -> Evidence:
         label = f"cas {swap.value - 1}→{swap.value} {_OUTCOME_TEXT.get(swap.outcome, 'failed')}"
         bars.append(Bar(f"user {swap.client}", swap.start, swap.end, label, swap.ok and swap.value == value))
         if bars[-1].violation:
-            when = f"{swap.end - history.started:.2f} s into the run{after_fault_text(history.faults, swap.end)}"
+            at = responded_at(swap, history.faults)
+            when = f"{at - history.started:.2f} s into the run{after_fault_text(history.faults, at)}"
             notes.append(f"{full_name(swap.node)} acknowledged it to user {swap.client} {when}.")
     faults = fault_bars(history.faults, bars[0].start, history.ended) if bars else []
     return Evidence(tuple(notes), (*bars, *faults))

@@ -9,6 +9,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from confman_tui.checks.examples.clues import responded_at
+from confman_tui.checks.examples.of_reads import unwritten_value_example
 from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars
 from confman_tui.clients.node_names import full_name
 from confman_tui.core.errors import Reason
@@ -37,7 +39,8 @@ def check_values(history: RunHistory) -> Finding | None:
     count = len({(read.namespace, read.key, read.value) for read in reads})
     statement = UnwrittenValues(nodes=tuple(sorted({read.node for read in reads})), unwritten=count)
     evidence = _evidence(history, reads[:_MAX_READS_IN_EVIDENCE])
-    return Finding.of_check(CHECK, FindingStatus.FAILED, statement, metrics={"unwritten": count}, evidence=evidence)
+    finding = Finding.of_check(CHECK, FindingStatus.FAILED, statement, metrics={"unwritten": count}, evidence=evidence)
+    return finding.with_examples([unwritten_value_example(history, reads)])
 
 
 def _unexplained_load_reads(log: OperationLog) -> Iterator[Operation]:
@@ -66,7 +69,8 @@ def _evidence(history: RunHistory, reads: Sequence[Operation]) -> Evidence:
     sources = {write.value: write for write in history.log.of_kinds(Kind.SEED, *READ_BACK) if write.value in digests}
     notes = []
     for read in reads:
-        when = f"{read.end - history.started:.2f} s into the run{after_fault_text(history.faults, read.end)}"
+        at = responded_at(read, history.faults)
+        when = f"{at - history.started:.2f} s into the run{after_fault_text(history.faults, at)}"
         what = _value_text(read, sources.get(read.value))
         notes.append(f"{read.namespace}/{read.key}: {full_name(read.node)} returned {what}, {when}.")
     bars = [Bar(read.node, read.start, read.end, "read of an unwritten value", violation=True) for read in reads]
@@ -78,5 +82,5 @@ def _value_text(read: Operation, source: Operation | None) -> str:
     if source is None:
         return f"an unknown value of {read.revision:,} bytes" if read.kind is Kind.VALUE_READ else "an unknown value"
     if (source.namespace, source.key) == (read.namespace, read.key):
-        return "the value of a refused write"
+        return "the value of a rejected write"
     return f"the value of {source.namespace}/{source.key}"

@@ -67,6 +67,10 @@ class NodeLogLine:
         return len(self.text) + _LINE_OVERHEAD_CHARS
 
     @property
+    def is_error_or_marked(self) -> bool:
+        return self.marked or self.level >= LogLevel.ERROR
+
+    @property
     def rank(self) -> int:
         """How important the line is, from low to high: debug, info, warnings, marked lines, errors."""
         if self.level >= LogLevel.ERROR:

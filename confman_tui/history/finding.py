@@ -8,6 +8,7 @@ from enum import StrEnum
 from typing import Literal
 
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_OK, ExitReason, Reason
+from confman_tui.history.example import Example
 from confman_tui.history.statement import SavedStatement, Statement, Value
 
 
@@ -81,6 +82,10 @@ class Finding:
     evidence: Evidence = Evidence()
     statements: tuple[SavedStatement, ...] = ()
     """What was found, the worst first."""
+    example: Example | None = None
+    """The history of one key that shows the violation in ``brief``."""
+    other_examples: tuple[Example, ...] = ()
+    """One for each further kind of violation."""
 
     @classmethod
     def of_check(
@@ -119,6 +124,20 @@ class Finding:
         if self.evidence.origin is not None or not self.evidence.bars:
             return self
         return replace(self, evidence=replace(self.evidence, origin=origin))
+
+    @property
+    def examples(self) -> tuple[Example, ...]:
+        return () if self.example is None else (self.example, *self.other_examples)
+
+    def with_examples(self, examples: Iterable[Example]) -> Finding:
+        """Return the finding with the first example of each kind, which takes over the others' affected nodes."""
+        by_rank: dict[int, Example] = {}
+        for example in examples:
+            first = by_rank.get(example.rank, example)
+            nodes = tuple(sorted({*first.affected_nodes, *example.affected_nodes}))
+            by_rank[example.rank] = replace(first, affected_nodes=nodes)
+        ordered = [by_rank[rank] for rank in sorted(by_rank)]
+        return replace(self, example=next(iter(ordered), None), other_examples=tuple(ordered[1:]))
 
     @property
     def kind(self) -> str:

@@ -121,6 +121,10 @@ class Verification:
     """Whether each node that was read served its own copy; if not, the replicas were not compared. None: not known."""
     stop_cause: StopCause | None = None
     """Why this program left the ``unread`` writes unread; None if it did not stop the read-back."""
+    lost_interrupted: int = 0
+    """How many of the ``lost_seeded`` keys had a later write or delete that is indeterminate."""
+    diverged_nodes: tuple[str, ...] = ()
+    """The base URLs of the nodes on which the ``diverged`` keys are wrong."""
 
     @property
     def lost_keys(self) -> tuple[str, ...]:

@@ -131,12 +131,14 @@ class Remark:
     """Set if the system is known to behave so, such as with stale reads: the cause in one line."""
     is_below_tables: bool = False
     """Whether it follows the tables, because it says less about the result than they do."""
+    example: Table = NO_TABLE
+    """What proves it, in rows of a time, a mark and a text."""
 
     def in_short(self) -> Remark:
         """Return an expected remark as one line, and any other as it is."""
         if not self.short_cause:
             return self
-        return replace(self, cause=self.short_cause, check="", advice="", evidence=Evidence())
+        return replace(self, cause=self.short_cause, check="", advice="", evidence=Evidence(), example=NO_TABLE)
 
     @property
     def glyph(self) -> str:
@@ -341,8 +343,10 @@ class ResultPage:
 def _with_brief_evidence(remark: Remark, details_in: str) -> Remark:
     if remark.is_below_tables:
         return remark.in_short()
+    if remark.short_cause:
+        remark = replace(remark, example=NO_TABLE)
     limit = remark.brief_evidence_lines
     notes = remark.evidence.notes[:limit]
-    if notes and (left_out := len(remark.evidence.notes) - limit) > 0:
+    if (notes or remark.example) and (left_out := len(remark.evidence.notes) - limit) > 0:
         notes = (*notes, f"{counted(left_out, 'more line')}: {details_in}")
     return replace(remark, evidence=Evidence(notes))

@@ -1,6 +1,6 @@
 """Collects the findings (the outcome of each check) of a scenario, drill or series. Durability, read and downtime
-findings are computed from the saved counts, so that old runs have them too and repeats add up. Only their evidence is
-taken from the saved findings. Also builds the finding on a locustfile."""
+findings are computed from the saved counts, so that old runs have them too and repeats add up. Only their evidence
+and examples are taken from the saved findings. Also builds the finding on a locustfile."""
 
 from __future__ import annotations
 
@@ -38,11 +38,18 @@ UNVERIFIED_WRITES_NOTE = "only probe and canary writes: the locustfile's own wri
 def findings_of(*results: AnyResult) -> tuple[Finding, ...]:
     """Return one combined finding per check. Each is at least as severe as that check's finding in any one result."""
     runs = [run for result in results for run in _runs_and_drills(result)]
-    recorded = (finding for run in runs for finding in _recorded_findings(run) if finding.check)
+    recorded = [finding for run in runs for finding in _recorded_findings(run) if finding.check]
     stored = {finding.check: finding for finding in worst_of_each(recorded)}
     derived = worst_of_each(finding for some in (*([run] for run in runs), runs) for finding in _derive_findings(some))
     with_evidence = [replace(finding, evidence=stored.pop(finding.check, finding).evidence) for finding in derived]
-    return (*with_evidence, *stored.values())
+    return (*(_with_examples_of(finding, recorded) for finding in with_evidence), *stored.values())
+
+
+def _with_examples_of(derived: Finding, recorded: Sequence[Finding]) -> Finding:
+    """Prefer the latest run's examples, as for the evidence."""
+    alike = (finding for finding in reversed(recorded) if finding.check == derived.check)
+    examples = [example for finding in alike for example in finding.examples]
+    return derived.with_examples(examples) if examples else derived
 
 
 def first_non_linearizable_reads(*results: AnyResult) -> ReadsVerdict | None:

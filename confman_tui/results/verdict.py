@@ -22,6 +22,7 @@ from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.reasons.consequences import cause_of
 from confman_tui.results.reasons.excuses import OVERLOAD_CODES, as_counted_by
+from confman_tui.results.reasons.labels import counted_label, wrong_nodes_suffix
 from confman_tui.results.reasons.own_findings import run_findings, series_findings
 from confman_tui.results.tree import AnyResult, saved_id_of
 from confman_tui.settings.scenarios import DRILL_NAME
@@ -54,7 +55,12 @@ _DISPLAY_LABELS: dict[str, str] = {
 
 def label_of(value: str) -> str:
     """Return the display label of a state or short reason. Files store the raw value, which scripts compare."""
-    return _DISPLAY_LABELS.get(value, value)
+    return _DISPLAY_LABELS.get(value) or counted_label(value)
+
+
+def finding_label(finding: Finding) -> str:
+    """Return the label of the finding's reason, for a failure with the nodes that were wrong."""
+    return label_of(finding.word) + (wrong_nodes_suffix(finding.example) if finding.exit_code else "")
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,8 +119,16 @@ class Verdict:
         """The short form of the most severe reason; empty if the run passed."""
         return next((reason.word for reason in (*self.failures, *self.reasons)), Reason.NONE)
 
+    @property
+    def main_label(self) -> str:
+        """`main_reason` as people see it. If several parts have that reason, it names the wrong nodes of all."""
+        alike = [reason.finding for reason in (*self.failures, *self.reasons) if reason.word == self.main_reason]
+        if not alike:
+            return ""
+        return finding_label(alike[0].with_examples(finding.example for finding in alike if finding.example))
+
     def __str__(self) -> str:
-        return ": ".join(label_of(word) for word in (self.state.value, self.main_reason) if word)
+        return ": ".join(filter(None, (label_of(self.state.value), self.main_label)))
 
 
 def verdict_of(result: AnyResult) -> Verdict:

@@ -159,7 +159,7 @@ def log_line_of(
 def _check_line(event: Event, node_name: NodeNamer, now: float) -> EventLine | None:
     match event:
         case VerificationEnded(scenario, result):
-            return _finding_event_line(scenario, _with_all_counts(result), node_name, now)
+            return _finding_event_line(scenario, _with_all_counts(result, node_name), node_name, now)
         case LateWritesFound(scenario, at, keys):
             return EventLine(at, "✗", late_phantoms_text(scenario, keys), Topic.PROBLEMS, Level.ERROR)
         case RegistersRead(first=first) if first is not None:
@@ -189,9 +189,9 @@ def _notice_line(event: Event, now: float) -> EventLine | None:
             return None
 
 
-def _with_all_counts(verification: Verification) -> Finding:
+def _with_all_counts(verification: Verification, node_name: NodeNamer) -> Finding:
     finding = durability_finding(verification)
-    text = durability_text(verification, NO_NAMES)
+    text = durability_text(verification, node_name if isinstance(node_name, NodeNames) else NO_NAMES)
     return replace(finding, summary=text, statements=()) if text else finding
 
 

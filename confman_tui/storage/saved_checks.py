@@ -10,8 +10,10 @@ from confman_tui.checks.claim import have_keys_expired, were_keys_removed, witho
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.read_back import verify_again
+from confman_tui.checks.examples.surroundings import Surroundings
 from confman_tui.checks.reads.finding import check_reads
 from confman_tui.checks.registry import run_checks
+from confman_tui.history.example import ExampleKind
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import ScenarioResult
@@ -72,12 +74,20 @@ def _check_history(saved: SavedHistory, result: ScenarioResult) -> list[Finding]
         violations = Violations()
         verification = verify_again(history.log, replace(result.verification, asked=True), violations)
         if is_disturbed:
-            findings.append(durability_finding(without_losses(verification, expired=expired)))
-        else:
-            findings.append(replace(durability_finding(verification), evidence=violations.evidence(history)))
+            verification = without_losses(verification, expired=expired)
+        findings.append(violations.with_proof(durability_finding(verification), history, only_phantoms=is_disturbed))
     if (reads := result.reads_verdict) is not None and REGISTER_NAMESPACE not in saved.truncated:
         findings.append(check_reads(history, strict=result.strict_reads, promise=(reads.promised, reads.promise))[1])
     # in part of a history, a missing operation would look like a violation
     findings += [truncation_finding(FindingStatus.INCONCLUSIVE)] if saved.truncated else run_checks(history)
     findings = without_accusations(findings, expired=expired) if is_disturbed else findings
+    surroundings = Surroundings(history.faults, result.elections, node_names=result.node_names)
+    findings = [_with_recorded_examples(surroundings.add_to(finding), result) for finding in findings]
     return findings or [Finding.of_check(HISTORY_CHECK, FindingStatus.INCONCLUSIVE, NothingToCheck())]
+
+
+def _with_recorded_examples(finding: Finding, result: ScenarioResult) -> Finding:
+    """Prefer the run's own examples, which have what a history lacks: logged lines, errors and late phantoms."""
+    kinds = {ExampleKind.LATE_PHANTOM, *(example.kind for example in finding.examples)}
+    recorded = (example for found in result.findings if found.check == finding.check for example in found.examples)
+    return finding.with_examples((*(example for example in recorded if example.kind in kinds), *finding.examples))

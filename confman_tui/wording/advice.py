@@ -9,6 +9,7 @@ from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.core.errors import EXIT_DATA_LOSS, FAILURES_OF_NODES
 from confman_tui.faults.unsynced_report import DemoWithoutFsync
+from confman_tui.history.example import Example, ExampleKind
 from confman_tui.history.finding import Finding
 from confman_tui.history.statement import Quote
 from confman_tui.results.model import ScenarioResult
@@ -17,8 +18,16 @@ from confman_tui.results.verdict import label_of
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.wording.base import WORDINGS, Advice, AdviceContext
 from confman_tui.wording.finding_text import read_statement, wording_of
+from confman_tui.wording.of_checks import RegisterReadsCheckedWording
+from confman_tui.wording.of_examples import ADVICE_BY_CLUE
 from confman_tui.wording.of_messages import ON_ANY_REASON, ON_MESSAGES
 from confman_tui.wording.of_writes import WritesReadBackWording
+
+_ON_WRITES = {
+    ExampleKind.DIVERGED: WritesReadBackWording.diverged,
+    ExampleKind.PHANTOM: WritesReadBackWording.phantom,
+    ExampleKind.LATE_PHANTOM: WritesReadBackWording.phantom,
+}
 
 
 def advice_on_finding(finding: Finding, context: AdviceContext) -> Advice:
@@ -26,6 +35,8 @@ def advice_on_finding(finding: Finding, context: AdviceContext) -> Advice:
     is_of_nodes = finding.exit_code in FAILURES_OF_NODES or finding.kind == NodeCrashed.kind
     if is_of_nodes and any(map(_has_failed_without_fsync, context.runs)):
         return replace(advice, text="add --demo-fsync: without it, the demo cluster does not survive --lose-unsynced")
+    if finding.exit_code == EXIT_DATA_LOSS or advice.when == RegisterReadsCheckedWording.promised.when:
+        advice = _fitted_to_clue(advice, finding.example)
     if advice.follows_from_fault and any(map(_has_lasting_fault, context.runs)):
         return replace(advice, text="undo the injected fault before the run ends")
     if advice.on_own_cluster and any(map(ran_own_cluster, context.runs)):
@@ -35,7 +46,13 @@ def advice_on_finding(finding: Finding, context: AdviceContext) -> Advice:
 
 def all_advice() -> list[Advice]:
     of_statements = (advice for wording in WORDINGS.values() for advice in wording.all_advice())
-    return list(dict.fromkeys((*of_statements, *ON_MESSAGES)))
+    return list(dict.fromkeys((*of_statements, *ADVICE_BY_CLUE.values(), *ON_MESSAGES)))
+
+
+def _fitted_to_clue(advice: Advice, example: Example | None) -> Advice:
+    if example is None or example.clue is None:
+        return advice
+    return replace(advice, text=ADVICE_BY_CLUE[example.clue.kind].text)
 
 
 def _own_advice(finding: Finding, context: AdviceContext) -> Advice:
@@ -52,7 +69,8 @@ def _general_advice(finding: Finding) -> Advice | None:
     """Return what holds for the finding's reason or check, whatever the cause. No more is known of a finding that was
     saved as text, as in an experiment's sample and by releases up to 0.6.0, or by a later version."""
     if finding.check == DURABILITY and finding.exit_code == EXIT_DATA_LOSS:
-        return WritesReadBackWording.lost
+        kind = ExampleKind.LOST if finding.example is None else finding.example.kind
+        return _ON_WRITES.get(kind, WritesReadBackWording.lost)
     by_label = _general_advice_by_label()
     return by_label.get(label_of(finding.brief)) or by_label.get(finding.check)
 

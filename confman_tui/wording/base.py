@@ -15,7 +15,6 @@ from confman_tui.results.shown_names import NodeNames
 _Statement = TypeVar("_Statement", bound=Statement)
 _Note = TypeVar("_Note", bound=Note)
 
-REPORT_IT = "keep the run's folder, and report it with the evidence"
 RUN_AGAIN = "run it again to its end"
 MEASURE_PRECISELY = "measure more precisely, with more writes on an idle machine, or raise the limit"
 REMOVE_THE_CAUSE = "remove the cause that it names, and run it again"
@@ -114,3 +113,8 @@ def nodes_text(statement: Statement, names: NodeNames) -> str:
 def in_brackets(text: object) -> str:
     """Return the text in brackets after a space, or "" if there is none."""
     return f" ({text})" if text else ""
+
+
+def look_at(place: str) -> str:
+    """Return advice on a store's bug, for its author and for someone who only runs it."""
+    return f"in the store, check {place}; or send this to its authors"

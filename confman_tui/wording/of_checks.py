@@ -19,8 +19,9 @@ from confman_tui.results.formatting import counted
 from confman_tui.results.reasons.statements import HistoryTruncated, NothingToCheck
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.verdict import label_of
-from confman_tui.wording.base import REPORT_IT, Advice, AdviceContext, Wording, in_brackets, nodes_text
+from confman_tui.wording.base import Advice, AdviceContext, Wording, in_brackets, look_at, nodes_text
 
+_HOW_READS_WAIT = "whether a read waits until its node has applied all that is committed, also on a new leader"
 _STRICTER_READS = "where clients need the newest value, use reads that the system promises to be linearizable"
 
 
@@ -29,9 +30,9 @@ class RegisterReadsCheckedWording(Wording[RegisterReadsChecked]):
     too_many = advice.unless("there were too many", "run for less time, so that all reads can be checked")
     stale = Advice(Reason.STALE_READS, _STRICTER_READS)
     not_linearizable = Advice(label_of(Reason.NOT_LINEARIZABLE), _STRICTER_READS)
-    promised = not_linearizable.unless("the system promises that they are", REPORT_IT)
+    promised = not_linearizable.unless("the system promises that they are", look_at(_HOW_READS_WAIT))
     promise_unknown = not_linearizable.unless(
-        "only a plug-in knows the promise", "if the store promises linearizable reads, report it with the evidence"
+        "only a plug-in knows the promise", f"if the store promises linearizable reads, check {_HOW_READS_WAIT}"
     )
 
     def sentence(self, found: RegisterReadsChecked, names: NodeNames) -> str:
@@ -90,21 +91,28 @@ def _stale_read_details(verdict: ReadsVerdict, names: NodeNames) -> Iterator[str
 
 
 class TwoLeadersWording(Wording[TwoLeaders]):
-    advice = Advice(Reason.TWO_LEADERS, REPORT_IT)
+    advice = Advice(
+        Reason.TWO_LEADERS, look_at("whether a vote is on disk before it is granted, and counts only in its term")
+    )
 
     def sentence(self, found: TwoLeaders, names: NodeNames) -> str:
         return f"two leaders in term {found.term}: {nodes_text(found, names)} each claimed it, and acknowledged writes"
 
 
 class UnwrittenValuesWording(Wording[UnwrittenValues]):
-    advice = Advice(Reason.UNWRITTEN_VALUE, REPORT_IT)
+    advice = Advice(
+        Reason.UNWRITTEN_VALUE,
+        look_at("whether a read can see a half-written value, a reused buffer or an uncommitted entry"),
+    )
 
     def sentence(self, found: UnwrittenValues, names: NodeNames) -> str:
         return f"{nodes_text(found, names)} returned {counted(found.unwritten, 'value')} that nobody wrote to that key"
 
 
 class EventsDeliveredWording(Wording[EventsDelivered]):
-    advice = Advice("watches", REPORT_IT)
+    advice = Advice(
+        "watches", look_at("from which revision a watch resumes, and whether only committed entries make events")
+    )
     unchecked = Advice(
         "watches", "let the check finish, with every node up", "watchers did not catch up", follows_from_fault=True
     )
@@ -146,7 +154,7 @@ class EventsDeliveredWording(Wording[EventsDelivered]):
 
 
 class LeasesHeldWording(Wording[LeasesHeld]):
-    advice = Advice("leases", REPORT_IT)
+    advice = Advice("leases", look_at("whether a deposed leader can still renew or revoke a lease"))
     unchecked = Advice(
         "leases", "let the check finish, with a leader", "they could not be checked", follows_from_fault=True
     )

@@ -7,7 +7,7 @@ from confman_tui.results.hunt.coverage import dropped_bytes_in
 from confman_tui.results.hunt.model import SKIPPED, Hunt, HuntTrial, ShrinkingEnd, TrialSetup, ViolationKind
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.hunt.seen import SeenViolation
-from confman_tui.results.verdict import label_of
+from confman_tui.results.verdict import finding_label
 from confman_tui.settings.faults.patterns import ENDING, PATTERNS, RANDOM
 from confman_tui.settings.values import format_size
 from confman_tui.settings.workload import OperationKind
@@ -161,9 +161,15 @@ def shrinking_stage(trial: HuntTrial) -> str:
     return "shrinking" if trial.shrinks is None else f"shrinking {trial.shrinks}"
 
 
+def writes_text(trial: HuntTrial) -> str:
+    """Count the load's writes and, beside a violation, the other writes that it may be about."""
+    others = f" + {trial.other_writes:,}" if trial.violations and trial.other_writes else ""
+    return f"{trial.acknowledged_writes:,}{others}"
+
+
 def outcome_text(trial: HuntTrial) -> str:
     if trial.violations:
-        return ", ".join(dict.fromkeys(label_of(violation.finding.word) for violation in trial.violations))
+        return ", ".join(dict.fromkeys(finding_label(violation.finding) for violation in trial.violations))
     return "does not count" if trial.why_not_counted else "no violation"
 
 

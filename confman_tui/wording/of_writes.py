@@ -25,16 +25,15 @@ from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.verdict import label_of
 from confman_tui.wording.base import (
     REMOVE_THE_CAUSE,
-    REPORT_IT,
     Advice,
     AdviceContext,
     Wording,
+    look_at,
     nodes_text,
 )
 
 _KEYS_REMOVED = "somebody removed the run's keys"
 _KEYS_EXPIRED = "the store deleted the run's keys"
-_SEE_THE_KEYS = "keep the run's folder: _lost.csv has the keys"
 _USE_ANOTHER_TIER = Advice("keys removed", "use another tier than other runs on this cluster")
 _USE_LASTING_KEYS = Advice("keys expired", "use a mount or prefix whose keys outlast the run")
 _WHY_STOPPED = {
@@ -49,9 +48,12 @@ _SEE_WHY_STALLED = "find out why the nodes did not respond to reads, and run it 
 
 class WritesReadBackWording(Wording[WritesReadBack]):
     advice = Advice("durability", "check that every node is up and has caught up", follows_from_fault=True)
-    lost = Advice("lost writes", _SEE_THE_KEYS)
-    diverged = Advice("diverged writes", _SEE_THE_KEYS)
-    phantom = Advice(Reason.LATE_PHANTOMS, _SEE_THE_KEYS)
+    lost = Advice("lost writes", look_at("whether each acknowledged entry is applied, and kept in snapshots"))
+    unreadable = lost.unless("no node can return the key", look_at("what raises the error that reads of the key get"))
+    diverged = Advice("diverged writes", look_at("whether that node applies every committed entry, and no other"))
+    phantom = Advice(
+        Reason.LATE_PHANTOMS, look_at("whether a write can be rejected after its entry was appended or forwarded")
+    )
     not_checked = Advice(label_of(Reason.WRITES_NOT_CHECKED), REMOVE_THE_CAUSE, follows_from_fault=True)
     nodes_missing = replace(not_checked, when="nodes could not be read", text="bring the nodes back, or raise --wait")
     behind = replace(not_checked, when="a node had not caught up", text="raise --wait, so that every node catches up")
@@ -67,13 +69,13 @@ class WritesReadBackWording(Wording[WritesReadBack]):
         if v.inconclusive and not v.failed:
             return f"acknowledged writes could not be checked: {note or 'nothing was read back'} ({counts})"
         if v.failed or v.conclusive:
-            return "; ".join(filter(None, (f"{violations_text(v) or '0 lost'} ({counts})", note)))
+            return "; ".join(filter(None, (f"{violations_text(v, names) or '0 lost'} ({counts})", note)))
         return note or ("no acknowledged write to check" if v.asked else "not verified")
 
     def advice_on(self, found: WritesReadBack, context: AdviceContext) -> Advice:
         v = found.verification
         if v.lost:
-            return self.lost
+            return self.unreadable if v.lost == v.unreadable else self.lost
         if v.diverged:
             return self.diverged
         if v.phantom:
@@ -143,7 +145,7 @@ def _advice_on_stop(wording: WritesReadBackWording | RejectedWritesUnreadWording
 
 
 class SwapsCountedWording(Wording[SwapsCounted]):
-    advice = Advice("counters", REPORT_IT)
+    advice = Advice("counters", look_at("whether every node applies each acknowledged swap exactly once"))
     not_read = Advice(
         "counters", "let the check finish, with a leader", "the final values were not read", follows_from_fault=True
     )
@@ -156,11 +158,13 @@ class SwapsCountedWording(Wording[SwapsCounted]):
         if found.diverged:
             differ = "1 counter differs" if found.diverged == 1 else f"{found.diverged:,} counters differ"
             diverged = f"{differ} on {nodes_text(found, names)} {counts}"
-            return f"{found.word}, and {diverged}" if found.lost or found.doubled else diverged
+            return f"{label_of(found.word)}, and {diverged}" if found.lost or found.doubled else diverged
         if found.was_partly_read and not (found.lost or found.doubled):
             return f"the final values are unknown: nodes had not caught up, or could not be read {counts}"
-        if found.lost or found.doubled or (found.is_complete and found.swapped):
-            return f"{found.lost:,} lost and {found.doubled:,} doubled updates {counts}"
+        if found.lost or found.doubled:
+            return f"{label_of(found.word)} {counts}"
+        if found.is_complete and found.swapped:
+            return f"0 lost and 0 doubled updates {counts}"
         return f"{'no swap succeeded' if found.is_complete else 'the final values were not read'} {counts}"
 
     def advice_on(self, found: SwapsCounted, context: AdviceContext) -> Advice:

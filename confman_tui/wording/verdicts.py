@@ -52,7 +52,7 @@ def exit_code_lines(verdict: Verdict, names: NodeNames = NO_NAMES) -> list[str]:
 
 def late_phantoms_text(run_name: str, keys: Sequence[BrokenKey]) -> str:
     count = len(keys)
-    some = "1 refused write is" if count == 1 else f"{count:,} refused writes are"
+    some = "1 rejected write is" if count == 1 else f"{count:,} rejected writes are"
     more = f" and {count - 1:,} more" if count > 1 else ""
     return f"{run_name}: {some} present, applied late: {keys[0].key}{more}"
 

@@ -3,16 +3,20 @@ faults from then on."""
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from math import inf
 
+from confman_tui.checks.examples.clues import FaultPeriod, fault_periods
+from confman_tui.checks.examples.of_keys import ViolatingKeys
 from confman_tui.checks.examples.violating_key import ViolatingKey
 from confman_tui.checks.run_history import RunHistory, period_text
 from confman_tui.clients.node_names import full_name
-from confman_tui.history.finding import Bar, Evidence
+from confman_tui.history.finding import Bar, Evidence, Finding
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_verdict import Breach, WriteKind
-from confman_tui.settings.faults.kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
 
 _PERIOD_GAP_S = 2.0
 """Violations further apart than this belong to different periods."""
@@ -23,6 +27,11 @@ _MAX_FAULTS_IN_PERIOD_NOTE = 6
 _SIMULTANEOUS_S = 0.25
 """Faults of one kind that begin within this time are named together, as those of a power cut."""
 _WRITE_KINDS = {Kind.SEED: WriteKind.SEED, Kind.DELETE: WriteKind.DELETE}
+_RETURNS = {
+    FaultKind.KILL.noun: FaultKind.RESTART.noun,
+    FaultKind.STOP.noun: FaultKind.RESTART.noun,
+    FaultKind.PAUSE.noun: FaultKind.RESUME.noun,
+}
 _NOUNS = {WriteKind.SEED: "seeded key", WriteKind.DELETE: "delete"}
 
 
@@ -38,11 +47,15 @@ class _ViolationPeriod:
     breach: Breach
     write: WriteKind
     node: str
+    was_interrupted: bool = False
+    """Whether seeded keys had a later write that is indeterminate."""
     count: int = 0
+    first_sent: float = inf
+    last_sent: float = 0.0
 
     @property
     def label(self) -> str:
-        if self.write is WriteKind.WRITE:
+        if self.write is WriteKind.WRITE or self.was_interrupted:
             return f"{self.count:,} {self.breach}"
         return f"{self.count:,} {_NOUNS[self.write]}{'' if self.count == 1 else 's'} {self.breach}"
 
@@ -51,24 +64,35 @@ class Violations:
     """Counts durability violations by second and node, so that millions of them take little memory."""
 
     def __init__(self) -> None:
-        self._seconds: dict[tuple[Breach, WriteKind, str, int], _ViolationPeriod] = {}
-        self.keys: dict[Breach, ViolatingKey] = {}
+        self._seconds: dict[tuple[Breach, WriteKind, str, bool, int], _ViolationPeriod] = {}
+        self._keys = defaultdict[Breach, ViolatingKeys](ViolatingKeys)
 
     def add_key(self, key: ViolatingKey) -> None:
-        self.keys.setdefault(key.breach, key)
+        self._keys[key.breach].add(key)
 
-    def add(self, breach: Breach, write: Operation) -> None:
+    def wrong_nodes(self, breach: Breach) -> tuple[str, ...]:
+        return tuple(sorted(self._keys[breach].wrong_nodes)) if breach in self._keys else ()
+
+    def with_proof(self, finding: Finding, history: RunHistory, *, only_phantoms: bool = False) -> Finding:
+        """Add the evidence and the examples, which can take seconds. ``only_phantoms``: the losses are excused."""
+        breaches = [breach for breach in self._keys if breach is Breach.PHANTOM or not only_phantoms]
+        finding = finding.with_examples(self._keys[breach].example(history) for breach in breaches)
+        return finding if only_phantoms else replace(finding, evidence=self.evidence(history))
+
+    def add(self, breach: Breach, write: Operation, *, was_interrupted: bool = False) -> None:
         at = write.end
-        group = (breach, write_kind_of(breach, write), write.node)
+        group = (breach, write_kind_of(breach, write), write.node, was_interrupted)
         second = self._seconds.setdefault((*group, int(at)), _ViolationPeriod(at, at, *group))
         second.start = min(second.start, at)
         second.end = max(second.end, at)
+        second.first_sent = min(second.first_sent, write.start)
+        second.last_sent = max(second.last_sent, write.start)
         second.count += 1
 
     def evidence(self, history: RunHistory) -> Evidence:
         """Return a sentence and a timeline bar for each of the first violation periods, and the faults that may have
         caused them. The read-back does not tell when a write vanished, so every fault until then is named."""
-        if not (periods := self._periods()):
+        if not (periods := self._periods(list(fault_periods(history.faults)))):
             return Evidence()
         causes = _possible_causes(history, min(periods[0].start, history.started))
         notes = []
@@ -87,16 +111,31 @@ class Violations:
         shown = list(dict.fromkeys(bars))[:_MAX_BARS]
         return Evidence(tuple(notes), tuple(sorted(shown, key=lambda bar: bar.start)), history.started)
 
-    def _periods(self) -> list[_ViolationPeriod]:
+    def _periods(self, faults: Sequence[FaultPeriod]) -> list[_ViolationPeriod]:
         periods: list[_ViolationPeriod] = []
         last_group = None
-        for (*group, _), second in sorted(self._seconds.items()):
+        for (*group, _), as_read in sorted(self._seconds.items()):
+            second = _as_acknowledged(as_read, faults)
             if group != last_group or second.start - periods[-1].end > _PERIOD_GAP_S:
-                periods.append(_ViolationPeriod(second.start, second.end, second.breach, second.write, second.node))
-            periods[-1].end = second.end
+                periods.append(replace(second, count=0))
+            periods[-1].end = max(periods[-1].end, second.end)
             periods[-1].count += second.count
             last_group = group
         return sorted(periods)
+
+
+def _as_acknowledged(period: _ViolationPeriod, faults: Sequence[FaultPeriod]) -> _ViolationPeriod:
+    """Date responses that were read after their node was killed or paused by that fault: they were sent before it."""
+    if period.breach is Breach.PHANTOM:
+        return period
+    start = period.start
+    end = period.end
+    for fault in faults:
+        if fault.node == period.node and fault.has_silenced(period.first_sent, start):
+            start = fault.start
+        if fault.node == period.node and fault.has_silenced(period.last_sent, end):
+            end = fault.start
+    return replace(period, start=min(start, end), end=end)
 
 
 def _possible_causes(history: RunHistory, since: float) -> list[Bar]:
@@ -124,7 +163,7 @@ def _nearest_cause(period: _ViolationPeriod, causes: Sequence[Bar], history: Run
 def _period_bar(period: _ViolationPeriod, causes: Sequence[Bar], history: RunHistory) -> Bar:
     """Return the time in which the writes were acknowledged; for seeded keys, the run from its first cause on."""
     if period.write is not WriteKind.SEED:
-        return Bar(period.node, period.start, period.end, period.label, violation=True)
+        return Bar("writes", period.start, period.end, period.label, violation=True)
     first_cause_at = min((cause.start for cause in _causes_since(period, causes)), default=history.started)
     start = max(first_cause_at, history.started)
     return Bar("seeded keys", start, max(start, history.ended), period.label, violation=True)
@@ -141,8 +180,9 @@ def _period_note(
         listed += f", and {more:,} more"
     if period.write is WriteKind.SEED:
         since = f"until the read-back: {listed}" if listed else "no fault was injected, and the run saw no election"
-        return f"{period.label}: acknowledged before the run; {since}."
-    how = "refused" if period.breach is Breach.PHANTOM else "acknowledged"
+        later = ", then written or deleted with an unknown outcome" if period.was_interrupted else ""
+        return f"{period.label}: acknowledged before the run{later}; {since}."
+    how = "rejected" if period.breach is Breach.PHANTOM else "acknowledged"
     when = period_text(history, period.start, period.end)
     nearest = _nearest_cause(period, causes, history)
     note = f"{period.label}: {how} by {full_name(period.node)} {when}; {_time_from_cause_text(period, nearest)}"
@@ -169,5 +209,9 @@ def _time_from_cause_text(period: _ViolationPeriod, cause: Bar | None) -> str:
     if cause is None:
         return "no fault was injected and no election seen"
     gap_s = cause.start - period.end
+    if gap_s == 0:
+        return f"the last just before the {cause.label} of {full_name(cause.lane)}"
+    if period.end > cause.end and cause.lane == period.node and cause.label in _RETURNS:
+        return f"the last {period.end - cause.end:.2f} s after the {_RETURNS[cause.label]} of {full_name(cause.lane)}"
     side = "before" if gap_s >= 0 else "after"
     return f"the last {abs(gap_s):.2f} s {side} the {cause.label} of {full_name(cause.lane)}"

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
+from confman_tui.clients.node_names import full_name
 from confman_tui.core.errors import Reason
+from confman_tui.core.text.plural import plural_s
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Statement
+from confman_tui.history.statement import SavedStatement, Statement, Value
 from confman_tui.history.write_verdict import Verification
 
 CHECK = "durability"
@@ -18,8 +22,18 @@ class WritesReadBack(Statement, frozen=True):
     @property
     def word(self) -> Reason:
         if self.verification.failed:
-            return Reason(_violation_phrases(self.verification, "write", "different")[0])
+            return _saved_word(self.verification)
         return Reason.WRITES_NOT_CHECKED if self.verification.inconclusive else Reason.NONE
+
+    def saved_values(self) -> dict[str, Value]:
+        values = super().saved_values()
+        if nodes := self.verification.diverged_nodes:
+            values["diverged_nodes"] = " ".join(nodes)
+        return values
+
+    @classmethod
+    def _loaded_values(cls, saved: SavedStatement) -> dict[str, object]:
+        return {**saved.values, "diverged_nodes": str(saved.values.get("diverged_nodes", "")).split()}
 
 
 def durability_finding(verification: Verification) -> Finding:
@@ -37,23 +51,34 @@ def durability_finding(verification: Verification) -> Finding:
     return Finding.of_check(CHECK, status, statement, metrics={name: getattr(v, name) for name in names})
 
 
-def violations_text(result: Verification) -> str:
-    phrases = _violation_phrases(result, "acknowledged write", "different on a node for good")
-    special = (
-        (result.lost_seeded, "seeded key", "seeded keys"),
-        (result.lost_deletes, "deleted key came back", "deleted keys came back"),
-    )
-    details = ", ".join(f"{count:,} {single if count == 1 else several}" for count, single, several in special if count)
-    if details and phrases:
-        phrases[0] += f" ({details})"
+def violations_text(result: Verification, name_of: Callable[[str], str] = full_name) -> str:
+    missing = ((result.lost - result.unreadable, "lost"), (result.unreadable, "unreadable"))
+    phrases = [f"{count:,} acknowledged write{plural_s(count)} {how}" for count, how in missing if count]
+    if phrases and (details := _kinds_of_lost_writes(result)):
+        phrases[-1] += f" ({details})"
+    if result.diverged:
+        differ = "1 key differs" if result.diverged == 1 else f"{result.diverged:,} keys differ"
+        phrases.append(f"{differ} on {' and '.join(sorted(map(name_of, result.diverged_nodes))) or 'a node'}")
+    if result.phantom:
+        phrases.append(f"{result.phantom:,} rejected write{plural_s(result.phantom)} present")
     return ", ".join(phrases)
 
 
-def _violation_phrases(result: Verification, acknowledged_write: str, diverged: str) -> list[str]:
+def _kinds_of_lost_writes(result: Verification) -> str:
+    interrupted = "after a write or delete whose outcome is unknown"
+    kinds = (
+        (result.lost_seeded - result.lost_interrupted, "seeded key", "seeded keys"),
+        (result.lost_interrupted, interrupted, interrupted),
+        (result.lost_deletes, "deleted key came back", "deleted keys came back"),
+    )
+    return ", ".join(f"{count:,} {single if count == 1 else several}" for count, single, several in kinds if count)
+
+
+def _saved_word(result: Verification) -> Reason:
     found = [
-        (result.lost - result.unreadable, acknowledged_write, "lost"),
-        (result.unreadable, acknowledged_write, "unreadable"),
-        (result.diverged, acknowledged_write, diverged),
+        (result.lost - result.unreadable, "write", "lost"),
+        (result.unreadable, "write", "unreadable"),
+        (result.diverged, "write", "different"),
         (result.phantom, "refused write", "present"),
     ]
-    return [f"{count:,} {what}{'' if count == 1 else 's'} {how}" for count, what, how in found if count]
+    return next(Reason(f"{count:,} {what}{plural_s(count)} {how}") for count, what, how in found if count)

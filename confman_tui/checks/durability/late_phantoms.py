@@ -12,8 +12,10 @@ from dataclasses import dataclass, field
 from msgspec.structs import replace
 
 from confman_tui.checks.durability.node_reader import EntryReader, NodeReader
-from confman_tui.checks.durability.rules import KeyState, broken_key
+from confman_tui.checks.durability.rules import KeyState, broken_key, wrong_nodes
 from confman_tui.checks.durability.slices import KeySlice, iterate_cooperatively, slices_of
+from confman_tui.checks.examples.of_keys import writes_to_key_of
+from confman_tui.checks.examples.violating_key import ViolatingKey
 from confman_tui.clients.leader_requests import ProgressCallback
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Kind
@@ -28,6 +30,8 @@ class LatePhantomResult:
     write_count: int = 0
     read_count: int = 0
     phantoms_by_run: dict[str, list[BrokenKey]] = field(default_factory=dict)
+    first_key_by_run: dict[str, ViolatingKey] = field(default_factory=dict)
+    wrong_nodes_by_run: dict[str, set[str]] = field(default_factory=dict)
 
 
 class RefusedWrites:
@@ -68,8 +72,8 @@ class RefusedWrites:
                 # a delete has no value that could appear
                 if write.kind is Kind.DELETE or (namespace, write.key) in warmup_keys:
                     continue
-                # the field of the node holds the run, so that a phantom can be attributed to it
-                self._log.extend([replace(write, node=run)])
+                # the field of the node also holds the run, so that a phantom can be attributed to it
+                self._log.extend([replace(write, node=f"{write.node} {run}")])
                 self.unread_count += 1
                 self.last_write_ended_at = max(self.last_write_ended_at, write.end)
 
@@ -120,5 +124,19 @@ class RefusedWrites:
             if KeyState.PHANTOM in states.values() and name not in self._known_phantoms:
                 self._known_phantoms.add(name)
                 broken = broken_key(key_slice.namespace, key, Breach.LATE_PHANTOM, all_nodes, states)
-                result.phantoms_by_run.setdefault(expected.write.node, []).append(broken)
+                _, _, run = expected.write.node.partition(" ")
+                wrong = wrong_nodes(Breach.LATE_PHANTOM, states)
+                result.phantoms_by_run.setdefault(run, []).append(broken)
+                result.wrong_nodes_by_run.setdefault(run, set()).update(wrong)
+                if run not in result.first_key_by_run:
+                    result.first_key_by_run[run] = self._violating_key(key_slice, key, all_nodes, wrong)
             result.read_count += bool(states) and all(node in states for node in reader.nodes)
+
+    def _violating_key(
+        self, key_slice: KeySlice, key: str, nodes: Sequence[str], wrong: tuple[str, ...]
+    ) -> ViolatingKey:
+        digests = key_slice.digests_of(key, key_slice.digests_by_node)
+        writes = writes_to_key_of(key_slice.expectations[key].write, self._log)
+        applied = next(write for write in writes if write.value == digests[wrong[0]])
+        applied = replace(applied, node=applied.node.partition(" ")[0])
+        return ViolatingKey(Breach.LATE_PHANTOM, applied, (), nodes, wrong, (), digests, key_slice.errors.get(key, {}))

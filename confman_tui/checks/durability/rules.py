@@ -213,6 +213,7 @@ class VerificationCounts:
     seeded: int = 0
     lost_seeded: int = 0
     lost_deletes: int = 0
+    lost_interrupted: int = 0
     broken_keys: list[BrokenKey] = field(default_factory=list)
     phantoms: set[str] = field(default_factory=set)
     """The keys that have the value of a refused write, as ``namespace/key``."""
@@ -224,6 +225,8 @@ class VerificationCounts:
         counts = {name: getattr(self, name) for name in (*names, "unreadable", "seeded", "lost_seeded", "lost_deletes")}
         counts["checked"] = self.checked - self.untouched
         counts.update(zip(("acknowledged", "refused", "unknown"), outcomes, strict=True))
+        counts["lost_interrupted"] = self.lost_interrupted
+        counts["diverged_nodes"] = self.violations.wrong_nodes(Breach.DIVERGED)
         return replace(verification, broken=tuple(self.broken_keys), **counts)
 
     def count_key(
@@ -266,7 +269,7 @@ class VerificationCounts:
         if breach is not None:
             write = write_kind_of(breach, shown)
             broken = broken_key(namespace, key, breach, self.configured_nodes, node_states, behind, write)
-            self._count_violation(broken, shown)
+            self._count_violation(broken, shown, was_interrupted=write is WriteKind.SEED and len(expected.allowed) > 1)
             wrong = wrong_nodes(breach, node_states, behind)
             nodes = self.configured_nodes
             self.violations.add_key(
@@ -274,10 +277,11 @@ class VerificationCounts:
             )
         return fate
 
-    def _count_violation(self, broken: BrokenKey, write: Operation) -> None:
-        self.violations.add(broken.breach, write)
+    def _count_violation(self, broken: BrokenKey, write: Operation, *, was_interrupted: bool) -> None:
+        self.violations.add(broken.breach, write, was_interrupted=was_interrupted)
         if broken.breach in (Breach.LOST, Breach.UNREADABLE):
             self.lost_seeded += broken.write is WriteKind.SEED
+            self.lost_interrupted += was_interrupted
         if broken.breach is Breach.LOST:
             self.lost_deletes += broken.write is WriteKind.DELETE
         if len(self.broken_keys) < MAX_LISTED_KEYS:

@@ -115,6 +115,14 @@ def violation_evidence(
     return Evidence(tuple(notes), tuple(sorted(bars, key=lambda bar: (bar.start, bar.lane))))
 
 
+def proving_operations(culprit: Operation, operations: Sequence[Operation]) -> set[Operation]:
+    """Return the operation that contradicts ``culprit`` or, if only several together do, its neighbours."""
+    anomaly, witness = explain_violation(culprit, operations)
+    if anomaly is Anomaly.NO_ORDER:
+        return _related_operations(culprit, None, _others_on_same_key(culprit, operations))
+    return set() if witness is None else {witness}
+
+
 def _related_operations(culprit: Operation, witness: Operation | None, others: Sequence[Operation]) -> set[Operation]:
     """Return ``culprit``, its ``witness``, a few neighbours in time, and the write of each value that they saw."""
     shown = {culprit, *_neighbours(culprit, others)}

@@ -6,8 +6,9 @@ from dataclasses import replace
 from itertools import islice
 from math import ceil, inf
 
+from confman_tui.checks.examples.of_reads import register_example
 from confman_tui.checks.reads.analysis import ReadGuarantee, ReadsVerdict, StaleRead, analyse_reads
-from confman_tui.checks.reads.evidence import violation_evidence
+from confman_tui.checks.reads.evidence import proving_operations, violation_evidence
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE, Reason
@@ -67,6 +68,13 @@ def check_reads(
         note = "; ".join(filter(None, (verdict.note, f"the last {dropped:,} reads were not checked")))
         verdict = replace(verdict, linearizable=False if verdict.unexplained else None, enough=False, note=note)
     finding = reads_finding(verdict, strict=strict)
+    # A stale read is the simplest violation, and is known even if the search has given up.
+    stale_reads = {(stale.at, stale.node, stale.key) for stale in verdict.broken if stale.age_s is not None}
+    if wrong_reads := [read for read in reads if (read.start, read.node, read.key) in stale_reads] or culprits:
+        shown = min(wrong_reads, key=lambda read: read.start)
+        nodes = {*verdict.stale_by_node, *(read.node for read in wrong_reads)}
+        proof = proving_operations(shown, [*writes, *reads])
+        finding = finding.with_examples([register_example(history, shown, proof, nodes)])
     if not culprits:
         return verdict, finding
     first = min(culprits, key=lambda read: read.start)

@@ -12,6 +12,7 @@ from confman_tui.checks.durability.finding import durability_finding, violations
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.checks.reads.finding import RegisterReadsChecked
+from confman_tui.checks.values import CHECK as VALUES
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.tiles import acknowledged_text, split_acknowledged
@@ -78,7 +79,7 @@ def durability_text(v: Verification, names: NodeNames, results: Sequence[Scenari
     """Say first what went wrong in reading the writes back; empty if there was nothing to read back."""
     note = read_back_note(v, names)
     if v.failed:
-        return "; ".join(filter(None, (violations_text(v), note)))
+        return "; ".join(filter(None, (violations_text(v, names), note)))
     nodes = f" from {v.nodes_read} of {counted(v.nodes, 'node')}" if v.nodes else ""
     if v.inconclusive:
         read = f"{v.checked:,} read back{nodes}" if v.checked else "nothing was read back"
@@ -122,6 +123,15 @@ def _downtime_text(results: Sequence[ScenarioResult], verification: Verification
         events = len(downtime_events(outages))
         text += f" in total, in {'one run of slow acknowledgements' if events == 1 else f'{events:,} outages'}"
     return f"{text}: {reasons_text(reasons, verification, parts)}" if reasons else text
+
+
+def evidence_beside_example(finding: Finding) -> Evidence:
+    """Return what the evidence adds to the example: the times of the other keys, and whose values were read."""
+    if finding.example is None:
+        return finding.evidence
+    counts = (finding.metrics.get(name) for name in ("lost", "diverged", "phantom"))
+    has_other_keys = finding.check == DURABILITY and sum(count for count in counts if isinstance(count, int)) > 1
+    return Evidence(finding.evidence.notes) if has_other_keys or finding.check == VALUES else Evidence()
 
 
 def named_evidence(evidence: Evidence, names: NodeNames) -> Evidence:

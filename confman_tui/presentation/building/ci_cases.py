@@ -23,6 +23,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.checks import shown_finding
 from confman_tui.presentation.building.run_pages import names_of
 from confman_tui.presentation.page import TestCase
+from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.series_text import step_value_text
@@ -38,9 +39,9 @@ _MAX_LISTED_KEYS = 20
 
 def failed_case(group: str, name: str, finding: Finding, text: str, seconds: float | None = None) -> TestCase:
     is_error = finding.exit_code in (EXIT_INTERRUPTED, EXIT_INCONCLUSIVE)
-    return TestCase(
-        group, name, "error" if is_error else "failure", text, finding.word, finding.evidence.notes, seconds
-    )
+    example = example_table(finding.example)
+    details = tuple(filter(None, (*finding.evidence.notes, example.title, *example.lines(), *example.notes)))
+    return TestCase(group, name, "error" if is_error else "failure", text, finding.word, details, seconds)
 
 
 def cases_of_failures(group: str, reasons: Iterable[VerdictReason], names: NodeNames = NO_NAMES) -> list[TestCase]:

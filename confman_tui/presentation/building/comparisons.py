@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import compress
 
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, EXIT_REGRESSION
 from confman_tui.core.text.shell_line import shell_line
+from confman_tui.presentation.building.advice import kind_and_advice
+from confman_tui.presentation.building.checks import expected_reads_text
 from confman_tui.presentation.building.ci_cases import cases_of_failures
 from confman_tui.presentation.building.headline import TONE_BY_STATE
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
 from confman_tui.presentation.page import NO_TABLE, Badge, Headline, Remark, ResultPage, Section, Table, TestCase, Tone
+from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.comparability import DifferenceKind, differ_in_key_count, differing_properties
 from confman_tui.results.comparison.experiment import ExperimentResult
@@ -23,7 +26,7 @@ from confman_tui.results.comparison.experiment_text import LEGEND, doubt_text, p
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
 from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
-from confman_tui.results.verdict import State, label_of, verdict_from_reasons
+from confman_tui.results.verdict import State, VerdictReason, label_of, verdict_from_reasons
 from confman_tui.wording.base import Advice
 from confman_tui.wording.of_messages import ON_FAILED_RUN, ON_UNLIKE_RUNS
 
@@ -157,7 +160,7 @@ def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunCompa
     """Build an experiment's page. It has latency graphs if its comparisons are given ``with_histograms``."""
     experiment = result.experiment
     reasons = verdict_from_reasons((*experiment.troubles, *result.sample_reasons)).reasons
-    remarks = remarks_of(reasons, (), RemarkContext())
+    remarks = list(_remarks_with_examples(reasons, experiment))
     comparisons = with_histograms or result.comparisons
     sections = [_metrics_section(comparison, with_graphs=bool(with_histograms)) for comparison in comparisons]
     is_tested = any(comparison.is_tested for comparison in comparisons)
@@ -174,6 +177,22 @@ def experiment_page(result: ExperimentResult, with_histograms: Sequence[RunCompa
         test_cases=_experiment_cases(result),
         properties=(("answer", result.answer),),
     )
+
+
+def _remarks_with_examples(reasons: Sequence[VerdictReason], experiment: Experiment) -> Iterator[Remark]:
+    """Yield a remark for each reason; the first on each kind of violation has the example of its first sample."""
+    findings = [finding for sample in experiment.samples for finding in sample.findings]
+    shown_kinds = set()
+    for reason in reasons:
+        (remark,) = remarks_of([reason], (), RemarkContext())
+        finding = next((finding for finding in findings if finding.word == reason.word), None)
+        if finding is not None and finding.example is not None:
+            kind, advice = kind_and_advice(finding)
+            remark = replace(remark, kind=kind, advice=advice)
+            if finding.example.kind not in shown_kinds and (reason.code or not expected_reads_text(finding)):
+                shown_kinds.add(finding.example.kind)
+                remark = replace(remark, example=example_table(finding.example))
+        yield remark
 
 
 def _experiment_headline(result: ExperimentResult, *, has_warnings: bool) -> Headline:

@@ -49,7 +49,7 @@ def badge_of(verdict: Verdict, tiles: Sequence[Tile] = (), where: str = "") -> B
     """Return the verdict as it is shown; ``where`` names the runs that its main reason comes from."""
     stopped = verdict.main_reason in (Reason.STOPPED_EARLY, Reason.STOPPED_IN_WARMUP)
     glyph = STOPPED_GLYPH if stopped else _GLYPH_BY_STATE[verdict.state]
-    reason = " in ".join(filter(None, (label_of(verdict.main_reason), where)))
+    reason = " in ".join(filter(None, (verdict.main_label, where)))
     # a warning's reason gives way to write downtime and client stall; a failure's reason never does
     short = "passed (warnings)" if verdict.state is State.PASSED_WITH_WARNINGS and _affected_clients(tiles) else ""
     return Badge(glyph, label_of(verdict.state.value), TONE_BY_STATE[verdict.state], reason, short)

@@ -21,6 +21,7 @@ from confman_tui.presentation.page import (
     TestCase,
     Tone,
 )
+from confman_tui.presentation.tables.example_table import log_table
 from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.hunt.model import SKIPPED, HuntTrial, Violation
@@ -52,7 +53,7 @@ def hunt_page(result: HuntResult) -> ResultPage:
         Headline(badge, extent, phrases=(HeadlineMetric(HeadlineTopic.OTHER, extent),) if extent else ()),
         intro=tuple(_intro(result)),
         **remark_fields(remarks),
-        events=_happenings_section(result.shown_trial),
+        events=_happenings_section(result.shown_trial, result.violation),
         sections=(Section(trials_table(result), NO_TABLE, "wide"),),
         repeat_commands=(shell_line(result.reproduce),) if is_found else (),
         repeat_title=words.shrinking_text(result),
@@ -87,7 +88,10 @@ def _intro(result: HuntResult) -> Iterator[str]:
 
 def _remarks_on(violation: Violation) -> list[Remark]:
     remarks = remarks_of(reasons_of([violation.finding]), (), RemarkContext())
-    return [replace(remark, advice=violation.advice) for remark in remarks]
+    return [
+        replace(remark, advice=violation.advice, example=remark.example or log_table(violation.logged))
+        for remark in remarks
+    ]
 
 
 def _other_violations(result: HuntResult) -> Iterator[OtherViolation]:
@@ -136,9 +140,13 @@ def _notes(result: HuntResult) -> Iterator[str]:
     yield from dict.fromkeys(text for trial in passed for text in trial.notes)
 
 
-def _happenings_section(trial: HuntTrial | None) -> Section:
-    if trial is None:
+def _happenings_section(trial: HuntTrial | None, violation: Violation | None) -> Section:
+    if trial is None or violation is None:
         return Section(NO_TABLE)
+    if violation.finding.example is not None:
+        run = f" Its run, with the nodes' logs: {trial.run_id}" if trial.run_id else ""
+        source = Table("", (), (), [f"The example is from trial {trial.number}.{run}"])
+        return Section(source, source)
     rows = [(f"{happening.at_s:.2f} s", happening.text) for happening in trial.happenings]
     saved = f"Its run, with the nodes' logs: {trial.run_id}" if trial.run_id else ""
     table = Table.of_pairs(f"What happened in trial {trial.number}", *rows, notes=[saved])
@@ -152,13 +160,15 @@ def trials_table(result: HuntResult) -> Table:
             f"{trial.number:>2}: {words.trial_title(trial)}",
             words.outcome_text(trial),
             trial.run_id,
-            f"{trial.acknowledged_writes:,}",
+            words.writes_text(trial),
             f"{trial.seconds:.0f} s",
         )
         for trial in trials
     ]
     tones = [trial_tone(trial) for trial in trials]
     notes = [f"{trial.number}: {trial.why_not_counted}" for trial in trials if trial.why_not_counted]
+    if any(trial.violations and trial.other_writes for trial in trials):
+        notes.append("After the + are the seeded keys and probe writes, which can be lost too.")
     heading = ("trial", "outcome", "run", "writes", "time")
     return Table("Trials", heading, rows, notes, 3, tones, ("run", "writes", "time"), long_columns=("outcome",))
 

@@ -12,9 +12,10 @@ from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.presentation.building.advice import kind_and_advice
-from confman_tui.presentation.building.checks import expected_reads_text, shown_finding
+from confman_tui.presentation.building.checks import evidence_beside_example, expected_reads_text, shown_finding
 from confman_tui.presentation.page import STATUS_MARKS, Remark, Status
 from confman_tui.presentation.tables import result_notes
+from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.results.findings import LOCUSTFILE_CHECK
 from confman_tui.results.formatting import name_list
 from confman_tui.results.model import ScenarioResult
@@ -109,8 +110,9 @@ def _finding_remark(finding: Finding, status: Status, runs: Sequence[ScenarioRes
         finding.summary,
         "" if status in ("passed", "note") else advice,
         finding.check,
-        evidence=finding.evidence,
-        brief_evidence_lines=lines if finding.status is FindingStatus.FAILED else 0,
+        evidence=evidence_beside_example(finding),
+        example=example_table(finding.example),
+        brief_evidence_lines=lines if finding.status is FindingStatus.FAILED and finding.example is None else 0,
         is_prominent=finding.check == DURABILITY,
     )
 

@@ -55,9 +55,22 @@ def _command_and_pages(store: RunStore, runs: Sequence[StoredRun]) -> tuple[Comm
         comparisons = [_with_histograms(one, runs[0].folder.parent) for one in result.comparisons]
         return CommandResult((result,), runs[0].command_findings), [experiment_page(result, comparisons)]
     if (hunt := _only_hunt(runs)) is not None:
-        return CommandResult((HuntResult(hunt),), runs[0].command_findings), [hunt_page(HuntResult(hunt))]
+        return CommandResult((HuntResult(hunt),), runs[0].command_findings), [
+            _hunt_page_with_lanes(store, HuntResult(hunt))
+        ]
     loaded = [load_with_earlier_repeats(run) for run in runs]
     return command_of(loaded), list(map(saved_page, loaded))
+
+
+def _hunt_page_with_lanes(store: RunStore, result: HuntResult) -> ResultPage:
+    """Add the lanes and graphs of the trial whose violation is shown, unless its run has been removed."""
+    page = hunt_page(result)
+    if (trial := result.shown_trial) is None or not trial.run_id:
+        return page
+    try:
+        return replace(page, time_graphs=page_of_run(store, store.find(trial.run_id)).time_graphs)
+    except UsageError:
+        return page
 
 
 def page_of_run(store: RunStore, run: StoredRun) -> ResultPage:

@@ -107,7 +107,17 @@ def _items(texts: Sequence[str], limit: int, indent: str = "") -> list[str]:
 
 def _remark(remark: Remark, max_rows: int) -> str:
     below = [*_items(remark.evidence.notes, max_rows, "  "), *_items([remark.aftermath, remark.next_step], 2, "  ")]
-    return "\n".join([f"- {_EMOJI[remark.tone]}{escape_markdown(remark.text)}", *below])
+    return "\n".join([f"- {_EMOJI[remark.tone]}{escape_markdown(remark.text)}", *_example(remark.example), *below])
+
+
+def _example(example: Table) -> list[str]:
+    if not example:
+        return []
+    steps = (" ".join(filter(None, (f"{time}:", mark, text))) for time, mark, text in example.rows)
+    return [
+        f"  - {escape_markdown(example.title)}",
+        *(f"    - {escape_markdown(text)}" for text in (*steps, *example.notes)),
+    ]
 
 
 def _section(section: Section, max_rows: int) -> str:

@@ -135,12 +135,21 @@ def remark_lines(remarks: Iterable[Remark], width: int) -> list[StyledLine]:
     lines: list[StyledLine] = []
     for remark in remarks:
         lines += paragraph(remark.text, width, remark.tone, f"{remark.glyph} ")
+        lines += _example_lines(remark.example, width)
         lines += [line for note in remark.evidence.notes for line in paragraph(note, width, first="  ", hang="    ")]
         chart = evidence_chart_lines(remark.evidence, width - 2)
         lines += [[(f"  {text}", "bad" if is_violation else "plain")] for text, is_violation in chart]
         lines += paragraph(remark.aftermath, width, first="  ", hang="    ")
         lines += paragraph(remark.next_step, width, "dim", "  → ")
     return lines
+
+
+def _example_lines(example: Table, width: int) -> list[StyledLine]:
+    lines = paragraph(example.title, width, "strong", "  ", "    ")
+    time_width = max((len(time) for time, _, _ in example.rows), default=0)
+    for (time, mark, text), tone in zip(example.rows, example.tones, strict=True):
+        lines += paragraph(text, width, tone, f"  {time:>{time_width}} {mark:1} ")
+    return [*lines, *_paragraphs(example.notes, width, first="  ", hang="    ")]
 
 
 def repeat_lines(page: ResultPage, width: int) -> list[StyledLine]:

@@ -8,6 +8,7 @@ from typing import Literal
 import msgspec
 
 from confman_tui.core.errors import ExitReason
+from confman_tui.history.finding import Finding
 
 FORMAT_VERSION = 1
 """To be raised when a field changes its meaning; added fields don't count."""
@@ -89,6 +90,8 @@ class ExperimentSample(msgspec.Struct, frozen=True, kw_only=True):
     """If a node crashed, the name of the subfolder of the experiment's folder that has the nodes' logs."""
     reproduce: tuple[str, ...] = ()
     """If the sample failed, the arguments of the command that repeats its run."""
+    findings: tuple[Finding, ...] = ()
+    """Those of its ``reasons`` that have an example."""
 
     def values_of(self, load: str) -> dict[str, float]:
         return next((one.values for one in self.measurements if one.load == load), {})

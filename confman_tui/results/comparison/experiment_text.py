@@ -22,7 +22,7 @@ from confman_tui.results.comparison.text import change_text
 from confman_tui.results.formatting import one_line
 from confman_tui.results.metrics import BY_NAME
 from confman_tui.results.statistics.paired_test import MIN_PAIRS
-from confman_tui.results.verdict import Verdict, label_of, verdict_from_reasons
+from confman_tui.results.verdict import Verdict, finding_label, label_of, verdict_from_reasons
 
 LEGEND = (
     "A, B: geometric means. better, worse: B against A, significant at 5 % over all metrics and "
@@ -184,7 +184,12 @@ def sample_reason_text(reason: SampleReason) -> str:
 def _counts_text(reason: SampleReason) -> str:
     counts = [f"{reason.hits[side]} of {total} samples of {side}" for side, total in reason.totals.items() if total]
     not_run = [f" ({side} was not run)" for side, total in reason.totals.items() if not total]
-    return f"{label_of(reason.word)} in {' and '.join(counts)}{''.join(not_run)}"
+    label = label_of(reason.word)
+    if sum(reason.hits.values()) == 1:  # each sample has nodes of its own
+        label = next(
+            (finding_label(found) for found in reason.first_sample.findings if found.word == reason.word), label
+        )
+    return f"{label} in {' and '.join(counts)}{''.join(not_run)}"
 
 
 def sample_text(experiment: Experiment, sample: ExperimentSample) -> str:

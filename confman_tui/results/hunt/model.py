@@ -35,6 +35,8 @@ class Violation(msgspec.Struct, frozen=True):
     finding: Finding
     """In the words of its run's own page, which need the whole run."""
     advice: str = ""
+    logged: tuple[Happening, ...] = ()
+    """If the finding has no example: the first error and the first marked line of the nodes' logs."""
 
 
 class TrialSetup(msgspec.Struct, frozen=True, kw_only=True):
@@ -69,6 +71,8 @@ class HuntTrial(msgspec.Struct, frozen=True, kw_only=True):
     command: tuple[str, ...] = ()
     """The arguments of the ordinary run that it was, with the program's name."""
     acknowledged_writes: int = 0
+    other_writes: int = 0
+    """The seeded keys and probe writes that were read back besides the load's writes."""
     checked_operations: tuple[str, ...] | None = None
     """The kinds of operation that succeeded, so that there was something to check; None: not recorded."""
     dropped_bytes: int | None = None

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from confman_tui.checks.durability.finding import CHECK as DURABILITY
+from confman_tui.history.example import Example
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.statistics.repeats import MAX_LISTED_VIOLATIONS
@@ -21,3 +23,11 @@ def amended_by_late_writes(run: ScenarioResult, keys: Sequence[BrokenKey]) -> Sc
         broken=(*before.broken, *keys)[:MAX_LISTED_VIOLATIONS],
     )
     return replace(run, verification=verification, thresholds=recheck_verification(run.thresholds, verification))
+
+
+def with_late_example(run: ScenarioResult, example: Example) -> ScenarioResult:
+    findings = (
+        finding.with_examples((*finding.examples, example)) if finding.check == DURABILITY else finding
+        for finding in run.findings
+    )
+    return replace(run, findings=tuple(findings))

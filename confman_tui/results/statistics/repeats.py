@@ -25,7 +25,7 @@ MAX_LISTED_VIOLATIONS = 1000
 VERIFICATION_COUNT_FIELDS = ("acknowledged", "refused", "unknown", "lost", "stale", "recovered", "phantom", "checked")
 _OPTIONAL_VERIFICATION_COUNT_FIELDS = (
     *("diverged", "not_caught_up", "unproven", "late", "unread", "by_probe"),
-    *("unreadable", "read_errors", "seeded", "lost_seeded", "lost_deletes"),
+    *("unreadable", "read_errors", "seeded", "lost_seeded", "lost_deletes", "lost_interrupted"),
 )
 """Counts that may be missing in documents of early versions."""
 _READ_CHECK_COUNT_FIELDS = (
@@ -129,11 +129,16 @@ def merge_verifications(verifications: Iterable[Verification | None]) -> Verific
             name: sum(getattr(verdict, name) for verdict in given)
             for name in (*VERIFICATION_COUNT_FIELDS, *_OPTIONAL_VERIFICATION_COUNT_FIELDS)
         },
+        diverged_nodes=_diverged_nodes(given),
         seconds=sum(verdict.seconds for verdict in given),
         broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MAX_LISTED_VIOLATIONS],
         note="; ".join(dict.fromkeys(verdict.note for verdict in given if verdict.note)),
         without=tuple(dict.fromkeys(chain.from_iterable(verdict.without for verdict in given))),
     )
+
+
+def _diverged_nodes(verifications: Iterable[Verification]) -> tuple[str, ...]:
+    return tuple(sorted({node for verification in verifications for node in verification.diverged_nodes}))
 
 
 def merge_reads_verdicts(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdict | None:

@@ -9,17 +9,19 @@ from pathlib import Path
 from typing import Generic, TypeVar
 
 from confman_tui.clients.leader_requests import StoppedError
+from confman_tui.cluster.node_logs import BoundedLog
 from confman_tui.core.errors import ConfmanTuiError
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.faults.control import CrashPhase, DemoControl, EndedNode, FullDisk
 from confman_tui.session.cluster_access.demo_start import MakeDemo, chosen_node_names
-from confman_tui.session.events import Event, Sink
+from confman_tui.session.events import Event, NodesSampled, Sink
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import DRILL
 
+_MAX_LOG_CHARS = 1_000_000
 MakeSession = Callable[[Settings, Sink, MakeDemo], Session]
 _Result_co = TypeVar("_Result_co", covariant=True)
 
@@ -83,6 +85,8 @@ class FreshRun:
         """Why the cluster never became ready, even if that was a crash."""
         self.crashes: tuple[EndedNode, ...] = ()
         """A crash in a shutdown is among them only in a trial; any other run warns of it."""
+        self.node_log = BoundedLog(_MAX_LOG_CHARS)
+        """Only errors and marked lines."""
         self._emit = emit
         self._make_demo = make_demo
         self._folder = folder
@@ -131,6 +135,8 @@ class FreshRun:
         return nodes
 
     def _on_event(self, event: Event) -> None:
+        if isinstance(event, NodesSampled):
+            self.node_log.extend(line for line in event.lines if line.is_error_or_marked)
         if self._nodes is not None:  # no event comes while they start
             self._nodes.results_folder = self._folder
         self._note_crashes()

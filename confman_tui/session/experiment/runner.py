@@ -180,6 +180,7 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
             reasons=reasons,
             finished=taker.finished and is_valid,
             crash_log=name if taker.crashes else "",
+            findings=taker.findings_with_example(reasons),
             reproduce=taker.repeat_arguments if any(reason.code for reason in reasons) else (),
         )
         known = {mention.variable for mention in experiment.log_mentions if mention.side == self._side}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
 
 from confman_tui.checks.data_location import full_disk_finding
@@ -9,6 +10,7 @@ from confman_tui.core import errors
 from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.core.machine.file_systems import file_system_of
 from confman_tui.faults.control import DemoControl
+from confman_tui.history.finding import Finding
 from confman_tui.results.comparison.disturbances import had_unplanned_incident
 from confman_tui.results.comparison.experiment_model import Experiment, Measurement
 from confman_tui.results.comparison.metrics import MetricValues, latest_run_sample
@@ -24,6 +26,7 @@ from confman_tui.session.experiment.fresh_run import FreshRun
 from confman_tui.session.experiment.log_mentions import line_that_names
 from confman_tui.settings import Settings
 from confman_tui.settings.scenarios import DRILL_NAME
+from confman_tui.wording.finding_text import worded
 from confman_tui.wording.verdicts import saved_reason_of
 
 _ALWAYS_VALID = (errors.EXIT_DATA_LOSS, errors.EXIT_NOT_LINEARIZABLE, errors.EXIT_SAVE_FAILED)
@@ -81,6 +84,11 @@ class SampleTaker(FreshRun):
         runs = self.session.result.runs
         failed = [run for run in runs if verdict_of(run).exit_code]
         return next((run.reproduce for run in (*failed, *reversed(runs))), ())
+
+    def findings_with_example(self, reasons: Sequence[ExitReason]) -> tuple[Finding, ...]:
+        words = {reason.word for reason in reasons}
+        findings = (reason.finding for reason in self.session.result.verdict.reasons if reason.word in words)
+        return tuple(worded(finding) for finding in findings if finding.example is not None)
 
     def measurements(self, *, is_valid: bool = True) -> tuple[Measurement, ...]:
         """Return each load's run; without values after a crash, or if the caller knows that they are not valid."""

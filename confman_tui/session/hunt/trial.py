@@ -24,6 +24,7 @@ from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.timeline.run_timeline import elected_at
 from confman_tui.session.experiment.fresh_run import FreshRun
 from confman_tui.session.hunt.failed_nodes import advice_without_run, crashes_in, full_disk_in, taken_port_in
+from confman_tui.session.hunt.proof import logged_lines, narrowed_to
 from confman_tui.session.saving.node_data import CHECK as NODE_DATA
 from confman_tui.settings.faults.kinds import format_fault
 from confman_tui.settings.faults.patterns import RANDOM
@@ -45,7 +46,7 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -
     found |= crashes_in(fresh)
     if full_disk := full_disk_in(fresh, run):
         found.clear()
-    violations = tuple(_violation(kind, found[kind], run, names) for kind in ViolationKind if kind in found)
+    violations = tuple(_violation(kind, found[kind], fresh, run, names) for kind in ViolationKind if kind in found)
     if run is None:
         violations = tuple(structs.replace(crash, advice=advice_without_run(fresh)) for crash in violations)
     trial = structs.replace(trial, violations=violations)
@@ -58,6 +59,7 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -
         trial,
         run_id=run.run_id,
         acknowledged_writes=run.outcome.writes_ok,
+        other_writes=_other_writes(run),
         checked_operations=checked_operations_of(run),
         dropped_bytes=dropped_bytes_of(run),
     )
@@ -69,10 +71,21 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -
     return structs.replace(trial, happenings=happenings, notes=notes, kept_data=run.node_data)
 
 
-def _violation(kind: ViolationKind, finding: Finding, run: ScenarioResult | None, names: NodeNames) -> Violation:
-    runs = [] if run is None else [run]
-    shown = shown_finding(finding, runs, names)
-    return Violation(kind, replace(shown, statements=()), advice_for_run(finding, run))
+def _other_writes(run: ScenarioResult) -> int:
+    read_back = run.verification
+    return 0 if read_back is None else read_back.seeded + read_back.by_probe
+
+
+def _violation(
+    kind: ViolationKind, finding: Finding, fresh: FreshRun, run: ScenarioResult | None, names: NodeNames
+) -> Violation:
+    if (narrowed := narrowed_to(kind, finding, names)) is not None:
+        return Violation(kind, replace(narrowed, statements=()), advice_for_run(narrowed, run))
+    shown = shown_finding(finding, [] if run is None else [run], names)
+    logged: tuple[Happening, ...] = ()
+    if run is not None:
+        logged = logged_lines(finding, fresh.node_log.lines(), run, names)
+    return Violation(kind, replace(shown, statements=(), other_examples=()), advice_for_run(finding, run), logged)
 
 
 def _why_not_counted(trial: HuntTrial, fresh: FreshRun, run: ScenarioResult | None, names: NodeNames) -> str:

@@ -1,5 +1,5 @@
 """Adds to a run's result what helps to examine a failure: the command that repeats the run, what its kills have
-dropped, and the nodes' data."""
+dropped, what happened around its examples, and the nodes' data."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import asyncio
 from collections.abc import Iterator
 from dataclasses import replace
 
+from confman_tui.checks.examples.surroundings import Surroundings
 from confman_tui.cluster.elections import BY_USER
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.unsynced_report import POWER_CUT_KEPT_UNSYNCED, unsynced_finding
@@ -31,6 +32,10 @@ _MIN_FAULT_S = 0.1
 async def with_failure_details(session: Session, run: ScenarioRun, result: ScenarioResult) -> ScenarioResult:
     """Complete a run's result. Every run gets its command, since a late check may still fail it."""
     result = replace(result, reproduce=repeat_command(_settings_that_repeat(session, run)))
+    if any(finding.example for finding in result.findings):
+        faults = session.cluster.incidents.faults
+        surroundings = Surroundings(faults, result.elections, run.nodes.errors_and_marks(), result.node_names)
+        result = replace(result, findings=tuple(map(surroundings.add_to, result.findings)))
     has_failed = is_failure_of_nodes(verdict_of(result))
     if (finding := _unsynced_finding(session, run, has_failed=has_failed)) is not None:
         result = replace(result, findings=(*result.findings, finding))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from dataclasses import replace
 
 from confman_tui.checks.claim import have_keys_expired, were_keys_removed, without_losses
@@ -12,7 +13,6 @@ from confman_tui.checks.durability.replicas import ReplicaReader
 from confman_tui.checks.durability.verification import verify
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.membership import RaftMember
-from confman_tui.history.finding import Evidence
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import StopCause, Verification
 from confman_tui.results.findings import UNVERIFIED_WRITES_NOTE
@@ -68,8 +68,12 @@ async def verify_run(
         verification = _with_coverage_notes(verification, sources.unreadable_members, run, reader)
     if verification.asked and session.late_check is not None:
         await session.late_check.add_run(run, log, phantoms)
-    evidence = Evidence() if were_keys_removed(run.findings) else violations.evidence(history)
-    run.findings.append(replace(durability_finding(verification), evidence=evidence))
+    finding = durability_finding(verification)
+    if verification.failed:
+        are_losses_excused = were_keys_removed(run.findings)
+        with session.final_checks.bounded_step():
+            finding = await asyncio.to_thread(violations.with_proof, finding, history, only_phantoms=are_losses_excused)
+    run.findings.append(finding)
     session.emit(VerificationEnded(run.name, verification))
     return verification
 

@@ -5,11 +5,13 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import Protocol
 
 from confman_tui.checks.durability.late_phantoms import LatePhantomResult, RefusedWrites
+from confman_tui.checks.examples.of_keys import late_phantom_example
+from confman_tui.checks.examples.surroundings import Surroundings
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_OK, Reason
@@ -17,10 +19,11 @@ from confman_tui.core.event_loop import sleep_or_until_set
 from confman_tui.core.text.plural import plural_s
 from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
-from confman_tui.history.write_verdict import BrokenKey, StopCause
+from confman_tui.history.write_verdict import StopCause
 from confman_tui.results.model import DrillEnded, ScenarioResult
-from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
+from confman_tui.results.reasons.late_phantoms import amended_by_late_writes, with_late_example
 from confman_tui.results.reasons.statements import LateWaitSkipped, RejectedWritesUnread
+from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.events import Event, LateWritesFound, Phase, PhaseChanged, RunAmended
@@ -130,8 +133,8 @@ class LateWriteCheck:
                 await unless_stopped(rereading, checks.stopped, READ_TIMEOUT_ON_QUIT_S)
         finally:
             stop.set()
-            for name, keys in reading.phantoms_by_run.items():
-                self._amend(self._runs[name], keys)
+            for name in reading.phantoms_by_run:
+                self._amend(name, reading)
             unread = reading.write_count - reading.read_count
             if unread > 0 and not all(map(self._was_not_read_back, self._runs.values())):
                 statement = RejectedWritesUnread(unread=unread, of=reading.write_count, stop_cause=checks.stop_cause)
@@ -145,9 +148,11 @@ class LateWriteCheck:
         result = self._result_of(run)
         return result is not None and result.verification is not None and result.verification.inconclusive
 
-    def _amend(self, run: ScenarioRun, keys: Sequence[BrokenKey]) -> None:
+    def _amend(self, name: str, reading: LatePhantomResult) -> None:
         """Add the late phantoms to the run's result, save it and its parents again, and send the front end a copy."""
         session = self._session
+        run = self._runs[name]
+        keys = reading.phantoms_by_run[name]
         session.emit(LateWritesFound(run.name, session.clock(), tuple(keys), is_amended=True))
         if (result := self._result_of(run)) is None:
             text = late_phantoms_text(run.name, keys)
@@ -155,7 +160,14 @@ class LateWriteCheck:
             return
         if self._cluster.demo is not None and session.saver.node_data.is_enabled:
             result = with_note_on_late_failure(result)
-        result = amended_by_late_writes(result, keys)
+        example = late_phantom_example(
+            reading.first_key_by_run[name], reading.wrong_nodes_by_run[name], first_request_at(result)
+        )
+        incidents = self._cluster.incidents
+        surroundings = Surroundings(
+            incidents.faults, incidents.elections, run.nodes.errors_and_marks(), result.node_names
+        )
+        result = with_late_example(amended_by_late_writes(result, keys), surroundings.around(example))
         run.writer.save_scenario(result)
         holder = session.tree.amend(result)
         publishes = run.writer.publishes = not session.tree.result.has_later_result_like(holder)

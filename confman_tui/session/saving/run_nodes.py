@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from confman_tui.cluster.node_logs import BoundedLog
+from confman_tui.cluster.node_logs import BoundedLog, NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage, UsageTotals
 from confman_tui.load.run_model import RunOutcome, RunPlan
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
@@ -36,6 +36,9 @@ class RunNodes:
     def close(self) -> None:
         """Ignore further readings, so that another thread may save the log."""
         self._closed = True
+
+    def errors_and_marks(self) -> list[NodeLogLine]:
+        return [line for line in self._log.lines() if line.is_error_or_marked]
 
     def save_log(self, folder: Path, origin: float) -> None:
         """Write the log, with times since ``origin``, unless the nodes were never read. Raises ResultsError."""

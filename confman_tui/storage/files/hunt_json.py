@@ -48,6 +48,7 @@ def _seen_document(seen: SeenViolation) -> dict[str, Any]:
     return {
         "kind": seen.kind.value,
         "text": finding_text(seen.violation.finding),
+        "example": to_json(seen.violation.finding.example),
         "patterns": seen.patterns,
         "trial": trial.number,
         "run_id": trial.run_id,

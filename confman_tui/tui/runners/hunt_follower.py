@@ -59,7 +59,7 @@ class HuntFollower(RunnerFollower):
     def _end_trial(self, trial: HuntTrial, runs: CommandResult) -> None:
         cells = {
             "outcome": words.outcome_text(trial),
-            "writes": f"{trial.acknowledged_writes:,}",
+            "writes": words.writes_text(trial),
             "time": f"{trial.seconds:.0f} s",
         }
         summary = f"{words.stage_and_title(trial)} · {words.explained_outcome_text(trial)}"

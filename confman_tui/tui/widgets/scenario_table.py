@@ -15,7 +15,6 @@ from textual.events import Click
 from textual.message import Message
 
 from confman_tui.presentation.building.headline import badge_of
-from confman_tui.results.verdict import label_of
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.frame import Frame
@@ -242,7 +241,7 @@ def _warning_parts(state: UiState, selected: Row) -> list[Part]:
     for row in (selected, *state.rows.values()):
         if row.result is None or row.verdict is None or not row.verdict.main_reason:
             continue
-        reason = label_of(row.verdict.main_reason)
+        reason = row.verdict.main_label
         if row is not selected:
             return [Part(f"▲ {clean(row.result.shown_name, 40)}: {reason}")]
         key = shown_key("details", state.keymap)
