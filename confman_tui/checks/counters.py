@@ -133,7 +133,7 @@ class _UpdateCounts:
             for key in +unexplained
         ]
         if self.doubled and self.first_violation is None:
-            key, value, _ = self.doubled_counts[0]
+            key, value, *_ = self.doubled_counts[0]
             self.first_violation = key, value, "was applied, but no such swap was acknowledged or is indeterminate"
 
     def _count_lost(self, swap: Operation, why: str) -> None:

@@ -11,6 +11,8 @@ from confman_tui.history.write_outcome import WriteOutcome
 
 NO_VALUE = 0
 """`Operation.value` of a delete, and of a read that found no key."""
+BEHIND = 1
+"""A bit flag in the `Operation.revision` of a `Kind.VERIFY`: its nodes had not caught up."""
 
 
 class Kind(IntEnum):

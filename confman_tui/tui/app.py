@@ -206,7 +206,7 @@ class ConfmanApp(
         if isinstance(event, NoticeGiven) and event.level is not Level.INFO:
             self.toast(event.text, "error" if event.level is Level.ERROR else "warning")
         elif isinstance(event, VerificationEnded) and event.result.failed:
-            self.toast(f"{event.scenario}: {violations_text(event.result, self.state.names)}", "error")
+            self.toast(f"{event.scenario}: {violations_text(event.result, NodeNames(self.state.names))}", "error")
         elif isinstance(event, LateWritesFound):
             self.toast(late_phantoms_text(event.scenario, event.keys), "error")
         elif isinstance(event, VerificationEnded) and event.result.inconclusive:

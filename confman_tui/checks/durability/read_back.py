@@ -9,14 +9,13 @@ from itertools import groupby
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.rules import ERROR_RESPONSE, KeyExpectation, VerificationCounts, expectation_of
 from confman_tui.history.log import OperationLog
+from confman_tui.history.operation import BEHIND as BEHIND
 from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 
-BEHIND = 1
-"""A bit flag in a read-back's `Operation.revision`: its nodes had not caught up."""
 HEALED = 2
-"""Another such flag: the key was wrong on a node at first, but correct when read again."""
+"""A flag like `BEHIND`: the key was wrong on a node at first, but correct when read again."""
 
 
 def read_back_operations(

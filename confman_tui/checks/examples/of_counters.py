@@ -7,13 +7,12 @@ from collections.abc import Mapping, Sequence
 from heapq import nsmallest
 from typing import NamedTuple
 
-from confman_tui.checks.durability.read_back import BEHIND
 from confman_tui.checks.examples.clues import ClueFinder
 from confman_tui.checks.examples.steps import operation_step, step_time
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.example import Clue, ClueKind, Example, ExampleKind, FinalResponse, FinalState
 from confman_tui.history.log import OperationLog
-from confman_tui.history.operation import Kind, Operation
+from confman_tui.history.operation import BEHIND, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 
 _MAX_SWAPS = 6
