@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
-from confman_tui.checks.progress.statements import ProgressAwaited
+from confman_tui.checks.progress.progress_statements import ProgressAwaited
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core import errors, event_loop, signals
 from confman_tui.core.errors import Reason

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from confman_tui.checks.progress.statements import (
+from confman_tui.checks.progress.progress_statements import (
     Awaited,
     MajorityWithoutWrites,
     NodeStuck,
     OperationFails,
     ProgressAwaited,
-    ProgressMade,
+    ProgressConfirmed,
     ProgressUndecided,
     UndecidedCause,
 )
@@ -130,10 +130,10 @@ class ProgressAwaitedWording(NoteWording[ProgressAwaited]):
         return f"waiting up to {found.left_s:.0f} s for {_awaited_text(found, names)}"
 
 
-class ProgressMadeWording(NoteWording[ProgressMade]):
+class ProgressConfirmedWording(NoteWording[ProgressConfirmed]):
     label = "progress"
 
-    def sentence(self, found: ProgressMade, names: NodeNames) -> str:
+    def sentence(self, found: ProgressConfirmed, names: NodeNames) -> str:
         nodes = "1 node" if found.responding == 1 else f"{found.responding} nodes"
         operations = f"; {found.operations} worked" if found.operations else ""
         return f"at the end, writes were acknowledged and {nodes} responded{operations}"

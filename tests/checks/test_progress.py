@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.checks.progress.model import Attempt, ProgressLimits, Situation
+from confman_tui.checks.progress.doubts import Attempt, ProgressLimits, Situation
 from confman_tui.checks.progress.tracker import ProgressTracker
 from confman_tui.cluster.caught_up import LogPositions
 from confman_tui.cluster.elections import Fault

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from confman_tui.checks.progress.model import Attempt, Doubt, ProgressLimits, Situation
-from confman_tui.checks.progress.statements import NodeStuck
+from confman_tui.checks.progress.doubts import Attempt, Doubt, ProgressLimits, Situation
+from confman_tui.checks.progress.progress_statements import NodeStuck
 from confman_tui.cluster.caught_up import LogPositions, why_behind
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, STATE_TEXT, NodeView
 from confman_tui.settings.faults.kinds import PAST_TENSE

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from confman_tui.checks.progress.model import Attempt, Doubt, Situation
-from confman_tui.checks.progress.statements import OperationFails
+from confman_tui.checks.progress.doubts import Attempt, Doubt, Situation
+from confman_tui.checks.progress.progress_statements import OperationFails
 from confman_tui.settings.workload import OperationKind
 
 

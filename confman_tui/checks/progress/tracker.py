@@ -6,15 +6,15 @@ from collections.abc import Callable, Iterable, Iterator
 from math import inf
 from typing import NamedTuple
 
-from confman_tui.checks.progress.model import Doubt, ProgressLimits, Situation
+from confman_tui.checks.progress.doubts import Doubt, ProgressLimits, Situation
 from confman_tui.checks.progress.nodes import NodeProgress
 from confman_tui.checks.progress.operations import OperationProgress
-from confman_tui.checks.progress.statements import (
+from confman_tui.checks.progress.progress_statements import (
     CHECK,
     Awaited,
     NoProgress,
     ProgressAwaited,
-    ProgressMade,
+    ProgressConfirmed,
     ProgressUndecided,
     UndecidedCause,
     progress_finding,
@@ -111,7 +111,7 @@ class ProgressTracker:
         if self.has_ended or not self.situation.majorities:
             return None
         worked = () if self.situation.faults else self.operations.worked_at
-        made = ProgressMade(len(self.nodes.doubts), ", ".join(kind for kind in OperationKind if kind in worked))
+        made = ProgressConfirmed(len(self.nodes.doubts), ", ".join(kind for kind in OperationKind if kind in worked))
         return Finding.of_check(CHECK, FindingStatus.PASSED, made)
 
     def longest_wait(self) -> tuple[Doubt, ProgressAwaited] | None:

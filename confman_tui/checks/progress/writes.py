@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from math import inf
 
-from confman_tui.checks.progress.model import Attempt, Doubt, Situation
-from confman_tui.checks.progress.statements import MajorityWithoutWrites
+from confman_tui.checks.progress.doubts import Attempt, Doubt, Situation
+from confman_tui.checks.progress.progress_statements import MajorityWithoutWrites
 
 
 class WriteProgress:

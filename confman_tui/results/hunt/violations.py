@@ -8,7 +8,7 @@ from confman_tui.checks.claim import ClaimDiverged
 from confman_tui.checks.counters import CHECK as COUNTERS
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.leaders import CHECK as LEADERS
-from confman_tui.checks.progress.statements import MajorityWithoutWrites, NodeStuck, OperationFails
+from confman_tui.checks.progress.progress_statements import MajorityWithoutWrites, NodeStuck, OperationFails
 from confman_tui.checks.values import CHECK as VALUES
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE, EXIT_OK, EXIT_SAVE_FAILED, Reason
 from confman_tui.faults.report import FAULTS_CHECK_NAME, NOT_INJECTED_LABEL

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple, Protocol, runtime_checkable
 
-from confman_tui.checks.progress.statements import CHECK as PROGRESS
+from confman_tui.checks.progress.progress_statements import CHECK as PROGRESS
 from confman_tui.core.errors import (
     EXIT_GENERATOR_BOUND,
     EXIT_INCONCLUSIVE,

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.checks.progress.statements import (
+from confman_tui.checks.progress.progress_statements import (
     CHECK,
     MajorityWithoutWrites,
     NodeStuck,
     OperationFails,
-    ProgressMade,
+    ProgressConfirmed,
     ProgressUndecided,
     UndecidedCause,
 )
@@ -91,7 +91,7 @@ async def test_without_the_flag_that_outage_keeps_its_exit_code():
 async def test_a_slow_election_and_a_time_without_a_majority_pass(faults):
     async with SimulatedCluster(outage_s=WAIT_S - 3) as cluster:
         ended = await run_command(f"{TRIAL} --faults '{faults}; {END}'", cluster)
-    assert (ended.exit_code, statement_of(ended.result)) == (0, ProgressMade(3, "get, put, delete"))
+    assert (ended.exit_code, statement_of(ended.result)) == (0, ProgressConfirmed(3, "get, put, delete"))
 
 
 async def test_the_next_restart_does_not_cure_a_stuck_node_and_the_read_back_does_not_wait_for_it_again():

@@ -7,7 +7,7 @@ import contextlib
 from collections.abc import AsyncIterator
 from math import inf
 
-from confman_tui.checks.progress.model import Doubt, ProgressLimits, Situation
+from confman_tui.checks.progress.doubts import Doubt, ProgressLimits, Situation
 from confman_tui.checks.progress.tracker import ProgressTracker
 from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog

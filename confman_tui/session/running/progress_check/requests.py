@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import TYPE_CHECKING
 
-from confman_tui.checks.progress.model import Attempt
+from confman_tui.checks.progress.doubts import Attempt
 from confman_tui.checks.progress.tracker import ProgressTracker
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import RefusalError, UnreachableError

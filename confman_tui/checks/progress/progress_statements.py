@@ -73,7 +73,7 @@ class ProgressAwaited(Note, frozen=True):
     left_s: float
 
 
-class ProgressMade(Note, frozen=True):
+class ProgressConfirmed(Note, frozen=True):
     kind = "progress_made"
     responding: int
     operations: str
