@@ -163,12 +163,16 @@ def plan_hunt(resolved: ResolvedSettings) -> HuntPlan:
     value_bytes = min(_VALUE_BYTES, system.facts.largest_value)
     if system.facts.largest_value < settings.payload_bytes:
         flags["payload"] = str(value_bytes)  # for the tier's seeded keys
-    own_timeout_s = settings.demo_election_timeout_ms[1] / 1000
-    timeout_s = own_timeout_s if settings.sets_raft_timing else system.facts.longest_election_timeout_s
-    plan = HuntPlan(settings, hunt, possible, flags, timeout_s, value_bytes=value_bytes)
+    plan = HuntPlan(settings, hunt, possible, flags, _election_timeout_s(settings, system), value_bytes=value_bytes)
     if not (hunt.planned_patterns or plan.has_random_trials):
         raise UsageError("--skip leaves no pattern that can be tried on this cluster")
     return plan
+
+
+def _election_timeout_s(settings: Settings, system: System) -> float:
+    if settings.sets_raft_timing:
+        return settings.demo_election_timeout_ms[1] / 1000
+    return system.facts.longest_election_timeout_s
 
 
 def _operations_of(system: System) -> list[str]:

@@ -237,6 +237,11 @@ def _why_load_change_unavailable(state: UiState) -> str | None:
     return row.start_event.why_load_is_fixed or None
 
 
+def _could_have_relay(state: UiState) -> bool:
+    system, _, _version = state.config.system.partition(" ")
+    return bool(state.config.launch) and can_use_relay(system.lower())
+
+
 def _why_fault_action_unavailable(action: str, state: UiState, selected_node: str | None) -> str | None:
     if state.view is None or state.config is None or state.is_offline:
         return "No cluster is connected."
@@ -251,8 +256,7 @@ def _why_fault_action_unavailable(action: str, state: UiState, selected_node: st
         return f"The drill causes the faults; {shown_key('stop', state.keymap)} stops it."
     if action == "power_cut":
         return None if state.config.demo else "Only a demo or launched cluster can have a power cut."
-    may_get_relay = state.config.launch and can_use_relay(state.config.system.partition(" ")[0].lower())
-    if action in ("isolate", "partition") and action not in state.config.faults and may_get_relay:
+    if action in ("isolate", "partition") and action not in state.config.faults and _could_have_relay(state):
         return f"To {action} these nodes, use {{relay:NAME}} or {{proxy}} in the launch file, or give --{action}-cmd."
     if action in ("kill", "pause", "isolate", "partition") and action not in state.config.faults:
         return f"No command to {action} these nodes: give --{action}-cmd."
