@@ -35,7 +35,7 @@ def test_a_key_that_a_plugins_store_cannot_return_fails_the_run(tmp_path):
             return usual(node, path, token, call)
 
         store.respond = respond
-        done = run([*WRITE, *plugin_flags(tmp_path, MINIMAL, store.urls)], tmp_path)
+        done = run([*WRITE, "--wait", "10s", *plugin_flags(tmp_path, MINIMAL, store.urls)], tmp_path)
     assert done.returncode == 5, done.stderr
     assert "1 acknowledged write unreadable" in done.stdout
     assert "checksum mismatch" in " ".join(done.stdout.split())
