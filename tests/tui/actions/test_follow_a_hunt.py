@@ -48,7 +48,7 @@ async def second_trial(size=(120, 40)):
         end_trial(board.app.follower, hunt, 1)
         begin_trial(board.app.follower, hunt, 2)
         await board.emit(*screen_story.found())
-        await shows(board, "trial 2 of 16")
+        await shows(board, "trial 2 of 17")
         yield board
 
 
