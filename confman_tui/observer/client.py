@@ -34,6 +34,7 @@ from confman_tui.observer.messages import (
     ProbeWriteStarted,
     RegistersStopped,
     ScrapeAll,
+    SetRegistersPaused,
     SetWriteLogging,
     StartProbe,
     StartRegisters,
@@ -246,6 +247,9 @@ class Observer:
         """Start the workload that writes and reads a few keys (registers) to check consistency."""
         self._registers_run_id = run_id
         self._send(StartRegisters(run_id))
+
+    def set_registers_paused(self, is_paused: bool) -> None:
+        self._send(SetRegistersPaused(is_paused))
 
     def stop_registers_nowait(self) -> None:
         if self._registers_run_id:

@@ -76,6 +76,10 @@ class StartRegisters(msgspec.Struct, frozen=True, tag=True):
     """Distinguishes the registers' keys and values from those of other runs."""
 
 
+class SetRegistersPaused(msgspec.Struct, frozen=True, tag=True):
+    is_paused: bool
+
+
 class StopRegisters(msgspec.Struct, frozen=True, tag=True):
     """Stop the register workload; `RegistersStopped` follows when the operations in flight have ended."""
 
@@ -103,6 +107,7 @@ ToObserver = (
     | SetWriteLogging
     | PollFaster
     | StartRegisters
+    | SetRegistersPaused
     | StopRegisters
     | TrackRecovery
     | EndRecoveryTracking

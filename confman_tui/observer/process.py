@@ -48,6 +48,7 @@ from confman_tui.observer.messages import (
     ProbeStopped,
     RegistersStopped,
     ScrapeAll,
+    SetRegistersPaused,
     SetWriteLogging,
     StartProbe,
     StartRegisters,
@@ -196,6 +197,8 @@ class ObserverService:
                 self._poll_faster(reason)
             case StartRegisters(run_id):
                 await self._registers.start(run_id, self._view_machine.membership.serving, fast=self._polling_mode.fast)
+            case SetRegistersPaused(is_paused):
+                self._registers.set_paused(is_paused)
             case StopRegisters():
                 await self._registers.stop()
                 self._outbox.put(RegistersStopped(), at_once=True)

@@ -52,6 +52,11 @@ class RegisterWorkloads:
         if _RUN_WORKLOAD_NAME in self._running:
             self._running[_RUN_WORKLOAD_NAME][0].set_fast(fast)
 
+    def set_paused(self, is_paused: bool) -> None:
+        """Pause the run's register workload, or let it go on."""
+        if _RUN_WORKLOAD_NAME in self._running:
+            self._running[_RUN_WORKLOAD_NAME][0].set_paused(is_paused)
+
     async def track_recovery(self, node: str, run_id: str) -> None:
         """Read from a recovering node as often as it is polled."""
         pace = RegisterPace(

@@ -67,6 +67,8 @@ class RegisterWorkload:
         self._clock = clock
         self._fast = False
         self._pace_changed = asyncio.Event()
+        self._may_send = asyncio.Event()
+        self._may_send.set()
         self._tasks: list[asyncio.Task[None]] = []
 
     @property
@@ -79,6 +81,12 @@ class RegisterWorkload:
             self._fast = fast
             self._pace_changed.set()
             self._pace_changed = asyncio.Event()
+
+    def set_paused(self, is_paused: bool) -> None:
+        if is_paused:
+            self._may_send.clear()
+        else:
+            self._may_send.set()
 
     def start(self) -> None:
         loop = asyncio.get_running_loop()
@@ -97,6 +105,7 @@ class RegisterWorkload:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout_at(due_at):
                 await pace_changed.wait()
+        await self._may_send.wait()
         interval = 1 / (rate_per_s * (self._pace.fast_rate_factor if self._fast else 1.0))
         return max(due_at, loop.time()) + interval if not pace_changed.is_set() else loop.time() + interval
 

@@ -47,29 +47,17 @@ class ReadCheck:
         self._last_stale_read_at = float("-inf")
         self._emit_timer: asyncio.TimerHandle | None = None
         self._running = False
-        self._run_ids: list[str] = []
+        self._run_id = ""
         monitor.register_listeners.append(self._on_operation)
 
     def begin(self, scenario: str) -> None:
         mode = self._settings.check_reads
         self._running = mode != "off" if mode is not None else scenario == DRILL_NAME
         self._registers.clear()
-        self._run_ids.clear()
         self._last_stale_read_at = float("-inf")
         if self._running:
-            self._start_new_registers()
-
-    def set_paused(self, is_paused: bool) -> None:
-        if not self._running:
-            return
-        if is_paused:
-            self._monitor.observer.stop_registers_nowait()
-        else:
-            self._start_new_registers()
-
-    def _start_new_registers(self) -> None:
-        self._run_ids.append(secrets.token_hex(4))
-        self._monitor.observer.start_registers(self._run_ids[-1])
+            self._run_id = secrets.token_hex(4)
+            self._monitor.observer.start_registers(self._run_id)
 
     async def stop(self) -> bool:
         """Stop reading and writing the registers and report the last reads. Returns whether the check was running."""
@@ -88,7 +76,7 @@ class ReadCheck:
 
     def _on_operation(self, operation: Operation) -> None:
         # other registers measure a recovery, or belong to an aborted run
-        if not self._running or not any(run_id in operation.key for run_id in self._run_ids):
+        if not self._running or self._run_id not in operation.key:
             return
         if operation.kind is Kind.REGISTER_WRITE:
             self._registers[operation.key].add(operation)

@@ -107,7 +107,8 @@ async def test_the_next_restart_does_not_cure_a_stuck_node_and_the_read_back_doe
 async def test_a_node_that_catches_up_while_the_load_is_paused_passes_and_the_schedule_goes_on():
     async with BehindAfterFirstRestart() as cluster:
         cluster.behind_s = WAIT_S - 1
-        ended = await run_command(f"{TRIAL} {TWO_POWER_CUTS}", cluster)
+        registers = "--check-reads on --register-reads 0.5 --register-writes 0.5"
+        ended = await run_command(f"{TRIAL} {registers} {TWO_POWER_CUTS}", cluster)
     assert (ended.exit_code, len(kills_of(cluster))) == (0, 6)
     assert [change.users for change in ended.result.user_changes] == [0, 3]
 

@@ -34,7 +34,7 @@ class LoadPause:
         if self._run.outcome is not None:
             return
         cluster.incidents.load_changed()
-        cluster.read_check.set_paused(is_paused)
+        cluster.monitor.observer.set_registers_paused(is_paused)
         if is_paused:
             self._pause_users()
         else:
