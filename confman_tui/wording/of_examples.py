@@ -32,7 +32,7 @@ _OUTCOME_TEXTS = {
 }
 _CLUE_TEXTS = {
     ClueKind.ACKNOWLEDGED_TWICE: "Only one swap to {count} may succeed.",
-    ClueKind.UNEXPLAINED_COUNT: "The counter reached {count}, but no swap to it was acknowledged or timed out.",
+    ClueKind.UNEXPLAINED_COUNT: "The counter reached {count}, but no swap to it is acknowledged or indeterminate.",
     ClueKind.INTERRUPTED_WRITE: "The key can't be read after a {operation} whose outcome is unknown.",
     ClueKind.ACKNOWLEDGED_WHILE_CUT_OFF: "{nodes} acknowledged the {operation} while it {had_fault}.",
     ClueKind.ACKNOWLEDGED_AFTER_RETURN: "{nodes} got the {operation} while it {had_fault}, and acknowledged it later.",

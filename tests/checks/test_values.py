@@ -30,7 +30,7 @@ def test_an_old_or_indeterminate_write_explains_a_value(outcome):
     [
         (put("space", "key", 8, 1, 2), "an unknown value"),
         (put("space", "other", 7, 1, 2), "the value of space/other"),
-        (put("space", "key", 7, 1, 2, outcome=WriteOutcome.REFUSED), "the value of a refused write"),
+        (put("space", "key", 7, 1, 2, outcome=WriteOutcome.REFUSED), "the value of a rejected write"),
     ],
 )
 def test_any_other_value_fails(write, said):

@@ -90,11 +90,11 @@ def line(event, *known):
         ),
         (
             VerificationEnded("drill", replace(VERIFIED, nodes_read=3, nodes=3, diverged=2)),
-            "drill: durability failed: 2 acknowledged writes different on a node for good",
+            "drill: durability failed: 2 keys differ on a node",
         ),
         (
             LateWritesFound("drill", 1.0, (BrokenKey("n/a", Breach.LATE_PHANTOM), BrokenKey("n/b", Breach.PHANTOM))),
-            "drill: 2 refused writes are present, applied late: n/a and 1 more",
+            "drill: 2 rejected writes are present, applied late: n/a and 1 more",
         ),
         (VerificationEnded("drill", Verification()), "drill: durability warning: no acknowledged write to check"),
     ],

@@ -92,8 +92,8 @@ async def test_a_late_phantom_changes_the_verdict_and_the_row(tmp_path):
         amended = amended_by_late_writes(board.app.state.last_result, [late])
         await board.emit(RunAmended(amended), LateWritesFound("write-10u", board.clock.now, (late,), is_amended=True))
         text = board.text()
-        assert "✗ write-10u failed (1 refused write present)" in text
-        assert "1 refused write is present, applied late: bench-small-000/key-a" in board.app.state.log.lines[-1].text
+        assert "✗ write-10u failed (1 rejected write present)" in text
+        assert "1 rejected write is present, applied late: bench-small-000/key-a" in board.app.state.log.lines[-1].text
 
 
 @pytest.mark.heavy

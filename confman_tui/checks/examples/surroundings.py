@@ -59,7 +59,8 @@ class Surroundings:
         steps += (event for event in events if since <= event.at <= until)
         steps = _with_faults_joined(sorted(steps, key=lambda step: step.at))
         shown = _with_few_events(steps)
-        omitted = len(steps) - len(shown)
+        after_seeding = [event for event in events if steps[0].at < event.at < since] if steps else []
+        omitted = len(steps) - len(shown) + len(_with_faults_joined(after_seeding))
         return replace(example, steps=tuple(shown), omitted_events=omitted, node_names=dict(self.node_names))
 
     def _fault_steps(self, operations: Sequence[ExampleStep], silences: Sequence[FaultPeriod]) -> Iterator[ExampleStep]:
@@ -118,9 +119,10 @@ def _before_silence(step: ExampleStep, silences: Sequence[FaultPeriod]) -> Examp
 
 
 def _time_range(example: Example, periods: Sequence[FaultPeriod]) -> tuple[float, float]:
-    """Return the time from the first operation to the violation. It begins earlier to have the faults that were in
+    """Return the time from the run's first shown operation to the violation. It begins earlier to have the faults in
     effect then or, if it has no fault at all, the run's last one before it."""
-    since = min((step.sent_at or step.at for step in example.steps), default=example.origin)
+    steps = [step for step in example.steps if step.is_decisive or step.kind is not StepKind.SEED]
+    since = min((step.sent_at or step.at for step in steps), default=example.origin)
     until = inf if example.responses else max((step.at for step in example.steps), default=inf)
     begun = [period for period in periods if period.start <= until]
     relevant = [period for period in begun if period.end >= since]

@@ -47,7 +47,7 @@ def test_a_fault_that_was_over_before_the_run_is_not_blamed():
     (note,) = evidence_of([110.0], faults=earlier, leaders_lost=[(111.0, B)]).notes
     assert note.endswith("the last 1.00 s before the leadership loss of b:1.")
     (note,) = evidence_of([110.0], Breach.PHANTOM, faults=earlier).notes
-    assert "refused by a:1" in note
+    assert "rejected by a:1" in note
     assert note.endswith("no fault was injected and no election seen.")
 
 
@@ -67,3 +67,15 @@ def test_a_lost_delete_is_named():
     violations = Violations()
     violations.add(Breach.LOST, replace(put("space", "key", 0, 1.0, 1.1, A), kind=Kind.DELETE))
     assert violations.evidence(RunHistory(log_of())).notes[0].startswith("1 delete lost: acknowledged by a:1")
+
+
+def test_a_response_that_was_read_after_the_kill_is_dated_before_it():
+    (note,) = evidence_of([110.05], faults=[Fault(FaultKind.KILL, A, 110.0)]).notes
+    assert note == "1 lost: acknowledged by a:1 10.00 s into the run; the last just before the kill of a:1."
+
+
+def test_a_write_to_a_restarted_node_is_dated_by_the_restart():
+    faults = [Fault(FaultKind.KILL, A, 110.0), Fault(FaultKind.RESTART, A, 110.1)]
+    evidence = evidence_of([110.52], faults=faults)
+    assert evidence.notes[0].endswith("the last 0.42 s after the restart of a:1.")
+    assert evidence.first_violation.lane != A

@@ -198,7 +198,7 @@ def test_each_tier_is_named():
         ),
         (
             Verification(acknowledged=9, checked=9, phantom=1),
-            "failed: 1 refused write present",
+            "failed: 1 rejected write present",
         ),
         (
             Verification(acknowledged=9, checked=3, stale=2),
@@ -206,7 +206,7 @@ def test_each_tier_is_named():
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=3, nodes=3, diverged=1),
-            "failed: 1 acknowledged write different on a node for good",
+            "failed: 1 key differs on a node",
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=1, nodes=3, unproven=9),

@@ -499,7 +499,7 @@ NOTHING = Verification(unknown=5, note="nothing to check: no write was acknowled
         ),
         ([measured(0.9)], KEPT, ONE, {"unrecovered_rounds": 1}, 4, "did not come back"),
         ([measured(9.9)], LOST, LIMIT, {"lost_node": GONE}, 5, "2 acknowledged writes lost"),
-        ([measured(0.9)], replace(KEPT, phantom=1), ONE, {}, 5, "1 refused write present"),
+        ([measured(0.9)], replace(KEPT, phantom=1), ONE, {}, 5, "1 rejected write present"),
         ([measured(0.9)], NOTHING, ONE, {}, 11, "not verified (nothing to check"),
         (
             [measured(0.9)],
@@ -509,7 +509,7 @@ NOTHING = Verification(unknown=5, note="nothing to check: no write was acknowled
             11,
             "not verified (stopped",
         ),
-        ([measured(0.9)], replace(KEPT, diverged=4), ONE, {}, 5, "4 acknowledged writes different on a node for good"),
+        ([measured(0.9)], replace(KEPT, diverged=4), ONE, {}, 5, "4 keys differ on a node"),
         ([measured(0.9)], replace(KEPT, not_caught_up=4, note="4 differ"), ONE, {}, 11, "not verified (4 differ)"),
         ([measured(0.9)], replace(KEPT, nodes_read=1, nodes=3, note="1 of 3"), ONE, {}, 11, "not verified (1 of 3)"),
         ([measured(0.9)], None, ONE, {}, 0, "not verified"),

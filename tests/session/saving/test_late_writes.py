@@ -63,6 +63,10 @@ async def test_refused_writes_are_read_once_more_before_their_data_is_removed(tm
     assert (result.verification.phantom, result.verification.late, result.verification.refused) == (1, 1, 1)
     document = json.loads((tmp_path / "results" / "small-write-1u_summary.json").read_text())
     assert document["verification"]["late"] == 1
+    (example,) = [finding["example"] for finding in document["findings"] if finding["example"]]
+    assert (example["kind"], example["key"], len(example["wrong_nodes"])) == ("late phantom", "/".join(place), 3)
+    assert [step["outcome"] for step in example["steps"]] == ["rejected"]
+    assert example["steps"][0]["nodes"][0] in example["wrong_nodes"]
     with (tmp_path / "results" / "small-write-1u_lost.csv").open(newline="") as stream:
         (row,) = csv.DictReader(stream)
     assert (row["namespace"], row["key"], row["verdict"]) == (*place, "late phantom")
