@@ -19,7 +19,6 @@ from confman_tui.core.secret import NO_SECRET, Secret
 from confman_tui.session.cluster_access.connect_errors import reject_unusable_endpoints
 from confman_tui.session.cluster_access.plugin_setup import configured_system, run_setup, try_reads
 from confman_tui.settings import Settings
-from confman_tui.settings.command_table import LOAD_COMMANDS
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.values.numbers import format_size
@@ -189,7 +188,7 @@ def _reject_unsupported_settings(settings: Settings, system: System, *, demo: bo
     largest = max((settings.payload_bytes, *settings.payload_steps))
     compressible = (demo and settings.launch_spec is None) or settings.payload_kind == "json"
     may_fit = isinstance(system, LimitsValues) or (facts.compresses and compressible)
-    if largest > facts.largest_value and not may_fit and settings.command in LOAD_COMMANDS:
+    if largest > facts.largest_value and not may_fit and settings.traits.makes_load:
         raise UsageError(
             f"--payload: {format_size(largest)} is too large; {facts.title} takes {format_size(facts.largest_value)}"
         )

@@ -25,6 +25,7 @@ from confman_tui.settings.command_table import BENCH, HUNT
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.patterns import RANDOM, SOURCES_OF_RANDOM, Pattern, patterns_for
 from confman_tui.settings.faults.schedule import FaultStep
+from confman_tui.settings.local_cluster.relay_advice import missing_relay_text
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.options.hunt import BORROWED_FLAGS, DEFAULT_SEARCH_S, MIN_RECOVERY_S, TRIAL_FLAGS
@@ -33,7 +34,6 @@ from confman_tui.settings.setting import PROGRAM
 from confman_tui.settings.workload import MIN_UNIQUE_VALUE_BYTES, OperationKind
 from confman_tui.systems import CONFMAN, SYSTEMS, supports
 from confman_tui.systems.interface import System
-from confman_tui.systems.placeholders import missing_relay_text
 from confman_tui.systems.registry import reference
 from confman_tui.wording.of_hunts import announcement_text
 

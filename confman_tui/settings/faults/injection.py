@@ -17,10 +17,11 @@ from confman_tui.settings.faults.kinds import (
     FaultKind,
     fault_kind_of_drill,
 )
+from confman_tui.settings.local_cluster.relay_advice import can_use_relay, missing_relay_text
 from confman_tui.settings.values import text
 from confman_tui.systems import ETCD
 from confman_tui.systems.launch import LaunchSpec
-from confman_tui.systems.placeholders import can_use_relay, missing_relay_text, supports_relay
+from confman_tui.systems.placeholders import supports_relay
 
 SIGNALS: Final = {kind: kind.traits.signal for kind in FaultKind if kind.traits.signal}
 """The value of ``{signal}`` for each kind."""

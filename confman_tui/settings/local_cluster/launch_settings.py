@@ -7,10 +7,11 @@ from dataclasses import replace
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.faults.injection import LINK_COMMAND_KINDS
 from confman_tui.settings.local_cluster.launch_file import load_launch
+from confman_tui.settings.local_cluster.relay_advice import missing_relay_text
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.sources.origins import Origin, Rank, SettingsDraft
 from confman_tui.systems.launch import LaunchKind
-from confman_tui.systems.placeholders import missing_relay_text, supports_relay
+from confman_tui.systems.placeholders import supports_relay
 
 _DEMO_ONLY = ("etcd", "demo-data", "demo-fsync")
 _TIMING = ("demo-election-timeout", "demo-heartbeat")

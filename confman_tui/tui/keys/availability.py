@@ -10,7 +10,7 @@ from confman_tui.results.model import DrillRound, ScenarioResult
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Phase
 from confman_tui.settings.faults.kinds import ALL_FAULTS
-from confman_tui.systems.placeholders import can_use_relay
+from confman_tui.settings.local_cluster.relay_advice import can_use_relay
 from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
 from confman_tui.tui.layout import Pane
 from confman_tui.tui.node_names import name_of
@@ -238,8 +238,10 @@ def _why_load_change_unavailable(state: UiState) -> str | None:
 
 
 def _could_have_relay(state: UiState) -> bool:
+    if state.config is None or not state.config.launch:
+        return False
     system, _, _version = state.config.system.partition(" ")
-    return bool(state.config.launch) and can_use_relay(system.lower())
+    return can_use_relay(system.lower())
 
 
 def _why_fault_action_unavailable(action: str, state: UiState, selected_node: str | None) -> str | None:
