@@ -14,7 +14,7 @@ from confman_tui.settings.workload import OperationKind
 
 NO_VIOLATION = "no violation found"
 _KIND_LABELS = {ViolationKind.SWAPS: "lost or doubled swaps", ViolationKind.READS: "non-linearizable reads"}
-_SENT_BY_CHECKS = (OperationKind.GET, OperationKind.PUT, OperationKind.OVERWRITE)
+_SENT_BY_CHECKS = (OperationKind.GET, OperationKind.LIST, OperationKind.PUT, OperationKind.OVERWRITE)
 _SHRINKING_ENDS = {
     ShrinkingEnd.TIME_LIMIT: " until --shrink-for ran out",
     ShrinkingEnd.STOPPED: " until it was stopped",

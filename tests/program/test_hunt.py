@@ -19,8 +19,9 @@ def test_a_store_without_a_journal_is_found_out_and_the_command_repeats_that(tmp
     write_manual_files(tmp_path)
     monkeypatch.chdir(tmp_path)
     monkeypatch.setitem(os.environ, "PATH", PATH_WITH_PYTHON)
-    [plugin] = (path for path in tmp_path.glob("*.py") if "(Plugin)" in path.read_text())
-    plugin.write_text(plugin.read_text() + "\n    def delete(self, key):\n        raise RuntimeError('skipped')\n")
+    plugin = tmp_path / "mykv.py"
+    broken_delete = "\n    def delete(self, key):\n        return self.put(key, 'still here')\n"
+    plugin.write_text(plugin.read_text() + broken_delete)
     result = api.hunt("mykv.toml", pattern="power-cuts", skip="delete", keep_going=True, shrink_for=0, for_="10m")
     assert (result.exit_code, result.json["violation"]) == (5, "lost data"), result.summary
     assert result.violations["lost data"] == result.reproduce

@@ -75,13 +75,12 @@ PATTERNS = (
     Pattern(
         "uncommitted-restart",
         "a node that restarts applies no entry before it knows that it is committed",
-        ("isolate leader after 100 writes until step:2 + 100 writes + 2s", "kill step:1 after election for 100ms"),
-        # The leader is killed soon after its followers, before it steps down. It restarts alone, and is killed again so
-        # that it is not elected, which would commit its entries.
+        ("isolate leader after 100 writes until step:2", "kill step:1 after election until 50 writes"),
+        # The leader restarts alone. It is killed again so that it is not elected, which would commit its entries.
         steps_without_relay=(
             "kill follower after 100 writes until step:4",
             "kill follower after effect until step:4",
-            "kill leader after effect + 100ms for 100ms",
+            "kill leader after effect + 300ms for 100ms",
             f"kill step:3 after undo + 2s until {_REPLACED}",
         ),
     ),

@@ -11,6 +11,7 @@ from confman_tui.results.hunt.result import HuntResult
 from confman_tui.session.events import SampleRecorded
 from confman_tui.session.hunt import plan
 from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.settings.faults.patterns import patterns_for
 from confman_tui.storage.runs.run_store import RunStore
 from confman_tui.wording.finding_text import finding_text
 from tests.support.hunts import simulated_runner
@@ -236,3 +237,12 @@ async def test_only_a_crash_at_a_later_start_is_a_violation_and_its_pattern_is_t
     assert result.kind is kind
     assert [trial.pattern for trial in result.hunt.trials] == ["isolated-leader", "power-cuts", "power-cuts"]
     assert "kill" not in " ".join(result.reproduce)
+
+
+@pytest.mark.parametrize("has_relay", [True, False])
+async def test_an_uncommitted_restart_counts_although_a_leader_without_followers_steps_down(monkeypatch, has_relay):
+    patterns = patterns_for(3, has_relay=has_relay)
+    monkeypatch.setattr(plan, "patterns_for", lambda nodes, has_relay: patterns)
+    async with SimulatedCluster() as cluster:
+        result = await simulated_runner("--pattern uncommitted-restart", cluster).run()
+    assert [(trial.violations, trial.why_not_counted) for trial in result.hunt.trials] == [((), "")]

@@ -11,6 +11,7 @@ from confman_tui.session.running.schedule.progress import ScheduleProgress
 from confman_tui.session.running.schedule.targets import peer_of_step, target_nodes_of_step, target_not_up_text
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.faults.schedule import ALL, LEADER, MAJORITY, FaultStep
+from confman_tui.settings.faults.waits import WaitKind
 
 _MISSING_NODE_WAIT_S = 2.0
 """How long a step waits for a node that is unresponsive without an injected fault: a poll may time out by chance."""
@@ -25,7 +26,23 @@ class QuorumGuard:
         self._progress = progress
 
     def nodes_of(self, step: FaultStep) -> list[str]:
-        return target_nodes_of_step(self._log, step, self._progress.node_by_step)
+        nodes = target_nodes_of_step(self._log, step, self._progress.node_by_step)
+        if not nodes and step.target == LEADER and not (step.peer or self._guards_quorum):
+            return self._leader_without_followers()
+        return nodes
+
+    def _leader_without_followers(self) -> list[str]:
+        """Return the node that led until all its followers were removed, if they only return at a later step. Such a
+        leader may step down within milliseconds, and no other can be elected."""
+        view = self._log.view
+        removed = {
+            active.cycle.node
+            for active in self._progress.in_effect
+            if active.cycle.fault.kind.removes_node and not (active.cycle.was_leader or active.undo_immediately)
+            if any(wait.kind is WaitKind.STEP for wait in active.step.until)
+        }
+        others = [node.node for node in view.nodes if node.node not in removed]
+        return others if removed and len(others) == 1 and others[0] in view.responding else []
 
     def peer_of(self, step: FaultStep) -> str:
         return peer_of_step(self._log, step, self._progress.node_by_step)
