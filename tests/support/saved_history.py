@@ -1,10 +1,9 @@
 """A saved run whose writes were verified against nodes in memory."""
 
-from dataclasses import replace
-
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.verification import verify
+from confman_tui.checks.examples.surroundings import Surroundings
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.history.write_outcome import value_digest
@@ -37,7 +36,7 @@ async def saved_run(folder, lost=(), mode="all"):
     history, violations = RunHistory(log, faults, START, START + 15), Violations()
     nodes = Nodes({key: key for n, key in enumerate(ends) if n not in lost})
     verified = await verify(nodes, log, NODES, mode=mode, reread_s=0, violations=violations, clock=lambda: START + 20)
-    finding = replace(durability_finding(verified), evidence=violations.evidence(history))
+    finding = Surroundings(faults).add_to(violations.with_proof(durability_finding(verified), history))
     run = kept(folder, result=result(verification=verified, findings=(finding,)))
     save_history(run.path, history)
     return run

@@ -62,7 +62,7 @@ def test_nodes_are_blamed_for_unchecked_writes_only_if_one_was_missing(verificat
 @pytest.mark.parametrize(
     ("fitting", "other", "words"),
     [
-        (SwapsCounted(5, 0, 0, 1, 0, is_complete=True), SwapsCounted(5, 0, 0, 0, 0, is_complete=False), "report it"),
+        (SwapsCounted(5, 0, 0, 1, 0, is_complete=True), SwapsCounted(5, 0, 0, 0, 0, is_complete=False), "its authors"),
         (RoundsNotChecked(1, of=1), RoundsNotChecked(1, of=1, was_stopped=True), "more users"),
         (DowntimeOverLimit(1.0, of=1, rounds=1), RoundsWithoutWrites(60.0, of=1, rounds=1), "--max-unavailable"),
         (HistoryTruncated(5), NothingToCheck(), "less time"),

@@ -22,6 +22,7 @@ from confman_tui.wording.of_messages import ON_ANY_REASON
 
 STORED = Path(__file__).parents[1] / "data/stored/statements-0.7.0.jsonl"
 RELEASED = msgspec.json.Decoder(tuple[SavedStatement, str]).decode_lines(STORED.read_bytes())
+REWORDED = {"1 lost and 0 doubled updates": "1 lost update", "0 lost and 1 doubled updates": "1 doubled update"}
 
 
 def test_every_kind_has_a_name_of_its_own_and_a_wording():
@@ -48,6 +49,8 @@ def test_a_released_statement_is_saved_and_worded_as_it_was(saved, sentence):
     again = statement.saved()
     released_values = {name: again.values[name] for name in saved.values}  # a kind may gain fields
     assert replace(again, values=released_values) == saved
+    for released, present in REWORDED.items():
+        sentence = sentence.replace(released, present)
     assert statement_text(statement) == sentence
 
 

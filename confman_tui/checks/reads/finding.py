@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import islice
 from math import ceil, inf
@@ -12,6 +13,7 @@ from confman_tui.checks.reads.evidence import proving_operations, violation_evid
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE, Reason
+from confman_tui.history.example import Example
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.statement import SavedStatement, Statement, Value
@@ -22,6 +24,8 @@ CHECK = "reads"
 UNKNOWN_PROMISE = (None, "whether the system promises linearizable reads is not known")
 MAX_CHECKED_READS = 250_000
 """Reads beyond this number are not checked. It is enough for a run of some hours."""
+_CLEARLY_STALE_S = 0.05
+"""From this age on, the times in an example show by themselves that the read came after the write."""
 
 
 class RegisterReadsChecked(Statement, frozen=True):
@@ -68,13 +72,7 @@ def check_reads(
         note = "; ".join(filter(None, (verdict.note, f"the last {dropped:,} reads were not checked")))
         verdict = replace(verdict, linearizable=False if verdict.unexplained else None, enough=False, note=note)
     finding = reads_finding(verdict, strict=strict)
-    # A stale read is the simplest violation, and is known even if the search has given up.
-    stale_reads = {(stale.at, stale.node, stale.key) for stale in verdict.broken if stale.age_s is not None}
-    if wrong_reads := [read for read in reads if (read.start, read.node, read.key) in stale_reads] or culprits:
-        shown = min(wrong_reads, key=lambda read: read.start)
-        nodes = {*verdict.stale_by_node, *(read.node for read in wrong_reads)}
-        proof = proving_operations(shown, [*writes, *reads])
-        finding = finding.with_examples([register_example(history, shown, proof, nodes)])
+    finding = finding.with_examples(_examples(history, verdict, culprits, [*writes, *reads]))
     if not culprits:
         return verdict, finding
     first = min(culprits, key=lambda read: read.start)
@@ -87,6 +85,21 @@ def check_reads(
     ]
     notes = (evidence.notes[0], *about, *evidence.notes[1:])
     return verdict, replace(finding, evidence=replace(evidence, notes=notes, origin=history.started))
+
+
+def _examples(
+    history: RunHistory, verdict: ReadsVerdict, culprits: Sequence[Operation], operations: Sequence[Operation]
+) -> Iterator[Example]:
+    """Yield the example, if any. A stale read is the simplest, and is known even if the search has given up."""
+    stale_reads = [stale for stale in verdict.broken if stale.age_s is not None]
+    if stale_reads:
+        first = min(stale_reads, key=lambda stale: ((stale.age_s or 0.0) < _CLEARLY_STALE_S, stale.at))
+        wanted = (Kind.REGISTER_READ, first.at, first.node, first.key)
+        culprits = [read for read in operations if (read.kind, read.start, read.node, read.key) == wanted]
+    if culprits:
+        shown = min(culprits, key=lambda read: read.start)
+        nodes = {*verdict.stale_by_node, *(read.node for read in culprits)}
+        yield register_example(history, shown, proving_operations(shown, operations), nodes)
 
 
 def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:

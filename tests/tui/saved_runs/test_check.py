@@ -20,6 +20,7 @@ async def test_v_checks_the_run_again_and_its_details_show_the_same_evidence(tmp
         for key in ("v", "enter"):
             await board.press(key)
             await until(lambda: "8 lost: acknowledged by" in shown(), "the evidence")
-            assert "8 lost  ━" in shown()
+            assert "Key space/key-000000000028" in shown()
+            assert "end ✗ " in shown()
             await board.press("escape")
             await until(lambda: not shown(), "the list")
