@@ -9,6 +9,7 @@ from typing import Any
 
 from confman_tui.checks.client_stall import CHECK as STALL
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
+from confman_tui.checks.values import CHECK as VALUES
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.presentation.building.advice import kind_and_advice
@@ -104,6 +105,8 @@ def _status_of(exit_code: int) -> Status:
 def _finding_remark(finding: Finding, status: Status, runs: Sequence[ScenarioResult] = ()) -> Remark:
     kind, advice = kind_and_advice(finding, runs)
     lines = _BRIEF_TRACEBACK_LINES if finding.check == LOCUSTFILE_CHECK else _BRIEF_EVIDENCE_LINES
+    if finding.example is not None:
+        lines = 1 if finding.check == VALUES else 0  # only the evidence says whose value a read returned
     return Remark(
         finding.check if status == "passed" else kind,
         status,
@@ -112,7 +115,7 @@ def _finding_remark(finding: Finding, status: Status, runs: Sequence[ScenarioRes
         finding.check,
         evidence=evidence_beside_example(finding),
         example=example_table(finding.example),
-        brief_evidence_lines=lines if finding.status is FindingStatus.FAILED and finding.example is None else 0,
+        brief_evidence_lines=lines if finding.status is FindingStatus.FAILED else 0,
         is_prominent=finding.check == DURABILITY,
     )
 
