@@ -81,6 +81,7 @@ class NodeReader:
         self.on_keys_read: Callable[[int], None] = lambda count: None
         """Called with the number of keys of the current batch (`KeySlice`) read so far from the first node, and with
         0 now and then while only slower nodes are read, which shows that the reading goes on."""
+        self._is_rereading = False
         self._reported_at: float | None = None
         self._request_slots = asyncio.Semaphore(CONCURRENCY)
         self._unanswered_reads = Counter[str]()
@@ -110,7 +111,9 @@ class NodeReader:
             for part in key_slices:
                 await self.gather(self.read(part, node, keys) for node in nodes if (keys := part.mismatched_keys(node)))
 
+        self._is_rereading = True
         behind = await self._patience.reread(wrong_nodes, read_again)
+        self._is_rereading = False
         return None if self.aborted else behind
 
     async def read(self, key_slice: KeySlice, node: str, keys: Collection[str]) -> None:
@@ -162,6 +165,9 @@ class NodeReader:
             self._report_progress(node, len(digests))
 
     def _report_progress(self, node: str, key_count: int) -> None:
+        self._patience.status.on_response()
+        if self._is_rereading:  # a count would replace the line that says which node is waited for
+            return
         at = asyncio.get_running_loop().time()
         is_first_node = node in self.nodes[:1]
         if self._reported_at is None:

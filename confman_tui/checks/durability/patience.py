@@ -73,6 +73,9 @@ class CatchUpStatus:
     def on_waiting(self, seconds_left: Mapping[str, float]) -> None:
         """Report the nodes that are waited for; none when the wait is over."""
 
+    def on_response(self) -> None:
+        """Note that the reading goes on, although it has no progress to show."""
+
 
 class Patience:
     """The time that each node has left in one run's read-back. See the module's docstring."""
@@ -90,7 +93,7 @@ class Patience:
         self.stop = stop
         self.unreadable: dict[str, str] = {}
         """The nodes that served nothing in their time, each with its last error. No later check tries them."""
-        self._status = status
+        self.status = status
         self._failing: dict[str, float] = {}
         self._wait_s = wait_s
         self._reread_s = reread_s
@@ -106,16 +109,16 @@ class Patience:
 
     async def wait_until_ready(self) -> dict[str, NodeStanding]:
         """Wait for the nodes that should not be read yet, and return those that remain so."""
-        unready = await self._status.unready_nodes()
+        unready = await self.status.unready_nodes()
         while not self.stop.is_set():
             for node in unready:
                 self._begin_recovery(node, self._load_ended_at)
             if not (left := self._seconds_left(unready)):
                 break
-            self._status.on_waiting(left)
+            self.status.on_waiting(left)
             await self._sleep(_POLL_S)
-            unready = await self._status.unready_nodes()
-        self._status.on_waiting({})
+            unready = await self.status.unready_nodes()
+        self.status.on_waiting({})
         return unready
 
     async def reread(
@@ -128,17 +131,19 @@ class Patience:
         decided = set[str]()
         behind: dict[str, str] = {}
         while wrong := wrong_nodes() - decided:
-            standings = await self._standings(wrong)
+            standings = await self._standings(sorted(wrong))
             left = self._seconds_left(standings)
             behind = {node: standing.why_behind for node, standing in standings.items() if standing.why_behind}
+            if left:
+                self.status.on_waiting(left)
             await read_again(wrong)
             decided |= wrong - left.keys() - behind.keys()
             left = {node: left[node] for node in sorted(wrong_nodes()) if node in left}
             if not left:
                 break
-            self._status.on_waiting(left)
+            self.status.on_waiting(left)
             await self._sleep(min(next(pauses), *left.values()))
-        self._status.on_waiting({})
+        self.status.on_waiting({})
         return None if self.stop.is_set() else behind
 
     async def is_recovering(self, node: str) -> bool:
@@ -148,7 +153,7 @@ class Patience:
         if not left or standings[node].catch_up is CatchUp.CONFIRMED:
             return False
         self._failing |= left
-        self._status.on_waiting(self._failing)
+        self.status.on_waiting(self._failing)
         return True
 
     async def _standings(self, nodes: Collection[str]) -> dict[str, NodeStanding]:
@@ -156,7 +161,7 @@ class Patience:
         if self.stop.is_set():
             return {}
         try:
-            return await unless_stopped(self._status.standings(nodes), self.stop, 0.0)
+            return await unless_stopped(self.status.standings(nodes), self.stop, 0.0)
         except StoppedError:
             return {}
 

@@ -57,9 +57,7 @@ class RunReadBack:
         self._status.nodes_read = self.sources.nodes
 
     def node_reader(self, value_bytes: int) -> NodeReader:
-        reader = NodeReader(self.replicas, self.sources.nodes, value_bytes, self.patience.stop, self.patience)
-        reader.on_keys_read = lambda count: self._session.final_checks.note_progress()
-        return reader
+        return NodeReader(self.replicas, self.sources.nodes, value_bytes, self.patience.stop, self.patience)
 
     def _sources_without(self, absent: tuple[UnreadNode, ...]) -> ReadBackSources:
         view = self._session.cluster.monitor.view

@@ -133,6 +133,9 @@ class MonitoredStatus(CatchUpStatus):
             return standings
         return {node: replace(standing, may_recover=False) for node, standing in standings.items()}
 
+    def on_response(self) -> None:
+        self._session.final_checks.note_progress()
+
     def on_waiting(self, seconds_left: Mapping[str, float]) -> None:
         session = self._session
         if not seconds_left:
