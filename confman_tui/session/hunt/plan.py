@@ -24,8 +24,8 @@ from confman_tui.settings import Rank, ResolvedSettings, Settings, resolve
 from confman_tui.settings.command_table import BENCH, HUNT
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.patterns import RANDOM, SOURCES_OF_RANDOM, Pattern, patterns_for
+from confman_tui.settings.faults.relay_advice import missing_relay_text
 from confman_tui.settings.faults.schedule import FaultStep
-from confman_tui.settings.local_cluster.relay_advice import missing_relay_text
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.options.hunt import BORROWED_FLAGS, DEFAULT_SEARCH_S, MIN_RECOVERY_S, TRIAL_FLAGS

@@ -17,7 +17,7 @@ from confman_tui.settings.faults.kinds import (
     FaultKind,
     fault_kind_of_drill,
 )
-from confman_tui.settings.local_cluster.relay_advice import can_use_relay, missing_relay_text
+from confman_tui.settings.faults.relay_advice import can_use_relay, missing_relay_text
 from confman_tui.settings.values import text
 from confman_tui.systems import ETCD
 from confman_tui.systems.launch import LaunchSpec

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 from confman_tui.core.errors import UsageError
 from confman_tui.settings.faults.injection import LINK_COMMAND_KINDS
+from confman_tui.settings.faults.relay_advice import missing_relay_text
 from confman_tui.settings.local_cluster.launch_file import load_launch
-from confman_tui.settings.local_cluster.relay_advice import missing_relay_text
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.sources.origins import Origin, Rank, SettingsDraft
 from confman_tui.systems.launch import LaunchKind

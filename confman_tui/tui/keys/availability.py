@@ -10,7 +10,7 @@ from confman_tui.results.model import DrillRound, ScenarioResult
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Phase
 from confman_tui.settings.faults.kinds import ALL_FAULTS
-from confman_tui.settings.local_cluster.relay_advice import can_use_relay
+from confman_tui.settings.faults.relay_advice import can_use_relay
 from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
 from confman_tui.tui.layout import Pane
 from confman_tui.tui.node_names import name_of
