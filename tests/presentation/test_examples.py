@@ -9,9 +9,11 @@ from msgspec import structs
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text.log_lines import LogLevel
 from confman_tui.history.example import Example, ExampleKind, ExampleStep, StepKind
+from confman_tui.presentation.building.comparisons import experiment_page
 from confman_tui.presentation.building.hunt_page import hunt_page
 from confman_tui.presentation.commands.report_files import page_of_run, render_pages, report_text
 from confman_tui.presentation.printed_summary import brief_text
+from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.incidents import first_request_at
@@ -20,7 +22,9 @@ from confman_tui.session.hunt.proof import logged_lines
 from confman_tui.storage.files.hunt_json import hunt_document
 from confman_tui.storage.runs.run_store import LATEST, RunStore
 from confman_tui.storage.saved_checks import check_saved
+from confman_tui.wording.verdicts import saved_reason_of
 from tests.support import result_samples
+from tests.support.experiments import drifting_pairs, experiment_of
 from tests.support.hunts import LOST, found_and_shrunk, simulated_runner
 from tests.support.lying_servers import WritesOfTheRun
 from tests.support.simulation.cluster import SimulatedCluster
@@ -95,3 +99,15 @@ def test_a_violation_without_a_key_quotes_the_first_error():
     logged = logged_lines(LOST.finding, lines, run, NodeNames({"http://a:1": "node-1"}))
     text = brief_text([page_of_hunt_with(structs.replace(LOST, logged=logged))], "--verbose", None)
     assert [line for line in text.splitlines() if " logs: " in line] == ["  2.00 s   node-1 logs: error 2"]
+
+
+def test_an_experiment_shows_the_example_of_its_first_failed_sample():
+    lost = (saved_reason_of(LOST.finding),)
+    experiment = experiment_of(drifting_pairs(8), reasons={"B2": lost, "B5": lost})
+    samples = []
+    for sample in experiment.samples:
+        steps = (ExampleStep(1.0, StepKind.ELECTION, ("http://a:1",)),)
+        finding = replace(LOST.finding, example=Example(ExampleKind.LOST, f"ns/pair-{sample.pair}", steps=steps))
+        samples.append(structs.replace(sample, findings=(finding,) if sample.reasons else ()))
+    page = experiment_page(ExperimentResult(structs.replace(experiment, samples=tuple(samples))))
+    assert [warning.example.title for warning in page.warnings] == ["Key ns/pair-2"]

@@ -48,6 +48,9 @@ def experiment(tmp_path, monkeypatch):
             def reasons(self, *, is_valid):
                 return self.found
 
+            def findings_with_example(self, reasons):
+                return ()
+
         class Watch(PauseWatch):
             def __exit__(self, *_):
                 super().__exit__()

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from confman_tui.checks.examples.clues import ClueFinder
-from confman_tui.checks.examples.steps import operation_step, telling_writes, value_names
+from confman_tui.checks.examples.operation_steps import operation_step, telling_writes, value_names
 from confman_tui.checks.examples.violating_key import ViolatingKey
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.example import Clue, ClueKind, Example, ExampleKind, FinalResponse, FinalState
