@@ -19,6 +19,7 @@ from confman_tui.results.hunt.model import ViolationKind
 from confman_tui.results.hunt.violations import violations_in
 from confman_tui.session.running.runs import run_scenario
 from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.wording.finding_text import read_statement
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.model import NODES
@@ -156,6 +157,23 @@ async def test_an_operation_that_fails_after_a_restart_is_retried_and_named(meth
     assert (ended.exit_code, type(found), found.subject) == (4, OperationFails, method.lower())
     assert "index not loaded" in found.error
     assert list(violations_in(ended.result)) == [ViolationKind.FAILING_OPERATION]
+
+
+async def test_reads_that_the_store_swallows_once_do_not_delay_the_end_by_a_whole_request_timeout():
+    async with SimulatedCluster() as cluster:
+        answer = cluster.servers._answer
+        swallowed_at = []
+
+        async def swallow_a_marker_read(node, method, path, body):
+            if method == "GET" and f"{PROBE_NAMESPACE}/config/" in path and cluster.faults and not swallowed_at:
+                swallowed_at.append(cluster.now())
+                await asyncio.sleep(60)
+            return await answer(node, method, path, body)
+
+        cluster.servers._answer = swallow_a_marker_read
+        faults = f"kill follower after 20 writes for 1s; {END}"
+        ended = await run_command(f"{LOAD} --as-trial --wait 60s --faults '{faults}'", cluster)
+        assert (ended.exit_code, cluster.now() - swallowed_at[0] < 10) == (0, True)
 
 
 async def test_a_stop_by_the_user_leaves_a_stuck_node_undecided():

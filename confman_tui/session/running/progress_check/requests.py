@@ -41,10 +41,11 @@ class ProgressRequests:
         self._tracker = tracker
         self._client = client
         self._of_load = of_load
-        self._timeout_s = min(timeout_s, tracker.limits.recovery_s / 3)
+        self._max_timeout_s = min(timeout_s, tracker.limits.recovery_s / 3)
         self._clock = clock
         self._marker_key = idle_key(secrets.token_hex(3))
         self._tasks: dict[tuple[str, str], asyncio.Task[None]] = {}
+        self._last_duration_s: dict[tuple[str, str], float] = {}
         self._retry_counts = Counter[OperationKind]()
 
     def send_due(self) -> None:
@@ -71,9 +72,13 @@ class ProgressRequests:
     async def close(self) -> None:
         await cancel_and_wait(list(self._tasks.values()))
 
-    def _start(self, action: str, subject: str, send: Callable[[], Awaitable[None]]) -> None:
+    def _start(self, action: str, subject: str, send: Callable[[float], Awaitable[None]]) -> None:
         async def send_and_rest() -> None:
-            await send()
+            # A request that an election swallows must not block its purpose for long, but a slow store needs its time.
+            timeout_s = max(self._tracker.limits.usual_s, 2 * self._last_duration_s.get((action, subject), 0.0))
+            sent_at = self._clock()
+            await send(min(timeout_s, self._max_timeout_s))
+            self._last_duration_s[action, subject] = self._clock() - sent_at
             await asyncio.sleep(_INTERVAL_S)
 
         if (previous := self._tasks.get((action, subject))) is not None:
@@ -82,21 +87,21 @@ class ProgressRequests:
             previous.result()  # raises the error that ended it, if any
         self._tasks[action, subject] = asyncio.create_task(send_and_rest(), name=f"progress {action}")
 
-    async def _write_marker(self, node: str) -> None:
+    async def _write_marker(self, node: str, timeout_s: float) -> None:
         sent_at = self._clock()
         value = f"{self._tracker.nodes.next_marker:0{_MARKER_DIGITS}}"
         self._tracker.nodes.next_marker += 1
-        write = await self._client.attempt_put(node, PROBE_NAMESPACE, self._marker_key, value, self._timeout_s)
+        write = await self._client.attempt_put(node, PROBE_NAMESPACE, self._marker_key, value, timeout_s)
         if write.outcome is WriteOutcome.ACKNOWLEDGED:
             self._tracker.writes.record_acknowledgement(self._clock())
         else:
             concerns_client = write.concerns_client or write.outcome is WriteOutcome.NOT_SENT
             self._tracker.writes.record_failure(Attempt(node, sent_at, f"{node}: {write.detail}", concerns_client))
 
-    async def _read_marker(self, node: str) -> None:
+    async def _read_marker(self, node: str, timeout_s: float) -> None:
         sent_at = self._clock()
         try:
-            async with asyncio.timeout(self._timeout_s):
+            async with asyncio.timeout(timeout_s):
                 entry = await self._client.get_entry(node, PROBE_NAMESPACE, self._marker_key, 1024, local=True)
         except (ClusterError, TimeoutError) as error:
             self._tracker.nodes.record_read(_failed_attempt(node, sent_at, error))
@@ -106,11 +111,11 @@ class ProgressRequests:
             marker = int(entry.value)
         self._tracker.nodes.record_read(Attempt(node, sent_at), marker)
 
-    async def _retry(self, kind: OperationKind, voters: list[str]) -> None:
+    async def _retry(self, kind: OperationKind, voters: list[str], timeout_s: float) -> None:
         node = self._node_for_retry(kind, voters)
         sent_at = self._clock()
         try:
-            async with asyncio.timeout(self._timeout_s):
+            async with asyncio.timeout(timeout_s):
                 is_written = await self._of_load.send(kind, node)
         except (ClusterError, TimeoutError) as error:
             self._retry_counts[kind] += 1
