@@ -181,7 +181,10 @@ def check_counters(history: RunHistory) -> Finding | None:
         "conflicts": conflicts,
         "indeterminate": unknown,
     }
-    metrics |= {"lost": tally.lost, "doubled": tally.doubled, "diverged": len(diverged)}
+    metrics |= {"lost": tally.lost, "doubled": tally.doubled}
+    has_copies = any(history.log.of_kinds(Kind.VERIFY, namespace=any_swap.namespace))
+    if has_copies:
+        metrics["diverged"] = len(diverged)
     statement = SwapsCounted(
         swapped,
         conflicts,
@@ -191,7 +194,7 @@ def check_counters(history: RunHistory) -> Finding | None:
         is_complete=complete,
         diverged=len(diverged),
         unread_nodes=sum(read.revision for read in reads if read.kind is Kind.LIST),
-        was_partly_read=not complete and any(history.log.of_kinds(Kind.VERIFY, namespace=any_swap.namespace)),
+        was_partly_read=has_copies and not complete,
         nodes=tuple(sorted({node for counts in diverged.values() for node in counts})),
     )
     finding = Finding.of_check(CHECK, FindingStatus.PASSED, statement, metrics=metrics)

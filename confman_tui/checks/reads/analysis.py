@@ -164,24 +164,20 @@ def _build_verdict(
     stale = [one for one in violations if ReadGuarantee.FRESH in one.broke]
     oldest = max(stale, key=lambda one: one.age_s or 0.0, default=None)
     refused = sum(not read.ok for read in reads)
-    notes = []
-    if not verdicts:
-        notes.append("no register was read")
-    if few:
-        notes.append(f"{few} of {len(verdicts)} registers had fewer than {min_reads} reads: too few to check")
-    if undecided := sum(verdict is None for verdict in verdicts) - few:
-        notes.append(f"the linearizability search gave up on {undecided} of {len(verdicts)} registers")
+    notes = _notes_on_undecided(verdicts, few, min_reads)
     acknowledged = sum(write.outcome is WriteOutcome.ACKNOWLEDGED for write in writes)
     had_no_value = bool(writes) and not acknowledged
     if had_no_value:
         notes.append("no write to a register was acknowledged, so no read could be stale")
-        verdicts = [None if verdict else verdict for verdict in verdicts]
+    linearizable: bool | None = False not in verdicts
+    if linearizable and notes:
+        linearizable = None
     return ReadsVerdict(
         reads=len(reads) - refused,
         refused=refused,
         writes=acknowledged,
         registers=len(verdicts),
-        linearizable=False if False in verdicts else None if None in verdicts or not verdicts else True,
+        linearizable=linearizable,
         stale=len(stale),
         stale_by_node=dict(Counter(one.node for one in stale)),
         stale_unready=sum(not one.ready for one in stale),
@@ -194,6 +190,17 @@ def _build_verdict(
         enough=bool(verdicts) and not few and not had_no_value,
         note="; ".join(notes),
     )
+
+
+def _notes_on_undecided(verdicts: Sequence[bool | None], few: int, min_reads: int) -> list[str]:
+    notes = []
+    if not verdicts:
+        notes.append("no register was read")
+    if few:
+        notes.append(f"{few} of {len(verdicts)} registers had fewer than {min_reads} reads: too few to check")
+    if undecided := sum(verdict is None for verdict in verdicts) - few:
+        notes.append(f"the linearizability search gave up on {undecided} of {len(verdicts)} registers")
+    return notes
 
 
 def _count_violations(violations: Iterable[StaleRead], guarantee: ReadGuarantee) -> int:
