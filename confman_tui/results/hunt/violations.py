@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from confman_tui.checks.claim import ClaimDiverged
 from confman_tui.checks.counters import CHECK as COUNTERS
+from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.leaders import CHECK as LEADERS
 from confman_tui.checks.progress.progress_statements import MajorityWithoutWrites, NodeStuck, OperationFails
@@ -16,6 +17,7 @@ from confman_tui.faults.statements import NotRecovered, RecoveredTooLate, Writes
 from confman_tui.history.finding import Finding
 from confman_tui.results.hunt.model import ViolationKind
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.reasons.consequences import cause_of
 from confman_tui.results.verdict import verdict_of
 
 MIN_ACKNOWLEDGED_WRITES = 50
@@ -31,9 +33,12 @@ _KIND_BY_CHECK = {COUNTERS: ViolationKind.SWAPS, LEADERS: ViolationKind.TWO_LEAD
 
 
 def violations_in(run: ScenarioResult) -> dict[ViolationKind, Finding]:
-    """Return the finding on each kind of violation in a run, apart from crashes."""
+    """Return the finding on each kind of violation in a run, apart from crashes and what follows from them."""
     found: dict[ViolationKind, Finding] = {}
+    crashes = [finding for finding in run.findings if finding.kind == NodeCrashed.kind]
     for reason in verdict_of(run).failures:
+        if cause_of(reason.finding, crashes) is not None:
+            continue
         for kind in _kinds_of(reason.finding):
             found.setdefault(kind, reason.finding)
     return found

@@ -118,6 +118,7 @@ async def test_a_crash_is_a_violation_on_the_demo_cluster():
         result = await simulated_runner("--pattern isolated-leader --shrink-for 0", cluster).run()
     assert (result.kind, result.verdict.exit_code) == (ViolationKind.CRASH, 4)
     assert "log entry out of range" in result.violation.finding.summary
+    assert [violation.kind for violation in result.hunt.trials[0].violations] == [ViolationKind.CRASH]
 
 
 async def test_trials_whose_faults_are_refused_do_not_count_and_the_hunt_is_inconclusive():
