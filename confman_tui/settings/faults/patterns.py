@@ -70,7 +70,13 @@ PATTERNS = (
     Pattern(
         "late-follower",
         "a request that is forwarded or sent again is applied once",
-        ("slow follower by 1500ms after 100 writes for 2s", f"slow follower by 4s after {_SETTLED} for 5s"),
+        # A delay catches one request of each of the follower's users, and only a swap of a cold key shows that it was
+        # applied twice. About half of the delays catch none.
+        (
+            "slow follower by 1500ms after 100 writes for 2s",
+            *["slow follower by 1500ms after undo + 50 writes for 2s"] * 4,
+            f"slow follower by 4s after {_SETTLED} for 5s",
+        ),
     ),
     Pattern(
         "uncommitted-restart",
