@@ -23,6 +23,8 @@ _DERIVED = {
     "pattern_names",
     "no_quorum_guard",
     "as_trial",
+    "skipped",
+    "keep_going",
     "rate_steps",
     "payload_given",
     "host_given",
@@ -211,6 +213,8 @@ _AS_THE_DEFAULT = {
     "pattern_names",
     "no_quorum_guard",
     "as_trial",
+    "skipped",
+    "keep_going",
 }
 """Fields of `Settings` that no text in `_TEXTS` changes."""
 

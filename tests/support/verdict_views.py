@@ -16,9 +16,10 @@ from confman_tui.settings import resolve
 from confman_tui.storage.runs.run_store import LATEST, RunStore
 
 
-def said_by_all(output_dir: Path, run: str = LATEST) -> tuple[str, int]:
+def said_by_all(output_dir: Path, run: str = LATEST, wrong_nodes: str = "") -> tuple[str, int]:
     """The state with the first reason, and the exit code, which are the same in the list, ``runs --json``, the badge of
-    the HTML report, Markdown, JUnit and the run's own document. Returns them as users read them."""
+    the HTML report, Markdown, JUnit and the run's own document. Returns them as users read them.
+    A headline also names the ``wrong_nodes``."""
     store = RunStore(output_dir)
     held = store.find(run)
     kind = "drill.json" if held.manifest.kind == "drill" else "summary.json"
@@ -37,10 +38,12 @@ def said_by_all(output_dir: Path, run: str = LATEST) -> tuple[str, int]:
     junit = {one.get("name"): one.get("value") for one in suite.iter("property")}
     labels = [label_of(word) for word in whole.split(": ", 1)]
     shown, headline = ": ".join(labels), labels[0] if reason is None else "{} ({})".format(*labels)
+    if wrong_nodes:
+        headline = f"{labels[0]} ({labels[1]} on {wrong_nodes})"
     assert badge is not None
     assert shown in re.split(r"\s{2,}| · ", row), row
     assert ": ".join([figures["state"], *figures["reasons"][:1]]) == whole
-    assert badge[1] == headline
+    assert badge[1] == headline, badge[1]
     assert f" {headline}**" in report_text(store, [held], MARKDOWN)
     assert ": ".join(filter(None, (junit["state"], junit["reason"]))) == whole
     assert {figures["exit_code"], int(junit["exit_code"] or 0)} == {document["exit_code"]}

@@ -116,7 +116,7 @@ async def test_writes_that_an_election_loses_fail_the_run():
         cluster.outages = lose_the_latest
         ended = await run_command(f"{WRITE} --duration 2 --faults 'kill leader @0.5s for 0.5s'", cluster)
     assert (ended.exit_code, ended.result.verification.lost) == (errors.EXIT_DATA_LOSS, 3)
-    assert said_by_all(RESULTS)[1] == errors.EXIT_DATA_LOSS
+    assert said_by_all(RESULTS, wrong_nodes="all nodes")[1] == errors.EXIT_DATA_LOSS
 
 
 async def test_a_schedule_is_followed_at_its_offsets_and_undone_by_the_end():

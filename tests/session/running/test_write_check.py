@@ -118,7 +118,7 @@ async def test_each_broken_promise_fails_the_run_and_names_its_key():
     assert json.loads((RESULTS / "small-write-10u_summary.json").read_text())["verification"] == verification
     assert [reason.code for reason in ended.session.result.verdict.failures] == [errors.EXIT_DATA_LOSS]
     assert lies.keys["late phantom"] in ended.stderr
-    assert said_by_all(RESULTS)[1] == ended.exit_code == errors.EXIT_DATA_LOSS
+    assert said_by_all(RESULTS, wrong_nodes="all nodes")[1] == ended.exit_code == errors.EXIT_DATA_LOSS
 
 
 async def test_a_stale_key_and_an_applied_indeterminate_write_are_no_losses():

@@ -60,7 +60,7 @@ _KEYS = {
     "verification": (
         "acknowledged refused unknown lost stale recovered phantom checked judged passed seconds lost_keys note "
         "without unread asked by_probe broken diverged not_caught_up unproven late nodes_read nodes "
-        "unreadable read_errors seeded lost_seeded lost_deletes own_copies stop_cause"
+        "unreadable read_errors seeded lost_seeded lost_deletes own_copies stop_cause diverged_nodes lost_interrupted"
     ),
     "verification.broken": "key breach holds write",
     "verification.without": "node why",

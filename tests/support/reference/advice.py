@@ -3,6 +3,7 @@
 import re
 
 from confman_tui.wording.finding_text import WORDINGS
+from confman_tui.wording.of_examples import ADVICE_BY_CLUE
 from confman_tui.wording.of_messages import ON_ANY_REASON, ON_MESSAGES
 from tests.support.reference.blocks import MANUAL, replace_blocks, table
 
@@ -29,6 +30,8 @@ def _advice_in(module):
     for wording in WORDINGS.values():
         if wording.__module__ == f"confman_tui.wording.{module}":
             yield from wording.all_advice()
+    if module == "of_writes":
+        yield from ADVICE_BY_CLUE.values()
     if module == "of_messages":
         yield from ON_MESSAGES
 
