@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from confman_tui.checks.claim import ClaimDiverged
 from confman_tui.checks.counters import CHECK as COUNTERS
@@ -37,7 +38,8 @@ def violations_in(run: ScenarioResult) -> dict[ViolationKind, Finding]:
     found: dict[ViolationKind, Finding] = {}
     crashes = [finding for finding in run.findings if finding.kind == NodeCrashed.kind]
     for reason in verdict_of(run).failures:
-        if cause_of(reason.finding, crashes) is not None:
+        worst = replace(reason.finding, statements=reason.finding.statements[:1])
+        if cause_of(worst, crashes) is not None:
             continue
         for kind in _kinds_of(reason.finding):
             found.setdefault(kind, reason.finding)
