@@ -1,6 +1,14 @@
 """The entry point of ``confman-tui`` and ``python -m confman_tui``."""
 
+import sys
 from typing import NoReturn
+
+if sys.platform == "win32":  # before the imports that fail there
+    from confman_tui.core.errors import EXIT_USAGE
+    from confman_tui.core.machine.windows import USE_WSL
+
+    sys.stderr.write(f"confman-tui: {USE_WSL}\n")
+    sys.exit(EXIT_USAGE)
 
 from confman_tui.core import signals
 from confman_tui.core.environment import clean_environment

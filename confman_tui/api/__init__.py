@@ -7,6 +7,13 @@ with api.demo() as cluster:
     assert result.passed, result.summary
 """
 
+import sys
+
+if sys.platform == "win32":  # before the imports that fail there
+    from confman_tui.core.machine.windows import USE_WSL
+
+    raise ImportError(USE_WSL)
+
 from confman_tui.api.cluster import Cluster, ab, connect, demo, hunt, launch
 from confman_tui.api.result import (
     CheckResult,
