@@ -1,5 +1,6 @@
 """Code that was written against a release's manual still imports and runs."""
 
+import re
 import subprocess
 import sys
 from dataclasses import replace
@@ -8,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from confman_tui.core import moved
 from confman_tui.settings.scenarios import Scenario, Target
 from confman_tui.settings.workload import Workload
 
@@ -35,6 +37,12 @@ def test_all_can_be_imported():
     code = "import pkgutil, sys; list(map(pkgutil.resolve_name, sys.argv[1:]))"
     done = subprocess.run([sys.executable, "-c", code, *names], capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
+
+
+def test_every_entry_of_the_table_of_moved_names_is_well_formed():
+    _comment, *entries = Path(moved.__file__).with_suffix(".txt").read_text().removesuffix("\n").split("\n\n")
+    well_formed = re.compile(r"[\w.]+( -> [\w.]+)?(\n    \w+ -> [\w.]+)*")
+    assert [entry for entry in entries if not well_formed.fullmatch(entry)] == []
 
 
 def test_old_and_new_names_give_one_module():
