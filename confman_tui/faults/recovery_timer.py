@@ -9,7 +9,7 @@ from math import sqrt
 
 from confman_tui.cluster.caught_up import LogPositions, why_behind
 from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND, AckHistory
-from confman_tui.cluster.downtime.gaps import LATE_REPORT_WAIT_S, WriteStream
+from confman_tui.cluster.downtime.write_stream import LATE_REPORT_WAIT_S, WriteStream
 from confman_tui.cluster.election_analysis.meter import POLL_TOLERANCE_S
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.recovery import BASELINE_S, RECOVERED_SHARE, measuring_span_s, rate_before

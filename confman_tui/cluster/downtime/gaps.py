@@ -1,232 +1,202 @@
-"""Takes the reports of all writes into a `WriteRecord`, and tells what has changed about their downtime. No I/O.
+"""Finds write downtime in a `WriteRecord`. These functions depend on nothing else, so the live view and the result
+differ only in how much was recorded when they were called.
 
-The engine's and the session's threads report writes, which only appends to a queue (atomic under the GIL). All
-computation happens in `WriteStream.drain`, on the session's thread.
+A gap between acknowledgements is downtime if it exceeds both 300 ms and 3 times the usual gap, and
+
+- its lower bound (`outage_bounds`) is above zero, or
+- a write waited that long in it, and the leader changed, or the write timed out on the node that acknowledged the next
+  one. The lower bound may then be zero, but to report no downtime would hide that no write was served.
+
+Without a leader, 300 ms are enough however slow the cluster usually is. Idle time is not downtime: a gap then begins at
+the next attempt or, if the leader was lost meanwhile, at the last poll that showed that leader.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from itertools import pairwise
 from math import inf
-from operator import itemgetter
-from typing import TypeVar
 
-from confman_tui.cluster.downtime.ack_history import AckHistory, count_by_bin
-from confman_tui.cluster.downtime.outages import Gap, find_gaps, longest_gap
-from confman_tui.cluster.downtime.slots import Ack
-from confman_tui.cluster.downtime.write_record import WriteRecord
+from confman_tui.cluster.downtime.gap_bounds import (
+    GapBounds,
+    GapStart,
+    bounds_of_gap,
+    is_overdue,
+    start_after_idle_time,
+    start_under_load,
+)
+from confman_tui.cluster.downtime.slots import SLOT_S, Ack, AttemptSummary
+from confman_tui.cluster.downtime.usual_writes import MIN_DOWNTIME_S, longest_normal_gap_s, usual_latency
+from confman_tui.cluster.downtime.write_record import IDLE_S, WriteRecord
 from confman_tui.cluster.elections import WriteWindow
-
-SLOTS_PER_SECOND = 20
-LATE_REPORT_WAIT_S = 0.15
-"""How long to wait for late reports before a gap is announced: other processes batch them for up to 50 ms."""
-
-_START_CALLBACK_INTERVAL_S = 0.005
-_MAX_WINDOWS = 5_000
-_EVIDENCE_REACH_S = 0.5
-"""A poll is evidence about the gaps that ended up to this long before it was sent."""
-_FORGET_EVERY_S = 1.0
-
-_T = TypeVar("_T")
 
 
 @dataclass(frozen=True, slots=True)
-class WriteActivity:
-    """The acknowledgements and downtime windows since the last `WriteStream.drain`."""
+class Gap:
+    """A period in which writes were attempted, and none was acknowledged."""
 
-    at: float
-    counts: tuple[tuple[float, int], ...]
-    """(start of a 50 ms slot, new acknowledgements in it) for each slot that has any, in order."""
-    open_window: WriteWindow | None
-    """The downtime in progress, if any."""
-    closed: tuple[WriteWindow, ...]
-    """The periods of write downtime that have ended, and that no earlier drain has returned."""
-    retracted: bool = False
-    """Whether any downtime that was in progress turned out to be none: its first write was refused in the end."""
-    revised: tuple[WriteWindow, ...] = ()
-    """Periods that an earlier drain has returned, with the same end but with better bounds."""
-    disproved: tuple[WriteWindow, ...] = ()
-    """Periods that an earlier drain has returned, and that later reports show to be no downtime."""
+    window: WriteWindow
+    is_downtime: bool
+    next_ack_at: float
+    """When the next write was acknowledged, even after an idle time; infinite if none was yet."""
+    is_open: bool = False
+    """Whether it still lasts. A gap without an end is otherwise one in which the attempts ceased."""
 
 
-def take_all(queue: list[_T]) -> list[_T]:
-    """Remove and return the items of a list, to which other threads may append meanwhile."""
-    items = queue.copy()
-    del queue[: len(items)]
-    return items
+def find_gaps(record: WriteRecord, now: float, since: float = -inf) -> list[Gap]:
+    """Return the gaps that are long enough to be downtime, in order, except those that ended by ``since``."""
+    return [
+        gap
+        for previous_ack, ack in _neighbouring_acks(record, since, inf)
+        if (now if ack is None else ack[0]) - previous_ack > MIN_DOWNTIME_S
+        for gap in _GapAnalysis(record, previous_ack, ack, now).gaps()
+    ]
 
 
-class WriteStream:
-    """Takes the starts and ends of writes from any thread, and follows their downtime as `outages` finds it. Nothing is
-    decided for good: each drain looks again at the gaps about which something was reported."""
+def longest_gap(record: WriteRecord, since: float, until: float, now: float) -> Gap | None:
+    """Return the longest gap of 20 ms or more that overlaps the period and has ended, whether or not it is downtime."""
+    pairs = [(previous_ack, ack) for previous_ack, ack in _neighbouring_acks(record, since, until) if ack is not None]
+    longest = None
+    longest_s = SLOT_S
+    for previous_ack, ack in sorted(pairs, key=lambda pair: pair[0] - pair[1][0]):
+        if ack[0] - previous_ack < longest_s:
+            break
+        *_, gap = _GapAnalysis(record, previous_ack, ack, now).gaps()
+        if gap.window.start < until and ack[0] - gap.window.start >= longest_s:
+            longest = gap
+            longest_s = ack[0] - gap.window.start
+    return longest
 
-    def __init__(self, on_start: Callable[[float], None] | None = None) -> None:
-        """``on_start`` gets the start time of a write, on the thread that reports the write, at most every 5 ms."""
-        self.last_started: float | None = None
-        self.last_ack: float | None = None
-        """When the last write was acknowledged, as reported; may be later than `last_processed_ack`."""
-        self.last_processed_ack: float | None = None
-        """The last acknowledgement before which no other is expected to be reported."""
-        self.latest_write_by_node: Mapping[str, tuple[float, float]] = {}
-        """When each node's last write was sent and acknowledged, as of the last `drain`."""
-        self.late_report_wait_s = LATE_REPORT_WAIT_S
-        """How long to wait for late reports; longer if other processes report writes."""
-        self.record = WriteRecord()
-        self.evidence = self.record.evidence
-        """The polls and failed writes that show when a node could not accept writes."""
-        self.history = AckHistory()
-        self._start_callback = on_start
-        self._start_callback_due = 0.0
-        self._start_queue: list[float] = []
-        self._report_start = self._start_queue.append
-        self._ack_queue: list[Ack] = []
-        self._report_ack = self._ack_queue.append
-        self._failure_queue: list[tuple[float, float, str]] = []
-        self._withdrawn_queue: list[float] = []
-        self._last_withdrawn_start = 0.0
-        self._drained_at = -inf
-        self._forgot_at = -inf
-        self._downtimes: list[Gap] = []
-        self._announced: dict[float, WriteWindow] = {}
-        """What the drains have returned of each downtime, by its end."""
 
-    def started(self, at: float) -> None:
-        """Report the start of a write."""
-        if at >= self._start_callback_due and self._start_callback is not None:
-            self._start_callback_due = at + _START_CALLBACK_INTERVAL_S
-            self._start_callback(at)
-        self.last_started = at
-        self._report_start(at)
+def _neighbouring_acks(record: WriteRecord, since: float, until: float) -> Iterator[tuple[float, Ack | None]]:
+    """Yield (time of an acknowledgement, the next one) for each gap between slots that overlaps the period. The time
+    is minus infinity before the first write, and the next one is None after the last."""
+    since = max(since, record.complete_since)
+    before = next(record.acks.back_from(since), None)
+    slots = [slot for slot in record.acks.between(since, inf) if slot.last_at > since]
+    for earlier, later in pairwise([before, *slots, None]):
+        previous_ack = -inf if earlier is None else earlier.last_at
+        if previous_ack >= until:
+            return
+        if later is None or later.first_at > since:
+            yield previous_ack, None if later is None else later.first
 
-    def acknowledged(self, at: float, started: float, intended: float | None = None, node: str = "") -> None:
-        """Report an acknowledged write. Downtime is measured from ``started``, the client's wait from ``intended``,
-        the write's scheduled time (earlier with an open loop's backlog). Without ``node``, all earlier attempts are
-        assumed to have gone to the acknowledging node."""
-        self.last_ack = at
-        self._report_ack((at, started, started if intended is None else intended, node))
 
-    def record_acknowledgements(self, acks: Sequence[Ack]) -> None:
-        """Report several acknowledged writes at once, oldest first; see `acknowledged`."""
-        if acks:
-            self.last_ack = acks[-1][0]
-            self._ack_queue.extend(acks)
+class _GapAnalysis:
+    """Looks at the time between two acknowledgements. Idle times within it divide it into several gaps."""
 
-    def failed(self, at: float, started: float, node: str) -> None:
-        """Report a write to ``node`` that has ended without an acknowledgement."""
-        self._failure_queue.append((started, at, node))
+    def __init__(self, record: WriteRecord, previous_ack: float, ack: Ack | None, now: float) -> None:
+        self._record = record
+        self._evidence = record.evidence
+        self._previous_ack = previous_ack
+        self._ack = ack
+        self._now = now
+        self._threshold_s = longest_normal_gap_s(record, previous_ack)
+        self._usual = usual_latency(record, previous_ack)
 
-    def withdraw_start(self, started_at: float) -> None:
-        """Retract the start of a write that was not sent, or was invalid, throttled or denied."""
-        self._withdrawn_queue.append(started_at)
-        self._last_withdrawn_start = started_at
+    def gaps(self) -> Iterator[Gap]:
+        idle_since = self._previous_ack
+        stretches = self._busy_stretches()
+        for attempts in stretches:
+            beginning = self._beginning(idle_since, attempts[0].first_at)
+            if self._ack is not None and attempts is stretches[-1]:
+                yield self._ended_gap(beginning, attempts, self._ack)
+            else:
+                yield self._unfinished_gap(beginning, attempts)
+            idle_since = max(attempt.ended_at for attempt in attempts)
 
-    # -- on the session's thread
+    def _attempts(self) -> list[AttemptSummary]:
+        if self._ack is None:
+            return self._record.attempts_between(self._previous_ack, inf, self._now)
+        acked_at, sent_at, _, _ = self._ack
+        attempts = self._record.attempts_between(self._previous_ack, acked_at, self._now)
+        if sent_at <= self._previous_ack:  # it was in flight all the time
+            attempts.append(AttemptSummary(self._previous_ack, self._previous_ack, 0, acked_at))
+        elif acked_at - sent_at < SLOT_S:  # the record has only the slower ones
+            attempts.append(AttemptSummary.of_write(sent_at, acked_at))
+        return sorted(attempts) or [AttemptSummary.of_write(sent_at, acked_at)]
 
-    def drain(self, now: float, *, everything: bool = False) -> WriteActivity:
-        """Record the reports, and return what is new. Call several times a second. With ``everything``, look at all
-        recorded gaps again, and wait for no further report."""
-        acks = sorted(take_all(self._ack_queue))
-        withdrawn = take_all(self._withdrawn_queue)
-        self._record_reports(acks, withdrawn, now)
-        was_open = self._open_window
-        settled_before = self._drained_at - self.late_report_wait_s
-        since = -inf if everything else min(self.record.take_changed_since() - _EVIDENCE_REACH_S, settled_before)
-        since = max(since, self.record.complete_since)
-        self._update_downtimes(now, since)
-        self._drained_at = now
-        settled = now if everything else now - self.late_report_wait_s
-        if (slot := next(self.record.acks.back_from(settled), None)) is not None:
-            self.last_processed_ack = slot.last_at
-        news = [*self._windows_to_announce(since, settled_before, settled, everything=everything)]
-        closed = tuple(window for window in news if window.end not in self._announced)
-        revised = tuple(window for window in news if window.end in self._announced)
-        slots = count_by_bin(map(itemgetter(0), acks), SLOTS_PER_SECOND)
-        return WriteActivity(
-            at=now,
-            counts=tuple((slot / SLOTS_PER_SECOND, count) for slot, count in slots.items()),
-            open_window=self._open_window,
-            closed=closed,
-            retracted=bool(withdrawn and was_open and not acks) and self._open_window is None,
-            revised=revised,
-            disproved=self._announce(news, since),
+    def _busy_stretches(self) -> list[list[AttemptSummary]]:
+        """Return the attempts in groups that idle times separate."""
+        stretches: list[list[AttemptSummary]] = []
+        busy_until = -inf
+        for attempt in self._attempts():
+            if self._is_idle_time(attempt.first_at - busy_until):
+                stretches.append([])
+            stretches[-1].append(attempt)
+            busy_until = max(busy_until, attempt.ended_at)
+        return stretches
+
+    def _is_idle_time(self, seconds: float) -> bool:
+        return seconds > max(IDLE_S, self._threshold_s)
+
+    def _beginning(self, idle_since: float, first_attempt: float) -> GapStart:
+        if idle_since == -inf:
+            return GapStart(first_attempt, first_attempt)
+        if first_attempt - self._previous_ack <= self._threshold_s:
+            return start_under_load(self._evidence, self._previous_ack, first_attempt, self._usual)
+        return start_after_idle_time(self._evidence, idle_since, first_attempt, self._usual)
+
+    def _ended_gap(self, beginning: GapStart, attempts: Sequence[AttemptSummary], ack: Ack) -> Gap:
+        acked_at = ack[0]
+        estimate = bounds_of_gap(self._record, beginning, ack, attempts, self._usual)
+        is_downtime = estimate.proven and acked_at - beginning.start > self._threshold_s
+        if not is_downtime and (leaderless := self._estimate_without_leader(beginning, attempts, ack)) is not None:
+            estimate = leaderless
+            is_downtime = True
+        is_downtime = is_downtime or self._left_writes_unanswered(attempts, ack)
+        window = WriteWindow(
+            beginning.start,
+            acked_at,
+            estimate.uncertainty_s,
+            sum(attempt.writes for attempt in attempts),
+            self._longest_wait_s(acked_at) if is_downtime else 0.0,
+            estimate.likely_s,
+            beginning.from_poll,
+            start_bounds=estimate.start,
+            end_bounds=estimate.end,
         )
+        return Gap(window, is_downtime, acked_at)
 
-    def _record_reports(self, acks: list[Ack], withdrawn: Sequence[float], now: float) -> None:
-        failures = take_all(self._failure_queue)
-        self.record.record_starts(take_all(self._start_queue))
-        self.record.record_acks(acks)
-        self.record.withdraw(withdrawn)
-        for failure in failures:
-            self.record.record_failure(*failure)
-        self.history.add(map(itemgetter(0), acks))
-        latest = dict(zip(map(itemgetter(3), acks), acks, strict=True))
-        self.latest_write_by_node = {node: (started, at) for at, started, _, node in latest.values()}
-        if now - self._forgot_at >= _FORGET_EVERY_S:
-            self.record.forget_old(min(now, self._drained_at + _FORGET_EVERY_S))
-            self.history.forget_old(now)
-            self._forgot_at = now
+    def _estimate_without_leader(
+        self, beginning: GapStart, attempts: Sequence[AttemptSummary], ack: Ack
+    ) -> GapBounds | None:
+        """Return the bounds that follow from a lost leader alone; None if they prove no downtime."""
+        acked_at = ack[0]
+        lost_at = self._evidence.leader_lost_at(beginning.start, acked_at)
+        if lost_at is None or acked_at - beginning.start <= MIN_DOWNTIME_S:
+            return None
+        leaderless = replace(beginning, latest=max(beginning.start, lost_at), cold=False)
+        estimate = bounds_of_gap(self._record, leaderless, ack, attempts, self._usual)
+        return estimate if estimate.proven else None
 
-    def _update_downtimes(self, now: float, since: float) -> None:
-        while self._downtimes and self._downtimes[-1].next_ack_at > since:
-            self._downtimes.pop()
-        self._downtimes += (gap for gap in find_gaps(self.record, now, since) if gap.is_downtime)
-        del self._downtimes[:-_MAX_WINDOWS]
+    def _left_writes_unanswered(self, attempts: Sequence[AttemptSummary], ack: Ack) -> bool:
+        acked_at, _, _, node = ack
+        first_attempt = attempts[0].first_at
+        if acked_at - first_attempt <= self._threshold_s or not is_overdue(acked_at - first_attempt, self._usual):
+            return False
+        has_timed_out = self._evidence.longest_failure_s(node, first_attempt, acked_at) > self._threshold_s
+        return has_timed_out or self._evidence.leader_changed_during(first_attempt, acked_at)
 
-    def _windows_to_announce(
-        self, since: float, settled_before: float, settled: float, *, everything: bool
-    ) -> Iterator[WriteWindow]:
-        """Yield the ended downtimes that are new or have changed. Each is given when it has just ended, and again once
-        its writes have ended too, but not for each of them that fails."""
-        for window in self._windows_since(since):
-            if window.end is None or window.end > settled:
-                continue
-            known = self._announced.get(window.end)
-            if known is not None and (known.start_bounds, known.end_bounds) == (window.start_bounds, window.end_bounds):
-                continue
-            if everything or window.end > settled_before or not self._has_writes_in_flight(window):
-                yield window
+    def _longest_wait_s(self, ended_at: float) -> float:
+        """Return the longest wait of a write that was scheduled before the gap's end, and succeeded after it."""
+        later = self._record.acks.between(ended_at, inf)
+        return max((slot.longest_wait_s for slot in later if slot.first_at - slot.longest_wait_s < ended_at), default=0)
 
-    def _announce(self, windows: Sequence[WriteWindow], since: float) -> tuple[WriteWindow, ...]:
-        """Note that these windows are announced, and return those announced earlier that are no downtime any more."""
-        self._announced = {end: known for end, known in self._announced.items() if end > self.record.complete_since}
-        self._announced |= {window.end: window for window in windows if window.end is not None}
-        current = {window.end for window in self._windows_since(since)}
-        return tuple(self._announced.pop(end) for end in tuple(self._announced) if end > since and end not in current)
-
-    def _windows_since(self, since: float) -> list[WriteWindow]:
-        return [gap.window for gap in self._downtimes if gap.next_ack_at > since]
-
-    def _has_writes_in_flight(self, window: WriteWindow) -> bool:
-        return window.end is not None and self.record.has_writes_in_flight(window.start, window.end)
-
-    @property
-    def _open_window(self) -> WriteWindow | None:
-        return next((gap.window for gap in self._downtimes[-1:] if gap.is_open), None)
-
-    @property
-    def windows(self) -> tuple[WriteWindow, ...]:
-        """The latest periods of write downtime, as of the last `drain`. One that lasts has no end, nor has one in
-        which the attempts ceased."""
-        return tuple(gap.window for gap in self._downtimes)
-
-    def has_undecided_gap(self, since: float) -> bool:
-        """Return whether a write that was sent in a long gap, which has ended since this time, is still in flight."""
-        return any(self._has_writes_in_flight(gap.window) for gap in find_gaps(self.record, self._drained_at, since))
-
-    def longest_gap(self, since: float, until: float) -> Gap | None:
-        """Return the longest ended gap (20 ms or more) that overlaps the period, whether or not it is downtime."""
-        return longest_gap(self.record, since, until, self._drained_at)
-
-    def only_refused_since(self, since: float) -> bool:
-        """Return whether writes were withdrawn since this time, and none was acknowledged or failed otherwise."""
-        failed = self.evidence.failures_between(since, inf)
-        return self._last_withdrawn_start > since > (self.last_ack or 0.0) and not failed
-
-    def last_ack_before(self, at: float) -> float | None:
-        """Return the time (±20 ms) of the last acknowledgement up to the recent time ``at``, even if not drained."""
-        reported = [ack[0] for ack in self._ack_queue.copy() if ack[0] <= at]
-        reported += [slot.first_at for slot in self.record.acks.between(at, at)]
-        if (earlier := next(self.record.acks.back_from(at), None)) is not None:
-            reported.append(earlier.last_at)
-        return max(reported, default=None)
+    def _unfinished_gap(self, beginning: GapStart, attempts: Sequence[AttemptSummary]) -> Gap:
+        first_attempt = attempts[0].first_at
+        busy_until = max(attempt.ended_at for attempt in attempts)
+        is_open = self._ack is None and not self._is_idle_time(self._now - busy_until)
+        until = self._now if is_open else busy_until
+        start = first_attempt if beginning.from_poll else beginning.start
+        has_evidence = is_overdue(until - first_attempt, self._usual) or self._evidence.has_trouble(start, until)
+        window = WriteWindow(
+            start,
+            None,
+            beginning.latest - start,
+            sum(attempt.writes for attempt in attempts),
+            end_bounds=None if is_open else (busy_until, busy_until),
+        )
+        next_ack_at = inf if self._ack is None else self._ack[0]
+        return Gap(window, until - start > self._threshold_s and has_evidence, next_ack_at, is_open)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S
+from confman_tui.cluster.downtime.usual_writes import MIN_DOWNTIME_S
 from confman_tui.cluster.elections import Election
 
 
@@ -18,7 +18,7 @@ class MeasuredDowntime(NamedTuple):
     @property
     def is_imprecise(self) -> bool:
         """Whether its interval is wider than the shortest gap that counts as downtime."""
-        return 2 * self.margin > MIN_WINDOW_S
+        return 2 * self.margin > MIN_DOWNTIME_S
 
     def is_within(self, limit_s: float) -> bool:
         return self.seconds + self.margin <= limit_s

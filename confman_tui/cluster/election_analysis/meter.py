@@ -6,7 +6,7 @@ from collections import deque
 from dataclasses import replace
 from typing import Protocol
 
-from confman_tui.cluster.downtime.gaps import LATE_REPORT_WAIT_S, WriteStream
+from confman_tui.cluster.downtime.write_stream import LATE_REPORT_WAIT_S, WriteStream
 from confman_tui.cluster.election_analysis.cause import ResponseLog
 from confman_tui.cluster.election_analysis.open_election import ElectionStep, OpenElection
 from confman_tui.cluster.elections import Election, Fault

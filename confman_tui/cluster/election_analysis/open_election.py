@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 
-from confman_tui.cluster.downtime.gaps import WriteStream
-from confman_tui.cluster.downtime.outages import Gap
+from confman_tui.cluster.downtime.gaps import Gap
+from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.election_analysis.cause import (
     GONE_AFTER_SILENCE_S,
     ElectionEvidence,

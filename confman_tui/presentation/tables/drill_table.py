@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from confman_tui.cluster.downtime.measured import unproven_downtime
-from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S
+from confman_tui.cluster.downtime.usual_writes import MIN_DOWNTIME_S
 from confman_tui.presentation.tables.election_text import PHASE_NAMES, term_change_text
 from confman_tui.presentation.tables.phase_columns import PHASE_TITLES, phase_columns
 from confman_tui.presentation.tables.table import Table, Tone
@@ -53,7 +53,7 @@ def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES) ->
     if errors := [round_metrics(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
         precision = (
             f"± {max(errors):.2f} s; " if any(downtimes(rounds)) else ""
-        ) + f"gaps under {MIN_WINDOW_S:g} s count as 0"
+        ) + f"gaps under {MIN_DOWNTIME_S:g} s count as 0"
         notes.append(f"downtime: seconds in which no write was acknowledged ({precision})")
     if any(one.client_stall_s is not None for one in rounds):
         notes.append("stall: longest time in seconds that one user went without a successful request")

@@ -6,9 +6,9 @@ import asyncio
 from collections.abc import Sequence
 from contextlib import suppress
 
-from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.downtime.part_lists import latest_parts
 from confman_tui.cluster.downtime.parts import why_no_leader_is_seen
+from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.elections import SAME_ONSET_S, DowntimeReason, Fault, FaultKind
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, EXIT_UNAVAILABLE

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from confman_tui.checks.reads.availability import ReadAvailability
 from confman_tui.checks.stalled_writes import StalledWriteCounter
 from confman_tui.clients.metrics.activity import NodeScrape
-from confman_tui.cluster.downtime.gaps import WriteActivity
+from confman_tui.cluster.downtime.write_stream import WriteActivity
 from confman_tui.cluster.election_analysis.claims import LeaderClaims
 from confman_tui.cluster.election_analysis.meter import ElectionMeter
 from confman_tui.cluster.election_analysis.open_election import with_current_downtime

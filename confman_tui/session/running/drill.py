@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
-from confman_tui.cluster.downtime.gaps import WriteStream
+from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import ClusterError, UsageError

@@ -10,13 +10,13 @@ from dataclasses import replace
 from typing import Protocol
 
 from confman_tui.checks.client_stall import ClientStall
-from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.downtime.measured import (
     NO_DOWNTIME,
     MeasuredDowntime,
     longest_of,
     unproven_downtime,
 )
+from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import ClusterError

@@ -8,8 +8,8 @@ from itertools import pairwise
 
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.clients.node_names import short_names
-from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.downtime.measured import MeasuredDowntime
+from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeView
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE

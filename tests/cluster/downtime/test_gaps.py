@@ -1,4 +1,4 @@
-"""Write downtime in chosen situations. Generated ones are in test_outages.py."""
+"""Write downtime in chosen situations. Generated ones are in test_write_stream.py."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from itertools import pairwise
 from random import Random
 
 import pytest
+from confman_tui.cluster.downtime.write_stream import WriteStream
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.downtime.gaps import WriteStream
 from confman_tui.cluster.elections import WriteWindow
 
 EPOCH = 1_700_000_000.0

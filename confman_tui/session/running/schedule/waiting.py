@@ -8,7 +8,7 @@ from math import ceil
 
 from confman_tui.checks.progress.tracker import Hold, ProgressTracker
 from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND
-from confman_tui.cluster.downtime.gaps import WriteStream
+from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.session.running.schedule.progress import ScheduleProgress
 from confman_tui.settings.faults.waits import Wait, WaitKind, Waits

@@ -19,7 +19,7 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.downtime.service_evidence import ServiceEvidence
 from confman_tui.cluster.downtime.slots import Ack, AttemptSummary
-from confman_tui.cluster.downtime.usual_gap import MIN_WINDOW_S, UsualLatency
+from confman_tui.cluster.downtime.usual_writes import MIN_DOWNTIME_S, UsualLatency
 from confman_tui.cluster.downtime.write_record import WriteRecord
 
 EDGE_MARGIN_S = 0.01
@@ -50,7 +50,7 @@ class GapStart:
 
 
 @dataclass(frozen=True, slots=True)
-class DowntimeEstimate:
+class GapBounds:
     """The (earliest, latest) time at which a write outage may have begun, and at which it may have ended."""
 
     start: tuple[float, float]
@@ -91,9 +91,9 @@ def start_after_idle_time(
     return GapStart(first_attempt, first_attempt, cold=True)
 
 
-def estimate_downtime(
+def bounds_of_gap(
     record: WriteRecord, beginning: GapStart, ack: Ack, attempts: Sequence[AttemptSummary], usual: UsualLatency
-) -> DowntimeEstimate:
+) -> GapBounds:
     """Return the bounds of the gap that ``ack`` ended. If its node is unknown (empty), the gap's earlier ``attempts``
     are assumed to have failed on the same node."""
     acked_at, sent_at, _, node = ack
@@ -107,13 +107,13 @@ def estimate_downtime(
     released = record.acks.between(acked_at, acked_at + SLOW_WRITE_S)
     waited_s = max(slot.longest_latency_s - (slot.last_at - acked_at) for slot in released)
     if max(waited_s, acked_at - sent_at) > slow_s:
-        before_election = record.evidence.last_poll_before_election(acked_at - MIN_WINDOW_S, acked_at)
+        before_election = record.evidence.last_poll_before_election(acked_at - MIN_DOWNTIME_S, acked_at)
         earliest_end = max(earliest_end, min(acked_at - slow_s, before_election))
     if usual.has_enough_samples:
         is_unusual = not beginning.cold or acked_at - beginning.earliest + 2 * EDGE_MARGIN_S >= SLOW_FIRST_WRITE_S
     else:  # the very first write has nothing to be compared with
         is_unusual = usual.longest_s > 0 and is_overdue(acked_at - sent_at, usual)
-    return DowntimeEstimate(
+    return GapBounds(
         (beginning.earliest - EDGE_MARGIN_S, latest_start),
         (earliest_end, acked_at + EDGE_MARGIN_S),
         proven=earliest_end - latest_start > EDGE_MARGIN_S and (is_unusual or unwritable_at is not None),

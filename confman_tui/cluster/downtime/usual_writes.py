@@ -9,7 +9,7 @@ from statistics import median
 from confman_tui.cluster.downtime.slots import SLOT_S, AckSummary
 from confman_tui.cluster.downtime.write_record import WriteRecord
 
-MIN_WINDOW_S = 0.3
+MIN_DOWNTIME_S = 0.3
 """A gap is downtime if it exceeds both this and `USUAL_GAP_FACTOR` times the usual gap."""
 USUAL_GAP_FACTOR = 3.0
 
@@ -27,7 +27,7 @@ _OUTLIER_MEDIAN_FACTOR = 4.0
 """A latency is ignored as an outlier if it exceeds both `_OUTLIER_S` and this multiple of the typical one."""
 
 
-def downtime_threshold_s(record: WriteRecord, at: float) -> float:
+def longest_normal_gap_s(record: WriteRecord, at: float) -> float:
     """Return how long a gap that begins at this time must be to count as downtime. The usual gap is the median of the
     last 10 s (9 to 255 gaps); a mean would be skewed by outages."""
     gaps: list[float] = []
@@ -36,7 +36,7 @@ def downtime_threshold_s(record: WriteRecord, at: float) -> float:
             break
         gaps += [0.0] * (later.writes - 1)
         gaps.append(_gap_with_writes_in_flight_s(record, earlier, later))
-    return max(MIN_WINDOW_S, USUAL_GAP_FACTOR * median(gaps[:_MAX_GAPS] or [0.0]))
+    return max(MIN_DOWNTIME_S, USUAL_GAP_FACTOR * median(gaps[:_MAX_GAPS] or [0.0]))
 
 
 def _gap_with_writes_in_flight_s(record: WriteRecord, earlier: AckSummary, later: AckSummary) -> float:

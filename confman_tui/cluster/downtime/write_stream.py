@@ -1,0 +1,232 @@
+"""Takes the reports of all writes into a `WriteRecord`, and tells what has changed about their downtime. No I/O.
+
+The engine's and the session's threads report writes, which only appends to a queue (atomic under the GIL). All
+computation happens in `WriteStream.drain`, on the session's thread.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from math import inf
+from operator import itemgetter
+from typing import TypeVar
+
+from confman_tui.cluster.downtime.ack_history import AckHistory, count_by_bin
+from confman_tui.cluster.downtime.gaps import Gap, find_gaps, longest_gap
+from confman_tui.cluster.downtime.slots import Ack
+from confman_tui.cluster.downtime.write_record import WriteRecord
+from confman_tui.cluster.elections import WriteWindow
+
+SLOTS_PER_SECOND = 20
+LATE_REPORT_WAIT_S = 0.15
+"""How long to wait for late reports before a gap is announced: other processes batch them for up to 50 ms."""
+
+_START_CALLBACK_INTERVAL_S = 0.005
+_MAX_WINDOWS = 5_000
+_EVIDENCE_REACH_S = 0.5
+"""A poll is evidence about the gaps that ended up to this long before it was sent."""
+_FORGET_EVERY_S = 1.0
+
+_T = TypeVar("_T")
+
+
+@dataclass(frozen=True, slots=True)
+class WriteActivity:
+    """The acknowledgements and downtime windows since the last `WriteStream.drain`."""
+
+    at: float
+    counts: tuple[tuple[float, int], ...]
+    """(start of a 50 ms slot, new acknowledgements in it) for each slot that has any, in order."""
+    open_window: WriteWindow | None
+    """The downtime in progress, if any."""
+    closed: tuple[WriteWindow, ...]
+    """The periods of write downtime that have ended, and that no earlier drain has returned."""
+    retracted: bool = False
+    """Whether any downtime that was in progress turned out to be none: its first write was refused in the end."""
+    revised: tuple[WriteWindow, ...] = ()
+    """Periods that an earlier drain has returned, with the same end but with better bounds."""
+    disproved: tuple[WriteWindow, ...] = ()
+    """Periods that an earlier drain has returned, and that later reports show to be no downtime."""
+
+
+def take_all(queue: list[_T]) -> list[_T]:
+    """Remove and return the items of a list, to which other threads may append meanwhile."""
+    items = queue.copy()
+    del queue[: len(items)]
+    return items
+
+
+class WriteStream:
+    """Takes the starts and ends of writes from any thread, and follows their downtime as `outages` finds it. Nothing is
+    decided for good: each drain looks again at the gaps about which something was reported."""
+
+    def __init__(self, on_start: Callable[[float], None] | None = None) -> None:
+        """``on_start`` gets the start time of a write, on the thread that reports the write, at most every 5 ms."""
+        self.last_started: float | None = None
+        self.last_ack: float | None = None
+        """When the last write was acknowledged, as reported; may be later than `last_processed_ack`."""
+        self.last_processed_ack: float | None = None
+        """The last acknowledgement before which no other is expected to be reported."""
+        self.latest_write_by_node: Mapping[str, tuple[float, float]] = {}
+        """When each node's last write was sent and acknowledged, as of the last `drain`."""
+        self.late_report_wait_s = LATE_REPORT_WAIT_S
+        """How long to wait for late reports; longer if other processes report writes."""
+        self.record = WriteRecord()
+        self.evidence = self.record.evidence
+        """The polls and failed writes that show when a node could not accept writes."""
+        self.history = AckHistory()
+        self._start_callback = on_start
+        self._start_callback_due = 0.0
+        self._start_queue: list[float] = []
+        self._report_start = self._start_queue.append
+        self._ack_queue: list[Ack] = []
+        self._report_ack = self._ack_queue.append
+        self._failure_queue: list[tuple[float, float, str]] = []
+        self._withdrawn_queue: list[float] = []
+        self._last_withdrawn_start = 0.0
+        self._drained_at = -inf
+        self._forgot_at = -inf
+        self._downtimes: list[Gap] = []
+        self._announced: dict[float, WriteWindow] = {}
+        """What the drains have returned of each downtime, by its end."""
+
+    def started(self, at: float) -> None:
+        """Report the start of a write."""
+        if at >= self._start_callback_due and self._start_callback is not None:
+            self._start_callback_due = at + _START_CALLBACK_INTERVAL_S
+            self._start_callback(at)
+        self.last_started = at
+        self._report_start(at)
+
+    def acknowledged(self, at: float, started: float, intended: float | None = None, node: str = "") -> None:
+        """Report an acknowledged write. Downtime is measured from ``started``, the client's wait from ``intended``,
+        the write's scheduled time (earlier with an open loop's backlog). Without ``node``, all earlier attempts are
+        assumed to have gone to the acknowledging node."""
+        self.last_ack = at
+        self._report_ack((at, started, started if intended is None else intended, node))
+
+    def record_acknowledgements(self, acks: Sequence[Ack]) -> None:
+        """Report several acknowledged writes at once, oldest first; see `acknowledged`."""
+        if acks:
+            self.last_ack = acks[-1][0]
+            self._ack_queue.extend(acks)
+
+    def failed(self, at: float, started: float, node: str) -> None:
+        """Report a write to ``node`` that has ended without an acknowledgement."""
+        self._failure_queue.append((started, at, node))
+
+    def withdraw_start(self, started_at: float) -> None:
+        """Retract the start of a write that was not sent, or was invalid, throttled or denied."""
+        self._withdrawn_queue.append(started_at)
+        self._last_withdrawn_start = started_at
+
+    # -- on the session's thread
+
+    def drain(self, now: float, *, everything: bool = False) -> WriteActivity:
+        """Record the reports, and return what is new. Call several times a second. With ``everything``, look at all
+        recorded gaps again, and wait for no further report."""
+        acks = sorted(take_all(self._ack_queue))
+        withdrawn = take_all(self._withdrawn_queue)
+        self._record_reports(acks, withdrawn, now)
+        was_open = self._open_window
+        settled_before = self._drained_at - self.late_report_wait_s
+        since = -inf if everything else min(self.record.take_changed_since() - _EVIDENCE_REACH_S, settled_before)
+        since = max(since, self.record.complete_since)
+        self._update_downtimes(now, since)
+        self._drained_at = now
+        settled = now if everything else now - self.late_report_wait_s
+        if (slot := next(self.record.acks.back_from(settled), None)) is not None:
+            self.last_processed_ack = slot.last_at
+        news = [*self._windows_to_announce(since, settled_before, settled, everything=everything)]
+        closed = tuple(window for window in news if window.end not in self._announced)
+        revised = tuple(window for window in news if window.end in self._announced)
+        slots = count_by_bin(map(itemgetter(0), acks), SLOTS_PER_SECOND)
+        return WriteActivity(
+            at=now,
+            counts=tuple((slot / SLOTS_PER_SECOND, count) for slot, count in slots.items()),
+            open_window=self._open_window,
+            closed=closed,
+            retracted=bool(withdrawn and was_open and not acks) and self._open_window is None,
+            revised=revised,
+            disproved=self._announce(news, since),
+        )
+
+    def _record_reports(self, acks: list[Ack], withdrawn: Sequence[float], now: float) -> None:
+        failures = take_all(self._failure_queue)
+        self.record.record_starts(take_all(self._start_queue))
+        self.record.record_acks(acks)
+        self.record.withdraw(withdrawn)
+        for failure in failures:
+            self.record.record_failure(*failure)
+        self.history.add(map(itemgetter(0), acks))
+        latest = dict(zip(map(itemgetter(3), acks), acks, strict=True))
+        self.latest_write_by_node = {node: (started, at) for at, started, _, node in latest.values()}
+        if now - self._forgot_at >= _FORGET_EVERY_S:
+            self.record.forget_old(min(now, self._drained_at + _FORGET_EVERY_S))
+            self.history.forget_old(now)
+            self._forgot_at = now
+
+    def _update_downtimes(self, now: float, since: float) -> None:
+        while self._downtimes and self._downtimes[-1].next_ack_at > since:
+            self._downtimes.pop()
+        self._downtimes += (gap for gap in find_gaps(self.record, now, since) if gap.is_downtime)
+        del self._downtimes[:-_MAX_WINDOWS]
+
+    def _windows_to_announce(
+        self, since: float, settled_before: float, settled: float, *, everything: bool
+    ) -> Iterator[WriteWindow]:
+        """Yield the ended downtimes that are new or have changed. Each is given when it has just ended, and again once
+        its writes have ended too, but not for each of them that fails."""
+        for window in self._windows_since(since):
+            if window.end is None or window.end > settled:
+                continue
+            known = self._announced.get(window.end)
+            if known is not None and (known.start_bounds, known.end_bounds) == (window.start_bounds, window.end_bounds):
+                continue
+            if everything or window.end > settled_before or not self._has_writes_in_flight(window):
+                yield window
+
+    def _announce(self, windows: Sequence[WriteWindow], since: float) -> tuple[WriteWindow, ...]:
+        """Note that these windows are announced, and return those announced earlier that are no downtime any more."""
+        self._announced = {end: known for end, known in self._announced.items() if end > self.record.complete_since}
+        self._announced |= {window.end: window for window in windows if window.end is not None}
+        current = {window.end for window in self._windows_since(since)}
+        return tuple(self._announced.pop(end) for end in tuple(self._announced) if end > since and end not in current)
+
+    def _windows_since(self, since: float) -> list[WriteWindow]:
+        return [gap.window for gap in self._downtimes if gap.next_ack_at > since]
+
+    def _has_writes_in_flight(self, window: WriteWindow) -> bool:
+        return window.end is not None and self.record.has_writes_in_flight(window.start, window.end)
+
+    @property
+    def _open_window(self) -> WriteWindow | None:
+        return next((gap.window for gap in self._downtimes[-1:] if gap.is_open), None)
+
+    @property
+    def windows(self) -> tuple[WriteWindow, ...]:
+        """The latest periods of write downtime, as of the last `drain`. One that lasts has no end, nor has one in
+        which the attempts ceased."""
+        return tuple(gap.window for gap in self._downtimes)
+
+    def has_undecided_gap(self, since: float) -> bool:
+        """Return whether a write that was sent in a long gap, which has ended since this time, is still in flight."""
+        return any(self._has_writes_in_flight(gap.window) for gap in find_gaps(self.record, self._drained_at, since))
+
+    def longest_gap(self, since: float, until: float) -> Gap | None:
+        """Return the longest ended gap (20 ms or more) that overlaps the period, whether or not it is downtime."""
+        return longest_gap(self.record, since, until, self._drained_at)
+
+    def only_refused_since(self, since: float) -> bool:
+        """Return whether writes were withdrawn since this time, and none was acknowledged or failed otherwise."""
+        failed = self.evidence.failures_between(since, inf)
+        return self._last_withdrawn_start > since > (self.last_ack or 0.0) and not failed
+
+    def last_ack_before(self, at: float) -> float | None:
+        """Return the time (±20 ms) of the last acknowledgement up to the recent time ``at``, even if not drained."""
+        reported = [ack[0] for ack in self._ack_queue.copy() if ack[0] <= at]
+        reported += [slot.first_at for slot in self.record.acks.between(at, at)]
+        if (earlier := next(self.record.acks.back_from(at), None)) is not None:
+            reported.append(earlier.last_at)
+        return max(reported, default=None)
