@@ -99,7 +99,7 @@ def _probe_folder(folder: Path) -> str:
 
 def _probe_file(fd: int) -> str:
     """Check that new blocks show as unsynced, and that synced data never does. A file system that copies on write, or
-    keeps small files in their inodes, moves synced data to new blocks; zeroing those would accuse a correct store."""
+    keeps small files in their inodes, may show synced data as new; zeroing it would accuse a correct store."""
     synced_bytes = 0
     for size in (16, _PROBE_BYTES, 2 * _PROBE_BYTES):
         os.pwrite(fd, os.urandom(size), 0)
