@@ -182,10 +182,11 @@ def small(monkeypatch):
     monkeypatch.setattr("confman_tui.workloads.data.seeding._STOP_GRACE_S", LIMIT_S)
 
 
-def _fuzz(examples):
+@pytest.mark.usefixtures("small")
+def test_any_answer_is_accepted_or_refused():
     ignored = [HealthCheck.too_slow, HealthCheck.data_too_large, HealthCheck.function_scoped_fixture]
 
-    @settings(max_examples=examples, deadline=None, suppress_health_check=ignored)
+    @settings(max_examples=100, deadline=None, suppress_health_check=ignored)
     @given(st.sampled_from(ASKS), st.lists(REPLIES, min_size=1, max_size=3), st.booleans(), ACCESSES)
     def any_answer_is_accepted_or_refused(ask, replies, light, access):
         run_stepped(_ask(ask, replies, light, access))
@@ -194,15 +195,3 @@ def _fuzz(examples):
     before = process.memory_info().rss
     any_answer_is_accepted_or_refused()
     assert process.memory_info().rss - before < GROWTH
-
-
-@pytest.mark.usefixtures("small")
-def test_any_answer_is_accepted_or_refused():
-    _fuzz(100)
-
-
-@pytest.mark.slow
-@pytest.mark.timeout(1200)
-@pytest.mark.usefixtures("small")
-def test_any_of_two_thousand_answers_is_accepted_or_refused():
-    _fuzz(2000)

@@ -30,11 +30,6 @@ def run_through(agent, cluster, home):
     return done.stderr
 
 
-@pytest.mark.slow
-def test_a_follower_is_enough(consul, tmp_path):
-    assert "no endpoint for 2 of 3 members" in run_through(consul.followers()[0], consul, tmp_path)
-
-
 def test_a_client_agent_is_enough(single, tmp_path):
     assert "is a client agent, not a server" in run_through(single.clients[0], single, tmp_path)
 

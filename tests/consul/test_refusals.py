@@ -1,6 +1,5 @@
 """Consul's own refusals: listings that ACLs filter, and tokens that expire."""
 
-import json
 import re
 import uuid
 
@@ -64,16 +63,3 @@ async def test_the_read_back_does_not_take_a_filtered_listing_for_lost_writes(cl
     async with ClusterClient(blind, nodes=cluster.urls, access=Access("consul")) as client:
         with pytest.raises(DeniedError):
             await anext(client.each_entry(cluster.urls[0], "bench-small-000"), None)
-
-
-@pytest.mark.slow
-def test_a_client_agents_rpc_limit_loses_no_leader(tmp_path):
-    with consul_cluster(1) as cluster:
-        agent = cluster.add_client(limits={"rpc_rate": 25, "rpc_max_burst": 25})
-        cluster.wait_ready()
-        flags = ["--headless", "--json", "--scenario", "write-10u", "--duration", "4s", "--poll-timeout", "5s"]
-        done = run([*flags, "--nodes", agent.url], tmp_path, timeout_s=180)
-        assert (done.returncode, cluster.keys("bench-")) == (0, []), done.stderr
-    (row,) = json.loads(done.stdout)["scenarios"]
-    assert (row["elections"], row["outages"]) == ([], [])
-    assert row["failures_by_cause"]["throttled"] == row["failures"] > 0

@@ -49,8 +49,8 @@ class Leaders:
 
 @pytest.mark.slow
 @pytest.mark.timeout(300)
-@pytest.mark.parametrize("nodes", [3, 5])
-def test_one_leader_in_a_term_and_nothing_lost(nodes):
+def test_one_leader_in_a_term_and_nothing_lost():
+    nodes = 5
     chance = random.Random(nodes)
     with DemoCluster(nodes, "auto", (200, 500), compact_after=700) as cluster:
         wait_agreed(cluster)

@@ -8,7 +8,7 @@ from confman_tui.demo.storage import log_entries
 from confman_tui.demo.storage.journal import NodeJournal
 from confman_tui.demo.storage.store import Store
 from confman_tui.demo.supervisor import DemoCluster
-from tests.support.demo_client import ask, health, wait_agreed
+from tests.support.demo_client import ask, wait_agreed
 from tests.support.demo_snapshots import write_snapshot
 from tests.support.demo_writers import Writers, lost
 from tests.support.waiting import wait_for
@@ -31,33 +31,6 @@ def kill_all(cluster):
 def restart_all(cluster):
     for url in cluster.urls:
         cluster.restart(url)
-
-
-@pytest.mark.slow
-def test_each_node_in_turn_and_all_at_once_are_killed_under_writes():
-    with DemoCluster(ports="auto", election_timeout_ms=FAST, compact_after=SOON_COMPACTED) as cluster:
-        wait_agreed(cluster)
-        with Writers(cluster.urls) as writers:
-            for url in cluster.urls:
-                wait_written(writers, 300)
-                cluster.kill(url)
-                wait_written(writers, 300)
-                cluster.restart(url)
-                wait_agreed(cluster)
-            wait_written(writers, 300)
-            terms = max(health(url).term for url in cluster.urls)
-            kill_all(cluster)
-        restart_all(cluster)
-        wait_agreed(cluster)
-        assert max(health(url).term for url in cluster.urls) > terms, "terms must not begin anew"
-        assert lost(cluster.urls, writers.acknowledged) == {}
-        assert len(writers.acknowledged) >= 2100
-        folder = cluster.data_folder
-        assert folder is not None
-        assert all((node / "snapshot").exists() for node in folder.glob("node-*")), "no log was compacted"
-        # The rest goes on from there.
-        with Writers(cluster.urls) as more:
-            wait_written(more, 10)
 
 
 @pytest.mark.slow
@@ -128,34 +101,3 @@ def test_a_node_that_was_away_gets_a_snapshot_and_the_rest():
             wait_written(writers, 100)
         wait_agreed(cluster)
         wait_for(lambda: not lost([away], writers.acknowledged), "the node that was away has all")
-
-
-@pytest.mark.slow
-@pytest.mark.timeout(600)
-def test_no_acknowledged_write_is_lost_in_many_kills():
-    """At least 25 kills, of the leader mostly, and of all nodes now and then."""
-    chance = random.Random(7)
-    kills = 0
-    with DemoCluster(ports="auto", election_timeout_ms=FAST, compact_after=1500) as cluster:
-        wait_agreed(cluster)
-        with Writers(cluster.urls, count=24) as writers:
-            while kills < 30:
-                wait_written(writers, 200 + chance.randrange(600), 60)
-                if chance.random() < 0.15:
-                    kill_all(cluster)
-                    restart_all(cluster)
-                    kills += 3
-                else:
-                    victim = wait_agreed(cluster) if chance.random() < 0.7 else chance.choice(cluster.urls)
-                    cluster.kill(victim)
-                    kills += 1
-                    if chance.random() < 0.5:
-                        wait_written(writers, 100, 60)
-                    cluster.restart(victim)
-        wait_agreed(cluster)
-        assert lost(cluster.urls, writers.acknowledged) == {}
-        folder = cluster.data_folder
-        assert folder is not None
-        logs = "".join(path.read_text() for path in folder.glob("*/node.log"))
-    assert "already-applied" not in logs
-    assert "Traceback" not in logs

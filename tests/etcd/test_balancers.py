@@ -61,9 +61,7 @@ def handled(cluster, method):
     )
 
 
-@pytest.mark.parametrize(
-    "flags", ["--workers 2", *(pytest.param(f"--protocol {one}", marks=pytest.mark.slow) for one in ("http", "grpc"))]
-)
+@pytest.mark.parametrize("flags", ["--workers 2", pytest.param("--protocol grpc", marks=pytest.mark.slow)])
 def test_the_load_counts_for_the_members_that_served_it(cluster, tmp_path, flags):
     before = handled(cluster, "Put")
     with balancer(cluster.urls) as url:

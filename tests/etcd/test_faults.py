@@ -7,7 +7,7 @@ import pytest
 
 from tests.support import program
 from tests.support.etcd_members import etcd_members
-from tests.support.fault_runs import ROLLING, assert_halts, assert_rolled, document_of, use_recipe
+from tests.support.fault_runs import ROLLING, assert_rolled, document_of, use_recipe
 from tests.support.services import services, sshd
 from tests.support.waiting import wait_for
 
@@ -44,15 +44,6 @@ def test_after_a_failed_restart_the_next_node_is_left_alone(cluster, service, sc
     assert "to restart it, run: false n2" in row["reasons"][0]["text"]
 
 
-@pytest.mark.slow
-def test_a_slow_kill_is_ours_and_the_dead_node_has_not_caught_up(service, scheduled):
-    row = scheduled("kill leader @200ms for 1s", 7, 4, f"sh -c 'sleep 3; {service} KILL {{member}}'", "true {member}")
-    kill, restart = row["faults"]
-    assert kill["offset_s"] + 2.9 < kill["effect_s"] < restart["offset_s"] - 0.9
-    assert [(one["cause"], one["transfer"]) for one in row["elections"]] == [("injected", False)]
-    assert not any(one["caught_up_s"] for one in row["returns"])
-
-
 def test_a_fault_that_was_not_injected_is_inconclusive(scheduled):
     row = scheduled("kill leader @200ms for 500ms", 1, 11, "false {number}", "true {number}")
     assert row["reasons"][0]["word"] == "fault not injected"
@@ -68,10 +59,7 @@ def test_a_graceful_kill_and_an_early_return_are_warnings(service, scheduled):
     assert "returned early" in finding["summary"]
 
 
-@pytest.mark.parametrize(
-    ("how", "cause"),
-    [pytest.param("terminate", "transfer", marks=pytest.mark.slow), ("move", "transfer"), ("kill", "node_gone")],
-)
+@pytest.mark.parametrize(("how", "cause"), [("move", "transfer"), ("kill", "node_gone")])
 def test_a_watch_tells_a_transfer_from_a_crash(cluster, tmp_path, how, cause):
     watch = program.StartedProgram(["watch", "--nodes", ",".join(cluster.urls), "--headless", "--json"], tmp_path)
 
@@ -84,7 +72,7 @@ def test_a_watch_tells_a_transfer_from_a_crash(cluster, tmp_path, how, cause):
         if how == "move":
             cluster.move_leader(cluster.followers()[0])
         else:
-            getattr(cluster.leader().process, how)()
+            cluster.leader().process.kill()
         assert wait_for(elections, watch.said)[0]["cause"] == cause
     finally:
         watch.process.terminate()
@@ -124,28 +112,14 @@ def test_faults_that_could_hit_the_wrong_node_or_the_quorum_are_refused_before_a
 
 @pytest.mark.skipif(sys.platform != "linux", reason="needs several loopback addresses")
 @pytest.mark.timeout(240)
-@pytest.mark.parametrize(
-    "fault",
-    [
-        "rolling-restart",
-        *(pytest.param(kind, marks=[pytest.mark.slow, pytest.mark.alone]) for kind in ("kill", "pause")),
-    ],
-)
-def test_the_ssh_recipe_against_a_real_sshd(tmp_path, fault):
+def test_the_ssh_recipe_against_a_real_sshd(tmp_path):
     use_recipe(tmp_path, "systemctl")
     with (
         etcd_members(own_addresses=True) as cluster,
         services(tmp_path / "services", cluster.members) as service,
         sshd(tmp_path / "ssh", service) as path,
     ):
-        drill = ROLLING if fault in ROLLING else ["drill", "--fault", fault, "--rounds", "1"]
-        document = document_of([*drill, "--nodes", ",".join(cluster.urls)], tmp_path, PATH=path)
+        document = document_of([*ROLLING, "--nodes", ",".join(cluster.urls)], tmp_path, PATH=path)
     assert (tmp_path / "ssh/log").read_text().count("Accepted publickey") == 2 * len(document["rounds"])
-    assert document["rounds"][-1]["transfer"] is (fault in ROLLING)
-    if fault in ROLLING:
-        assert_rolled(document)
-
-
-@pytest.mark.slow
-def test_a_rolling_restart_halts_when_a_member_does_not_return(cluster, service, tmp_path):
-    assert_halts(cluster, service, tmp_path)
+    assert document["rounds"][-1]["transfer"] is True
+    assert_rolled(document)

@@ -39,9 +39,7 @@ def damage(cluster, member, old, new):
     cluster.call(member, "kv/range", key="AA==")
 
 
-@pytest.mark.parametrize("reads_back", [False, pytest.param(True, marks=pytest.mark.slow)])
-def test_a_follower_whose_disk_hangs_is_no_spare_and_stops_a_fault(tmp_path, reads_back):
-    """The read-back waits a minute for that follower."""
+def test_a_follower_whose_disk_hangs_is_no_spare_and_stops_a_fault(tmp_path):
     with etcd_members(steady=True) as cluster:
         leader, stuck = cluster.leader(), cluster.followers()[0]
         with hanging(stuck.process):
@@ -52,7 +50,7 @@ def test_a_follower_whose_disk_hangs_is_no_spare_and_stops_a_fault(tmp_path, rea
             flags = ["--headless", "--scenario", "write-1u", "--duration", "6s", "--wait", "2s", "--yes"]
             flags += ["--faults", "kill leader @1s for 1s", "--host", leader.url, "--nodes", ",".join(cluster.urls)]
             flags += ["--kill-cmd", f"touch {tmp_path}/killed{{number}}", "--restart-cmd", "true {number}"]
-            flags += [] if reads_back else ["--verify", "off"]
+            flags += ["--verify", "off"]  # the read-back would wait a minute for that follower
             done = run(flags, tmp_path, timeout_s=3 * DEADLINE_S)
     assert "only 1 of 3 voters would be left" in done.stderr
     assert not list(tmp_path.glob("killed*"))

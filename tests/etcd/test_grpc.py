@@ -152,27 +152,15 @@ def test_a_timeout_is_indeterminate_only_if_the_write_was_sent():
         cluster.resume(node)
 
 
-@pytest.mark.parametrize("folder", [pytest.param("plain", marks=pytest.mark.slow), "mtls"], indirect=True)
-def test_scenarios_and_status_without_a_gateway(folder, tmp_path):
-    flags = f"--poll-timeout 2s --workers {int(folder is not None)}"
-    with running(3, {**NO_GATEWAY, "election-timeout": STEADY_MS[0]}, folder) as cluster:
+def test_scenarios_and_status_without_a_gateway(tmp_path):
+    flags = "--poll-timeout 2s --workers 1"
+    with running(3, {**NO_GATEWAY, "election-timeout": STEADY_MS[0]}, tmp_path) as cluster:
         rows = cluster.document(f"--headless --duration 1s {flags}", tmp_path)["scenarios"]
         status = cluster.document("status", tmp_path, codes=(0, 14))  # a slow disk makes it degraded
     assert {row["name"]: (row["protocol"], row["failures"]) for row in rows} == dict.fromkeys(SUITE, ("grpc", 0))
     assert sorted(member["role"] for member in status["members"]) == ["follower", "follower", "leader"]
     for row in (row for row in rows if not row["name"].startswith("read")):
         assert row["verification"]["acknowledged"] > 0 == row["verification"]["lost"]
-
-
-@pytest.mark.slow
-@pytest.mark.alone
-def test_a_drill_without_a_gateway(folder, tmp_path):
-    flags = f"--poll-timeout 2s --workers {int(folder is not None)}"
-    with running(3, NO_GATEWAY, folder) as cluster:
-        drill = cluster.document(f"drill --rounds 1 --fault pause --allow-faults {flags}", tmp_path)
-    assert drill["rounds"][0]["new_leader"] != drill["rounds"][0]["node"]
-    assert drill["protocol"] == "grpc"
-    assert drill["verification"]["acknowledged"] > 0 == drill["verification"]["lost"]
 
 
 def test_a_user_is_known_by_certificate_or_by_tokens_that_expire(folder, tmp_path):

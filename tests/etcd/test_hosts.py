@@ -23,6 +23,7 @@ FURTHER = [
         "docker kill",
         "docker pause",
         "docker stop",
+        "kubectl kill",
         "kubectl stop",
         "kubeadm kill",
         "kubeadm stop",
@@ -51,7 +52,7 @@ def started(hosts, tool, *arguments):
     return program.StartedProgram(flags, home, PATH=f"{hosts.folder}:{os.environ['PATH']}")
 
 
-@pytest.mark.parametrize("how", ["ssh isolate", pytest.param("kubectl kill", marks=pytest.mark.slow), *FURTHER])
+@pytest.mark.parametrize("how", ["ssh isolate", *FURTHER])
 @pytest.mark.alone
 def test_a_drill_over_slow_links_is_checked_and_loses_nothing(hosts, how):
     assert CUT in PAGE

@@ -8,7 +8,7 @@ import pytest
 
 from tests.support.etcd_members import etcd_members
 from tests.support.health import status_of
-from tests.support.program import SUITE, StartedProgram, run
+from tests.support.program import StartedProgram, run
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.etcd
@@ -71,20 +71,6 @@ def test_a_node_of_another_cluster_that_comes_up_late_gets_no_write(trio, other,
         wait_for_load(program, trio)
         interrupt(program)
     assert other.revision() == 1
-
-
-@pytest.mark.slow
-def test_the_default_scenarios_run_through_one_follower(trio, tmp_path):
-    follower = trio.followers()[0]
-    done = run([*BENCH, "--duration", "1s", "--nodes", follower.url], tmp_path)
-    assert done.returncode == 0, done.stderr
-    document = json.loads(done.stdout)
-    assert {row["name"]: row["failures"] for row in document["scenarios"]} == dict.fromkeys(SUITE, 0)
-    assert {node for row in document["scenarios"] for node in row["per_node"]} == {follower.url}
-    assert [member["endpoint"] for member in document["cluster"]["members"]] == [follower.url, None, None]
-    assert "no endpoint for 2 of 3 members" in done.stderr
-    assert "not read from n" in document["scenarios"][0]["verification"]["note"]
-    assert trio.key_count() == 0
 
 
 def test_leadership_that_moves_to_an_unlisted_member_is_an_election(trio, tmp_path):

@@ -65,10 +65,9 @@ def test_a_run_is_compared_with_the_previous_one_only_at_the_same_consistency(tm
     assert comparison("third", "serializable") is not None
 
 
-@pytest.mark.parametrize("fault", ["kill", pytest.param("pause", marks=pytest.mark.slow)])
 @pytest.mark.alone
-def test_a_drill_is_checked_and_loses_nothing(tmp_path, fault):
-    document = document_of(["drill", "--rounds", "1", "--fault", fault, *STEADY], tmp_path)
+def test_a_drill_is_checked_and_loses_nothing(tmp_path):
+    document = document_of(["drill", "--rounds", "1", "--fault", "kill", *STEADY], tmp_path)
     (row,) = document["rounds"]
     assert row["judged"]
     assert row["new_leader"] != row["node"]

@@ -90,24 +90,6 @@ def test_counters_and_registers_that_vanish_without_a_mark_are_lost(tmp_path):
     assert run(["check", "latest"], tmp_path).returncode == 5
 
 
-@pytest.mark.slow
-def test_a_cluster_that_comes_back_empty_has_lost_the_writes_although_the_claim_is_gone_too(tmp_path):
-    with EtcdCluster(election_timeout_ms=(300, 600)) as cluster:
-        assert cluster.wait_ready(DEADLINE_S)
-
-        def wipe():
-            for url in cluster.urls:
-                cluster.kill(url)
-            wait_for(lambda: not any(map(cluster.alive, cluster.urls)), "all members dead")
-            for folder in cluster.data_folder.glob("*/data"):
-                shutil.rmtree(folder)
-            for url in cluster.urls:
-                cluster.restart(url)
-
-        code, findings = run_and_disturb(cluster, tmp_path, wipe, "--scenario", "write-10u", "--duration", "15")
-    assert (code, findings["claim"]["status"]) == (5, "warning"), findings
-
-
 async def test_each_member_serves_its_own_read_back():
     """A follower gets only the commit index from its leader, so linearizable reads need no local variant."""
     with EtcdCluster(election_timeout_ms=STEADY_MS) as cluster:

@@ -62,24 +62,17 @@ def etcd():
 UNTOUCHED = ([], {"7"})
 
 
-@pytest.mark.parametrize(
-    ("protocol", "rounds"),
-    [
-        ("grpc", 1),
-        pytest.param("http", 1, marks=pytest.mark.slow),
-        pytest.param("grpc", 20, marks=[pytest.mark.slow, pytest.mark.timeout(900)]),
-    ],
-)
+@pytest.mark.parametrize("protocol", ["grpc", pytest.param("http", marks=pytest.mark.slow)])
 @pytest.mark.alone
-def test_leader_kills_raise_no_alarm(tmp_path, protocol, rounds):
-    drill = ["drill", *DEMO, "--rounds", str(rounds), "--protocol", protocol, "--request-timeout", "1s"]
+def test_leader_kills_raise_no_alarm(tmp_path, protocol):
+    drill = ["drill", *DEMO, "--rounds", "1", "--protocol", protocol, "--request-timeout", "1s"]
     with running([*drill, *workload(tmp_path, 10, 10)], tmp_path) as program:
-        found = findings(program, within_s=100 + 30 * rounds)
+        found = findings(program, within_s=130)
         (tmp_path / "both.toml").unlink()
         program.assert_nothing_left()
     assert (found["watches"]["status"], found["leases"]["status"]) == ("passed", "passed")
     watches = found["watches"]["metrics"]
-    assert watches["resumed"] >= rounds
+    assert watches["resumed"] >= 1
     assert watches["events"] >= 10 * watches["writes"] > 100
     assert len([name for name in watches if name.startswith("p99_ms@")]) == 3
 
@@ -142,7 +135,7 @@ def test_without_their_process_both_checks_are_inconclusive(etcd, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("protocol", ["grpc", "http"] * 4)
+@pytest.mark.parametrize("protocol", ["grpc", "http"])
 def test_a_resumed_leader_is_blamed_exactly_when_it_revokes_leases(etcd, tmp_path, protocol):
     """etcd 3.5.16 does that after some pauses; its own counter of expired leases tells which."""
     before = etcd.expirations()

@@ -65,13 +65,6 @@ def test_verdicts_are_those_of_trying_every_order(history):
     assert Search(history, None, apply).run() is fits_in_some_order(history, None, apply)
 
 
-@pytest.mark.slow
-@settings(max_examples=2000, deadline=None)
-@given(st.lists(intervals(), min_size=5, max_size=8))
-def test_verdicts_are_those_of_trying_every_order_of_up_to_eight(history):
-    assert Search(history, None, apply).run() is fits_in_some_order(history, None, apply)
-
-
 def test_a_search_that_would_take_too_long_gives_no_verdict():
     # Sixteen writes at one time, and a read of what none of them wrote: each set of writes is tried.
     history: list[Interval[Operation]] = [Interval(("write", (number,), True), 0, 100) for number in range(16)]

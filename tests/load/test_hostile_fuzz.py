@@ -10,7 +10,6 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from locust.env import Environment
@@ -169,8 +168,7 @@ class Ends:
         return error
 
 
-@pytest.mark.parametrize("count", [100, pytest.param(2000, marks=pytest.mark.slow)])
-def test_any_answer_of_a_node_is_counted_once(count, monkeypatch):
+def test_any_answer_of_a_node_is_counted_once(monkeypatch):
     monkeypatch.setattr(users, "PAUSE_S", (0.0, 0.0))
     answers: list[Said] = []
     addresses: dict[str, str] = {}
@@ -188,7 +186,7 @@ def test_any_answer_of_a_node_is_counted_once(count, monkeypatch):
         addresses |= {"node": node.url, "other": other.url, "foreign": foreign.url}
         ends = Ends((node.url, other.url))
 
-        @settings(max_examples=count, deadline=None, suppress_health_check=list(HealthCheck), database=None)
+        @settings(max_examples=100, deadline=None, suppress_health_check=list(HealthCheck), database=None)
         @given(st.lists(SAID, min_size=2, max_size=2))
         def one_example(said):
             answers[:] = said

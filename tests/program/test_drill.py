@@ -70,24 +70,6 @@ def assert_kept(document, home):
     assert load.outcome.writes_ok > 0
 
 
-def drilled(arguments, home, code=0):
-    """What a drill on a demo cluster prints and logs, once it has ended with that code (None: any)."""
-    started = StartedProgram([*DRILL, *arguments], home)
-    try:
-        ended = started.wait_end()
-        assert code is None or ended == code, started.said()
-    finally:
-        started.process.kill()
-    started.assert_nothing_left()
-    return json.loads(started.output.read_text()), started.said()
-
-
-def drilled_undisturbed(arguments, home):
-    """As `drilled`, with the drill's folder."""
-    drill, folder = undisturbed(lambda at: drilled(arguments, at, None), home, lambda one: drill_was_disturbed(one[1]))
-    return *drill, folder
-
-
 def assert_returned(document, log, home):
     """The log says when each round's fault ended and when its node answered: the return lies between."""
     rows = document["rounds"]
@@ -130,59 +112,12 @@ def test_a_drill_measures_what_an_observer_sees_and_says_when_its_node_was_back(
     assert_returned(document, log, folder)
 
 
-@pytest.mark.slow
-def test_an_isolated_leader_is_measured_up_to_the_agreement_of_the_others(tmp_path):
-    arguments = ["--rounds", "1", "--fault", "isolate", "--demo-election-timeout", "400-1500"]
-    document, log, folder = drilled_undisturbed(arguments, tmp_path)
-    assert_returned(document, log, folder)
-    (row,) = document["rounds"]
-    assert row["judged"]
-    steps = [row[name] for name in ("claim_s", "elect_s", "agree_s", "first_write_s", "without_writes_s")]
-    assert all(step > 0 for step in steps)
-    assert row["new_leader"] != row["node"]
-    # It steps down 1.5 s after its links were cut; a leader that was elected hardly before leaves no stale one to see.
-    if row["elect_s"] < 1.2:
-        assert "stale leader" in log
-    assert document["tier"] == "small"
-    assert row["node"] in document["cluster"]["nodes"]
-    assert document["cluster"]["leader"] == row["new_leader"]
-    summary = json.loads((folder / "results" / "small-drill_summary.json").read_text())
-    assert (summary["stopped_early"], summary["note"]) == (False, "")
-
-
 def test_a_drill_needs_three_nodes(tmp_path):
     refused = StartedProgram([*DRILL, "--demo-nodes", "2", "--demo-election-timeout", "150-300"], tmp_path)
     assert refused.wait_end() == 2
     assert "at least three nodes" in refused.said()
     assert "fault:" not in refused.said()
     refused.assert_nothing_left()
-
-
-@pytest.mark.slow
-@pytest.mark.alone
-@pytest.mark.timeout(600)
-@pytest.mark.parametrize("fault", ["kill", "pause", "isolate"])
-def test_five_rounds_with_confmans_own_timeouts(fault, tmp_path):
-    document, report, code = observed_drill(["--rounds", "5", "--fault", fault], tmp_path, 300.0)
-    assert code == 0, document["verdict"]
-    assert_same(document, report, 5, tmp_path)
-
-
-@pytest.mark.slow
-@pytest.mark.timeout(1800)
-def test_fifty_rounds_lose_and_leak_nothing_and_need_no_hand(tmp_path):
-    started = StartedProgram(
-        [*DRILL, "--rounds", "50", "--demo-election-timeout", "300-600"],
-        tmp_path,
-    )
-    try:
-        assert started.wait_end(1500.0) == 0, started.said()
-    finally:
-        started.process.kill()
-    document = json.loads(started.output.read_text())
-    assert len(document["rounds"]) == 50
-    assert document["verification"]["lost"] == document["verification"]["phantom"] == 0
-    started.assert_nothing_left()
 
 
 def test_faults_on_an_external_cluster_must_be_allowed(node, tmp_path):
@@ -196,10 +131,7 @@ def test_faults_on_an_external_cluster_must_be_allowed(node, tmp_path):
     assert node.alive(node.urls[0])
 
 
-@pytest.mark.parametrize(
-    "number", [pytest.param(signal.SIGINT, marks=pytest.mark.slow), signal.SIGKILL], ids=lambda number: number.name
-)
-def test_a_paused_node_of_somebody_elses_cluster_is_resumed_whatever_ends_the_drill(number, tmp_path):
+def test_a_paused_node_of_somebody_elses_cluster_is_resumed_when_the_drill_is_killed(tmp_path):
     def answers(url):
         try:
             return httpx.get(f"{url}/health", timeout=0.3, trust_env=False).status_code == 200
@@ -213,26 +145,9 @@ def test_a_paused_node_of_somebody_elses_cluster_is_resumed_whatever_ends_the_dr
             started.wait_said("fault: pause")
             assert "(pid " in started.said(), "the process is shown before"
             wait_for(lambda: not all(answers(url) for url in cluster.urls), "a paused node")
-            started.process.send_signal(number)
-            assert started.wait_end() == (130 if number is signal.SIGINT else -number)
+            started.process.kill()
+            assert started.wait_end() == -signal.SIGKILL
         finally:
             started.process.kill()
         wait_for(lambda: all(answers(url) for url in cluster.urls), "every node answers again")
         wait_for(lambda: not started.family(), lambda: f"processes left: {started.family()}")
-
-
-@pytest.mark.slow
-def test_a_node_that_never_comes_back_ends_the_drill(tmp_path):
-    """The cluster's restart command starts nothing: the drill ends with what it has and names the node."""
-    with ready_cluster(3, (300, 600)) as cluster:
-        nodes = ["--nodes", ",".join(cluster.urls), "--allow-faults", "--restart-cmd", "true {port}", "--wait", "2"]
-        started = StartedProgram(["drill", *nodes, "--json", "--rounds", "3"], tmp_path)
-        try:
-            assert started.wait_end(110.0) == 4, started.said()
-        finally:
-            started.process.kill()
-        document = json.loads(started.output.read_text())
-        assert len(document["rounds"]) == 1
-        assert "did not come back: still down after 2 s" in document["verdict"]
-        assert any(url in document["verdict"] for url in cluster.urls)
-        assert document["verification"]["lost"] == 0

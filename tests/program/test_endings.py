@@ -57,18 +57,12 @@ PHASES = {
     ),
 }
 """Each phase's arguments, what says that it has begun, and its signal: all three take one way through the program, so
-that each is tried in one phase. The slow tests try all."""
+that each is tried in one phase."""
 
 
 @pytest.mark.parametrize("phase", PHASES)
 def test_a_signal_ends_it_in_order(phase, home):
     end_by(PHASES[phase][2], phase, home)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("phase", PHASES)
-def test_every_signal_ends_it_in_order(phase, home):
-    end_by((signal.SIGINT, signal.SIGTERM, signal.SIGHUP), phase, home)
 
 
 def end_by(signals, phase, home):

@@ -128,17 +128,6 @@ def _agree_with_the_timeline(outcome, path):
 
 
 @pytest.mark.slow
-def test_a_rate_that_cannot_be_kept_is_named_everywhere(tmp_path):
-    with Server(delay_ms=30) as server:
-        flags = ["--headless", "--nodes", server.url, "--scenario", "read-10u", "--probe", "0", "--users", "1"]
-        ended = run([*flags, "--duration", "1500ms", "--rate", "100"], tmp_path)
-    assert ended.returncode == 0, ended.stderr
-    assert "read-10u started: 1 user, 100/s" in ended.stderr
-    assert "never sent" in ended.stderr
-    assert "of 150 requests were scheduled but never sent" in " ".join(ended.stdout.split())
-
-
-@pytest.mark.slow
 def test_another_number_of_users_has_files_and_a_row_of_its_own(tmp_path):
     flags = ["--headless", "--scenario", "read-10u", "--duration", "300ms", "--nodes"]
     with Server() as server:

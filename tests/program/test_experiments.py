@@ -9,8 +9,6 @@ import pytest
 
 from confman_tui import api
 from confman_tui.session.experiment.pause_watch import MIN_PAUSE_S
-from confman_tui.settings.options import BY_NAME
-from confman_tui.settings.options.run_parameters import SAVED_PARAMETERS
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.launches import CRASH_CAUSE, confman_build
 from tests.support.pages import unwrapped
@@ -105,17 +103,6 @@ def first_sample_of(home, *words):
     return sample, RunStore(home / "results").find(sample["measurements"][0]["run_id"])
 
 
-@pytest.mark.slow
-def test_every_parameter_of_a_run_is_in_the_samples_saved_run(tmp_path):
-    given = {"users": 3, "rate": 40, "payload": 77, "payload-kind": "json", "warmup": 1, "reads": "all"}
-    given |= {"writes": "all", "routing": "pinned", "keepalive": 3, "duration": 1}
-    assert {BY_NAME[name].field for name in given} == SAVED_PARAMETERS.keys()
-    flags = [f"--{name}={value}" for name, value in given.items()]
-    _, stored = first_sample_of(tmp_path, "--scenario", "mixed-10u", *flags)
-    found = {name: getattr(stored.manifest, BY_NAME[name].field) for name in given}
-    assert found | {"duration": int(found["duration"] > 0)} == given
-
-
 @pytest.mark.parametrize("ending", ["quit", pytest.param("shape", marks=pytest.mark.slow)])
 def test_a_locustfile_with_an_end_is_warmed_up_and_then_measured_from_its_start(tmp_path, ending):
     endings = {
@@ -171,12 +158,14 @@ def test_a_signal_leaves_the_finished_pairs_and_nothing_else(tmp_path, number, c
 
 @pytest.mark.slow
 @pytest.mark.timeout(960)
-def test_drill_rounds_find_a_longer_election_timeout(tmp_path):
-    words = ["ab", "--demo", "--vary", "demo-election-timeout=150-300,1500-1600", "--fault", "kill", "--pairs", "6"]
-    # It announces five minutes: the limit only ends a hang.
-    done = run([*words, "--warmup", "1", "--fail-on", "worse", "--json"], tmp_path, timeout_s=900.0)
-    assert done.returncode == 8, done.stderr
-    assert "without_writes_s" in json.loads(done.stdout)["comparisons"][0]["worse"]
+def test_with_a_fault_each_sample_measures_its_downtime(tmp_path):
+    words = ["ab", "--demo", "--vary", "demo-election-timeout=600-900,900-1200", "--fault", "kill", "--pairs", "3"]
+    done = run([*words, "--warmup", "1", "--json"], tmp_path, timeout_s=900.0)
+    assert done.returncode == 0, done.stderr
+    metrics = {metric["name"]: metric for metric in json.loads(done.stdout)["comparisons"][0]["metrics"]}
+    downtimes = metrics["without_writes_s"]["old_values"] + metrics["without_writes_s"]["new_values"]
+    assert len(downtimes) == 6
+    assert min(downtimes) > 0
 
 
 @pytest.mark.slow

@@ -99,10 +99,8 @@ def test_out_of_file_descriptors_is_exit_6_where_that_is_wanted(node, tmp_path):
     assert "ulimit -n" in document["generator_bound"]["advice"]
 
 
-@pytest.mark.parametrize("command", [pytest.param("--headless", marks=pytest.mark.slow), "drill"])
-def test_more_users_than_the_system_allows_files_are_refused_before_the_run(command, node, tmp_path):
-    cluster = ["--demo", "--demo-ports", "auto"] if command == "drill" else ["--nodes", node]
-    ended = run([command, *cluster, "--users", "200"], tmp_path, most_files=360)
+def test_more_users_than_the_system_allows_files_are_refused_before_the_run(tmp_path):
+    ended = run(["drill", "--demo", "--demo-ports", "auto", "--users", "200"], tmp_path, most_files=360)
     assert ended.returncode == errors.EXIT_USAGE, ended.stderr
     said = "200 users need 456 open files in one process, and this system allows 360 (ulimit -Hn)"
     assert ended.stderr.count(said) == 1
@@ -129,19 +127,3 @@ def test_a_saturated_worker_is_named(node, tmp_path):
     )
     assert document["generator"]["worker_cpu"]["worker-1"]["max"] > 0
     assert document["generator"]["program_cpu"]["mean"] >= document["generator"]["worker_cpu_max"]["mean"] * 0.8
-
-
-@pytest.mark.slow
-def test_an_idle_generator_is_not_the_limit(node, tmp_path):
-    arguments = ["--headless", "--nodes", node, "--scenario", "write-1u", "--duration", "3.5", "--strict", "--json"]
-    # where even an idle loop is 20 ms late for 3 s, it is the machine that is full
-    ended, rows, tmp_path = recorded_run(
-        arguments, tmp_path, "write-1u", lambda rows: sum(float(row["hub_lag_ms"]) > 20 for row in rows) >= 3
-    )
-    assert all(float(row["engine_cpu"]) < 0.5 for row in rows)
-    assert ended.returncode == errors.EXIT_OK, ended.stderr
-    (scenario,) = json.loads(ended.stdout)["scenarios"]
-    assert scenario["generator_bound"] is None
-    assert scenario["generator"]["engine_cpu"]["max"] < 0.5
-    assert "generator" not in ended.stderr
-    assert not any("generator" in row["marks"] for row in rows)

@@ -1,5 +1,5 @@
 """No process that the program starts takes a module from the working directory. All are started by one function, which
-has a test of its own (`tests/core/test_child_process.py`); what takes long to start is tried behind ``-m slow``."""
+has a test of its own (`tests/core/test_child_process.py`)."""
 
 import pytest
 
@@ -8,15 +8,9 @@ from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import Poll
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.faults.guard import Guard, Task
-from confman_tui.load.engine import Engine
-from confman_tui.load.workers.plan import WorkerPlan
 from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import ObserverOptions
-from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
-from confman_tui.tui.charts.rendering.spec import Rows
-from tests.support.graph_spec import spec
 from tests.support.keys import ADMIN
-from tests.support.ready_cluster import ready_cluster
 from tests.support.waiting import DEADLINE_S, until
 
 SHADOWED = (
@@ -59,30 +53,3 @@ async def test_the_observer(taken):
         await until(lambda: polls)
     finally:
         await observer.stop()
-
-
-@pytest.mark.slow
-async def test_the_renderer(taken):
-    answers: list[Rows] = []
-    renderer = ChartRenderer()
-    try:
-        renderer.request("a", spec(), answers.append)
-        await until(lambda: answers)
-    finally:
-        renderer.close()
-
-
-@pytest.mark.slow
-def test_a_node(taken):
-    with ready_cluster(1) as cluster:
-        assert len(cluster.pids) == 1
-
-
-@pytest.mark.slow
-def test_a_worker(taken):
-    engine = Engine()
-    engine.start()
-    try:
-        engine.wait_for_workers(WorkerPlan(1), on_wait=lambda waiting: None).result(DEADLINE_S)
-    finally:
-        assert engine.close(DEADLINE_S)

@@ -46,9 +46,10 @@ def run_after(code, folder):
     return done
 
 
-@pytest.mark.parametrize("what", ["all", *(pytest.param(one, marks=pytest.mark.slow) for one in LACKS)])
+@pytest.mark.parametrize("what", ["all", pytest.param("calls in the kernel", marks=pytest.mark.slow)])
 @pytest.mark.heavy
 def test_a_run_is_made_without(tmp_path, what):
+    """With "all", the functions are missing, so the kernel never gets to refuse a call."""
     done = run_after(LACKS.get(what, "\n".join(LACKS.values())), tmp_path)
     assert done.returncode == 0, done.stderr
     assert says_nothing_was_lost(done.stdout)

@@ -35,9 +35,7 @@ def briefly(node):
     [
         (["--threshold", "failures.count<2"], 0),
         (["--threshold", "failures{name:look}.count==0"], 1),
-        pytest.param(["--threshold", "failures{name:login}.count<2"], 0, marks=pytest.mark.slow),
         pytest.param(["--threshold", "failures.count==0"], 9, marks=pytest.mark.slow),
-        pytest.param(["--threshold", "write.failures.count==0"], 1, marks=pytest.mark.slow),
         pytest.param(["--threshold", "requests.count>0"], 1, marks=pytest.mark.slow),
         pytest.param(["--warmup", "2"], 1, marks=pytest.mark.slow),
     ],

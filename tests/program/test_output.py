@@ -42,19 +42,14 @@ def assert_cleaned(url):
 
 
 @pytest.mark.parametrize(
-    "redirection",
-    [
-        *(pytest.param(one, marks=pytest.mark.slow) for one in ("2>&-", ">&-")),
-        pytest.param("2>/dev/full", marks=pytest.mark.linux),
-        *("<&- >&- 2>&-", "| head -1"),
-    ],
+    "redirection", [pytest.param("2>/dev/full", marks=pytest.mark.linux), "<&- >&- 2>&-", "| head -1"]
 )
 @pytest.mark.heavy
 def test_a_stream_that_is_closed_or_left_ends_nothing(redirection, url, tmp_path):
     ended = shell(redirection, url, tmp_path)
     assert ended.returncode == 0, ended.stderr
     assert "Traceback" not in ended.stderr
-    assert (" req/s, p99 " in ended.stdout) == (">&-" not in redirection or redirection == "2>&-")
+    assert (" req/s, p99 " in ended.stdout) == (">&-" not in redirection)
     assert_cleaned(url)
 
 

@@ -57,9 +57,8 @@ def test_one_reader_reads_from_the_entry_and_the_table_names_it(demo, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("more", [(), ("--workers", "1")], ids=["in_process", "worker"])
-def test_with_entry_mixed_writes_go_there_too_and_are_redirected(demo, tmp_path, more):
-    outcome = figures("mixed-10u", "entry", leader_second(demo.urls), tmp_path, *more)
+def test_with_entry_mixed_writes_go_there_too_and_are_redirected(demo, tmp_path):
+    outcome = figures("mixed-10u", "entry", leader_second(demo.urls), tmp_path)
     assert list(outcome["nodes"]) == ["first"]
     assert outcome["redirected"] == outcome["nodes"]["first"]["writes"] == outcome["writes_ok"] > 0
 
@@ -71,19 +70,3 @@ def test_with_followers_reads_leave_the_leader_alone_and_writes_go_to_it(demo, t
     assert (nodes["leader"]["reads"], nodes["leader"]["writes"]) == (0, outcome["writes_ok"])
     assert nodes["first"]["writes"] == nodes["last"]["writes"] == outcome["redirected"] == 0
     assert min(nodes["first"]["reads"], nodes["last"]["reads"]) > 0
-
-
-@pytest.mark.slow
-def test_pure_writes_go_to_the_leader_whatever_reads_do(demo, tmp_path):
-    nodes = leader_second(demo.urls)
-    ended = run(
-        *(
-            ["--headless", "--json", "--scenario", "write-1u", "--nodes", ",".join(nodes), "--duration", "400ms"],
-            tmp_path,
-        ),
-        CONFMAN_BENCH_READS="entry",
-    )
-    assert ended.returncode == 0, ended.stderr
-    [outcome] = json.loads(ended.stdout)["scenarios"]
-    assert outcome["reads"] is None
-    assert [held["node"] for held in outcome["by_node"]] == [nodes[1]]

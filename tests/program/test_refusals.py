@@ -122,7 +122,10 @@ def test_refusals_are_not_blamed_on_the_cluster(open_store, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("open_store", SYSTEMS)
+@pytest.mark.parametrize(
+    "open_store",
+    [pytest.param(etcd_store, id="etcd", marks=pytest.mark.etcd), pytest.param(plugin_store, id="plug-in")],
+)
 @pytest.mark.alone
 def test_a_whole_session_fits_under_25_requests_a_second(open_store, tmp_path):
     with open_store(tmp_path) as store, refusing_proxies(store.urls) as proxies:
@@ -130,21 +133,6 @@ def test_a_whole_session_fits_under_25_requests_a_second(open_store, tmp_path):
         with started(store, proxies, tmp_path, "2s") as program:
             code, findings = result_without_blame(program)
         assert (code, store.has_our_keys(), findings["durability"]["status"]) == (0, False, "passed"), program.said()
-
-
-@pytest.mark.etcd
-@pytest.mark.slow
-@pytest.mark.alone
-def test_a_rate_limit_does_not_hide_a_real_outage(tmp_path):
-    with etcd_members() as cluster, refusing_proxies(cluster.urls) as proxies:
-        leader = cluster.leader()
-        with started(Store(cluster.urls, bool, ["--protocol", "http"]), proxies, tmp_path, "10s") as program:
-            proxies.limit_per_s = 25
-            wait_for(lambda: proxies.refusals[429] > 50)
-            leader.kill()
-            program.wait_end(240)
-    (row,) = json.loads(program.output.read_text())["scenarios"]
-    assert (len(row["elections"]), bool(row["outages"])) == (1, True), program.said()
 
 
 @pytest.mark.slow

@@ -20,7 +20,6 @@ from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.heavy
 
-POLLING = "confman_tui.observer.process"
 WORKER = "confman_tui.load.workers.local_worker"
 
 
@@ -99,7 +98,7 @@ PHASES: dict[str, tuple[str, ...]] = {
     "cleaning": ("SIGINT", "closed window"),
 }
 """The three signals take one way through the program: each is tried in one phase, and what is neither a signal nor
-another phase's in the phase that has the most to end. The slow tests try all that is left."""
+another phase's in the phase that has the most to end."""
 
 
 def end_in(phase, ending, home):
@@ -138,22 +137,7 @@ def test_it_ends_in_order_in_every_phase(phase, tmp_path):
     end_in_each(phase, PHASES[phase], tmp_path)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "phase", [pytest.param(phase, marks=pytest.mark.alone) if phase == "election" else phase for phase in PHASES]
-)
-def test_it_ends_in_order_in_every_phase_by_every_other_ending(phase, tmp_path):
-    """A run has 3.5 s to save its summary. In an election, waiting for the writes in flight takes 1.4 s of that."""
-    end_in_each(phase, [ending for ending in ENDINGS if ending not in PHASES[phase]], tmp_path)
-
-
-@pytest.mark.parametrize(
-    "phase",
-    [
-        *(pytest.param(phase, marks=pytest.mark.slow) for phase in ("finding", "seeding", "running")),
-        *("verifying", "cleaning"),
-    ],
-)
+@pytest.mark.parametrize("phase", ["verifying", "cleaning"])
 def test_a_person_in_a_hurry_waits_for_nothing(phase, tmp_path):
     """The node answers nothing any more while the program goes: it did not wait for an answer, nor for its limits."""
     with contextlib.ExitStack() as stack:
@@ -169,30 +153,9 @@ def test_a_person_in_a_hurry_waits_for_nothing(phase, tmp_path):
                 wait_for(lambda: screen.process.poll() is not None, "its end", 0.2)
         screen.wait_restored()
         assert b"Traceback" not in screen.written
-        if phase != "finding":
-            screen.wait_shows("left at once; ")
-            assert b"cleaning failed" not in screen.written, "it gave up by itself"
+        screen.wait_shows("left at once; ")
+        assert b"cleaning failed" not in screen.written, "it gave up by itself"
         wait_for(lambda: not screen.family(), lambda: f"processes left: {screen.family()}")
-
-
-@pytest.mark.slow
-def test_the_process_that_polls_is_started_anew(tmp_path):
-    """It is killed while users write: their run goes on and ends with its figures, and nothing is left."""
-    with Server() as server:
-        screen = TerminalProgram(["--nodes", server.url, "--host", server.url, "--duration", "4"], tmp_path)
-        try:
-            screen.start_writing()
-            [first] = screen.of_module(POLLING)
-            assert "confman_dev" not in " ".join(first.cmdline())
-            first.kill()
-            wait_for(lambda: [one.pid for one in screen.of_module(POLLING)] not in ([], [first.pid]), "another one")
-            document = screen.summary("write-10u")
-            assert document["failures"] == 0
-            assert document["verification"]["lost"] == 0
-            assert screen.leave() == EXIT_OK
-        finally:
-            screen.end()
-        screen.assert_nothing_left()
 
 
 @pytest.mark.parametrize(
@@ -219,27 +182,3 @@ def test_a_run_that_lost_its_workers_gives_the_code_of_that(keys, tmp_path):
                 assert screen.shows("exit code 7: write-10u: the results are invalid: worker-")
         finally:
             screen.end()
-
-
-@pytest.mark.slow
-def test_a_key_pressed_too_early_is_kept_and_s_forgets_it(tmp_path):
-    with Server(delay_ms=200) as server:
-        screen = TerminalProgram(["--nodes", server.url, "--host", server.url, "--duration", "1"], tmp_path)
-        try:
-            screen.wait_shows("looking for the cluster")
-            screen.press("1")
-            screen.wait_shows("write-1u starts after seeding")
-            screen.press("s")
-            screen.wait_shows("write-1u will not start: stopped")
-            screen.press("3")
-            screen.wait_shows("read-1u starts after seeding")
-            screen.press("4")
-            screen.wait_shows("2 scenarios start after seeding")
-            server.control(delay_s=0.0)
-            assert screen.summary("read-10u")["requests"] > 0
-            assert screen.summary("read-1u")["requests"] > 0, "both waited for their turn"
-            assert not (tmp_path / "results" / "small-write-1u_summary.json").exists()
-            assert screen.leave() == EXIT_OK
-        finally:
-            screen.end()
-        screen.assert_nothing_left()

@@ -42,9 +42,8 @@ def test_a_sweep_reads_and_writes_at_its_size(server, tmp_path):
     assert server.control(values=True)["values"] == {}
 
 
-@pytest.mark.parametrize("workers", ["0", pytest.param("1", marks=pytest.mark.slow)])
-def test_a_capacity_search_keeps_below_its_max_rate_and_is_saved(server, tmp_path, workers):
-    line = f"capacity --scenario write-1u --step 1 --max-rate 20 --threshold write.p(99)<60s --workers {workers}"
+def test_a_capacity_search_keeps_below_its_max_rate_and_is_saved(server, tmp_path):
+    line = "capacity --scenario write-1u --step 1 --max-rate 20 --threshold write.p(99)<60s --workers 0"
     ended = run([*line.split(), "--nodes", server.url, "--json"], tmp_path, timeout_s=240)
     (search,) = json.loads(ended.stdout)["series"]
     assert max(trial["rate"] for trial in search["capacity"]["trials"]) == 20

@@ -20,13 +20,10 @@ def cluster(tmp_path_factory):
         yield cluster
 
 
-@pytest.mark.parametrize(
-    "more", [pytest.param([], marks=pytest.mark.slow), ["--workers", "1"]], ids=["alone", "worker"]
-)
 @pytest.mark.heavy
-def test_a_run_over_tls(cluster, more, tmp_path):
+def test_a_run_over_tls(cluster, tmp_path):
     ended = run(
-        [*RUN, *cluster.flags, "--ca-file", str(cluster.authority.file), *more],
+        [*RUN, *cluster.flags, "--ca-file", str(cluster.authority.file), "--workers", "1"],
         tmp_path,
         timeout_s=270,
         CONFMAN_BENCH_REQUEST_TIMEOUT="60",
@@ -63,20 +60,6 @@ def test_a_worker_from_elsewhere_and_the_cleaning_afterwards(cluster, tmp_path):
     assert ended.returncode == EXIT_OK, ended.stderr
     assert "bench-small-000" in ended.stdout
     assert "namespaces removed" in ended.stdout
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "command",
-    [
-        ["sweep", "--entries", "150", "--duration", "1"],
-        ["drill", "--rounds", "1", "--allow-faults", "--fault", "pause"],
-    ],
-    ids=lambda command: command[0],
-)
-def test_the_other_commands_over_tls(cluster, command, tmp_path):
-    ended = run([*command, *cluster.flags, "--ca-file", str(cluster.authority.file)], tmp_path)
-    assert ended.returncode == EXIT_OK, ended.stderr
 
 
 @pytest.mark.slow

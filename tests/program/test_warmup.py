@@ -22,9 +22,8 @@ def measured(home, *flags):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("workers", ["0", "2"])
-def test_the_warm_up_of_a_scenario_adds_one_key_for_each_user(tmp_path, workers):
-    writes, reads = measured(tmp_path, "--scenario", "write-stress-10u", "--scenario", "read-1u", "--workers", workers)
+def test_the_warm_up_of_a_scenario_adds_one_key_for_each_user_of_all_workers(tmp_path):
+    writes, reads = measured(tmp_path, "--scenario", "write-stress-10u", "--scenario", "read-1u", "--workers", "2")
     assert writes["entries_before"] == 110
     assert writes["opening"]["requests"] > 10
     # requests that were in flight when the warm-up ended are measured, and have added no key

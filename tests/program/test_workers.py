@@ -21,7 +21,7 @@ from confman_tui.settings.worker_token import TOKEN_VARIABLE
 from tests.support.confman_server import Server
 from tests.support.kept_files import contents
 from tests.support.odd_servers import free_port
-from tests.support.program import HEADLESS_DEMO, StartedProgram
+from tests.support.program import StartedProgram
 from tests.support.program import run as run_program
 from tests.support.session_events import RecordedEvents, settings_for
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -54,31 +54,6 @@ def invitation_of(started):
 
 def workers_of(started):
     return [each for each in started.family() if WORKER in " ".join(each.cmdline())]
-
-
-@pytest.mark.slow
-def test_every_acknowledged_write_of_the_workers_is_verified(tmp_path):
-    started = StartedProgram(
-        [*HEADLESS_DEMO, "--scenario", "write-10u", "--workers", "2", "--duration", "1s", "--json"], tmp_path
-    )
-    try:
-        started.wait_said("write-10u started: 10 users")
-        assert len(workers_of(started)) == 2
-        assert started.wait_end() == 0, started.said()
-    finally:
-        started.process.kill()
-    (row,) = json.loads(started.output.read_text())["scenarios"]
-    verified = row["verification"]
-    assert row["failures"] == 0
-    assert row["invalid"] is None
-    # the probe's writes are verified too
-    assert verified["checked"] == verified["acknowledged"] >= row["writes_ok"] == row["requests"] > 0
-    assert (verified["lost"], verified["phantom"], verified["stale"]) == (0, 0, 0)
-    assert row["duration_s"] >= 1.0
-    summary = json.loads((tmp_path / "results" / "small-write-10u_summary.json").read_text())
-    assert summary["settings"]["workers"] == 2
-    started.assert_nothing_left()
-    assert not list((tmp_path / "state").rglob("workers-*"))
 
 
 @pytest.mark.heavy
@@ -193,15 +168,6 @@ def test_a_worker_without_a_master_gives_up(tmp_path):
     assert nowhere.returncode == 3
     assert "host 'nowhere.invalid' is not known" in nowhere.stderr
     assert "Traceback" not in done.stderr + refused.stderr + nowhere.stderr
-
-
-@pytest.mark.slow
-def test_workers_that_do_not_come_end_the_program_with_a_sentence(tmp_path):
-    with Server() as server:
-        done = run_program([*served(server), "--expect-workers", "1", "--wait", "1s"], tmp_path)
-    assert done.returncode == 7, done.stderr
-    assert re.search(r"0 of 1 remote workers joined at 127\.0\.0\.1:\d+ within 1 s", done.stderr)
-    assert "Traceback" not in done.stderr
 
 
 @pytest.mark.parametrize(

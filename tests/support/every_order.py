@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from itertools import count
 from math import inf
 from typing import Any
 
@@ -13,29 +12,17 @@ Ending = tuple[Any, frozenset[int]]
 """The object's state, and the operations of unknown outcome that have not taken effect, by their numbers."""
 
 
-class TooManyOrders(Exception):
-    """There are more orders of a window than can be tried."""
-
-
-def fits_in_some_order(
-    history: Sequence[Interval[Any]], initial: Any, apply: Apply[Any, Any], most_steps: int = 1_000_000
-) -> bool:
+def fits_in_some_order(history: Sequence[Interval[Any]], initial: Any, apply: Apply[Any, Any]) -> bool:
     """Whether it is linearizable.
 
     It is cut into windows at each moment at which no operation with a known outcome is under way. What one may leave,
     the next may begin with.
-
-    Raises:
-        TooManyOrders: a window takes more steps.
     """
     operations = sorted(history, key=lambda one: one.start)
     endings: set[Ending] = {(initial, frozenset())}
     for window in _windows(operations):
-        steps = count(1)
         endings = {
-            ending
-            for state, unknown in endings
-            for ending in _endings(operations, state, unknown | window, apply, steps, most_steps)
+            ending for state, unknown in endings for ending in _endings(operations, state, unknown | window, apply)
         }
     return bool(endings)
 
@@ -57,12 +44,8 @@ def _endings(
     state: Any,
     left: frozenset[int],
     apply: Apply[Any, Any],
-    steps: Iterator[int],
-    most_steps: int,
 ) -> Iterator[Ending]:
     """What each order of those that are left ends with."""
-    if next(steps) > most_steps:
-        raise TooManyOrders
     first_end = min((operations[number].end for number in left), default=inf)
     if first_end == inf:
         yield state, left
@@ -72,4 +55,4 @@ def _endings(
         if operations[number].start <= first_end:
             fits, after = apply(state, operations[number].operation)
             if fits:
-                yield from _endings(operations, after, left - {number}, apply, steps, most_steps)
+                yield from _endings(operations, after, left - {number}, apply)

@@ -38,7 +38,7 @@ from tests.support.waiting import until
 
 START = screen_story.START
 END = START + 61
-SIZES = [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 50)])]
+SIZES = [(60, 20), (120, 40)]
 
 
 def ended(name="write-10u"):

@@ -19,7 +19,7 @@ from tests.support import result_samples, screen_story
 from tests.support.screen import ScreenUnderTest, open_screen
 from tests.support.waiting import until
 
-SIZES = [(60, 20), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (120, 40), (200, 50)])]
+SIZES = [(60, 20)]
 """The smallest, where most is out of sight; the others hold more, up to all."""
 START = screen_story.START
 

@@ -61,9 +61,7 @@ async def saturated(board):
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize(
-    "size", [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 50)])]
-)
+@pytest.mark.parametrize("size", [(60, 20), (120, 40), (200, 50)])
 async def test_a_generator_bottleneck_is_shown_at_once(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await saturated(board)

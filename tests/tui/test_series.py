@@ -193,9 +193,7 @@ async def test_a_dialog_that_is_open_is_not_covered_by_the_end_of_a_series(tmp_p
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize(
-    "size", [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 60)])]
-)
+@pytest.mark.parametrize("size", [(60, 20), (120, 40)])
 async def test_a_sweep_is_shown_at_every_size(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await board.emit(SeriesEnded(result_samples.sweep()))

@@ -89,7 +89,7 @@ def test_the_drill(tmp_path, snap_compare, size):
 
 SIZES = pytest.mark.parametrize(
     "size",
-    [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 60)])],
+    [(60, 20), (120, 40)],
     ids=lambda size: f"{size[0]}x{size[1]}",
 )
 

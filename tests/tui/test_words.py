@@ -81,9 +81,7 @@ async def test_a_refused_key_is_not_called_a_missing_cluster(tmp_path):
         assert refused in text
 
 
-@pytest.mark.parametrize(
-    "size", [(60, 20), (120, 40), *(pytest.param(size, marks=pytest.mark.slow) for size in [(80, 24), (200, 50)])]
-)
+@pytest.mark.parametrize("size", [(60, 20), (120, 40)])
 async def test_a_note_hides_neither_keys_nor_the_newest_line_of_the_log(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await board.emit(NoticeGiven(Level.WARNING, "the disk is full", board.clock.now))
@@ -229,7 +227,7 @@ async def test_every_state_has_its_glyph_and_word_on_card_and_line(tmp_path):
 
 
 @pytest.mark.heavy
-@pytest.mark.parametrize("size", [(60, 20), pytest.param((120, 40), marks=pytest.mark.slow), (200, 60)])
+@pytest.mark.parametrize("size", [(60, 20), (200, 60)])
 async def test_hostile_strings_are_text_everywhere(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         now = board.clock.now

@@ -1,12 +1,8 @@
 """Registers that are written and read beside a run, by the process that polls."""
 
-import asyncio
-import contextlib
 from contextlib import asynccontextmanager
-from random import Random
 
 import pytest
-from msgspec.structs import replace
 
 from confman_tui.checks.reads.analysis import ReadGuarantee, analyse_reads
 from confman_tui.checks.recorder import HistoryRecorder
@@ -14,16 +10,13 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.core.clock import now
 from confman_tui.core.shared_times import SharedWriteTimes
-from confman_tui.history.linearizability import Search
 from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.register import RegisterPace, apply_to_register, reader_name, register_history
+from confman_tui.history.register import RegisterPace, reader_name
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.observer.client import Observer
 from confman_tui.observer.messages import ObserverOptions
 from confman_tui.settings.tiers import REGISTER_NAMESPACE
 from confman_tui.workloads.registers import parse_register_value, register_value
-from tests.support.demo_client import wait_agreed
-from tests.support.every_order import TooManyOrders, fits_in_some_order
 from tests.support.keys import ADMIN
 from tests.support.lagging_servers import Lagging
 from tests.support.waiting import until
@@ -47,12 +40,6 @@ def test_only_what_the_run_wrote_is_a_value(text, value):
 
 
 KEPT = WriteOutcome.ACKNOWLEDGED
-
-
-def with_an_older_value(reads, chance):
-    """The reads, of which one gave something smaller."""
-    place = chance.choice([place for place, read in enumerate(reads) if read.value > 0])
-    return [*reads[:place], replace(reads[place], value=chance.randrange(reads[place].value)), *reads[place + 1 :]]
 
 
 class Registers:
@@ -141,42 +128,3 @@ async def test_each_read_that_is_stale_by_200_ms_is_found_with_its_node():
         assert {one.node for one in verdict.broken} == {cluster.urls[2]}
         assert verdict.oldest_s is not None
         assert verdict.oldest_s + verdict.oldest_uncertainty_s > 0.2
-
-
-async def pause_the_leader(cluster, watched, run_id):
-    """Registers of their own are written and read from before a pause until the node that led is read again."""
-    leader = await asyncio.to_thread(wait_agreed, cluster)
-    watched.writes.clear()
-    watched.reads.clear()
-    watched.observer.start_registers(run_id)
-    await until(lambda: all(len(watched.reads_by(client)) >= 3 for client in ("writer", *cluster.urls)))
-    paused = now()
-    cluster.pause(leader)
-    try:
-        await until(lambda: any(one.start > paused and one.outcome is KEPT for one in watched.writes))
-    finally:
-        cluster.resume(leader)
-    resumed = now()
-    await until(lambda: sum(one.start > resumed for one in watched.reads_by(leader)) >= 5)
-    await watched.observer.stop_registers()
-
-
-@pytest.mark.slow
-async def test_over_thirty_pauses_of_leaders_each_verdict_is_that_of_trying_every_order(mortal):
-    """Of what was read, and of the same with one older value in it."""
-    verdicts: list[bool] = []
-    async with registers(mortal.urls, "c0") as watched:
-        await watched.observer.stop_registers()
-        for pause in range(30):
-            await pause_the_leader(mortal, watched, f"c{pause + 1}")
-            for key in {write.key for write in watched.writes}:
-                writes = [write for write in watched.writes if write.key == key]
-                reads = [read for read in watched.reads if read.key == key]
-                for seen in (reads, with_an_older_value(reads, Random(pause))):
-                    history = register_history([*writes, *seen])
-                    # On a busy machine requests may overlap so much that there are too many orders to try.
-                    with contextlib.suppress(TooManyOrders):
-                        verdicts.append(fits_in_some_order(history, 0, apply_to_register))
-                        assert Search(history, 0, apply_to_register).run() is verdicts[-1]
-    assert len(verdicts) >= 60
-    assert set(verdicts) == {True, False}

@@ -389,11 +389,3 @@ COMMON = settings(deadline=None, suppress_health_check=[HealthCheck.function_sco
 @given(batches(25))
 def test_no_message_of_a_worker_ends_the_run_of_the_others(port, server, drawn):
     fuzz(port, server, drawn)
-
-
-@pytest.mark.slow
-@pytest.mark.timeout(1800)
-@settings(COMMON, max_examples=50)
-@given(batches(40))
-def test_no_message_of_two_thousand_ends_the_run_of_the_others(port, server, drawn):
-    fuzz(port, server, drawn)

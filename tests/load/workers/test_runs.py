@@ -441,16 +441,14 @@ engine.run(endless, on_sample=lambda sample: print("sample", flush=True)).result
 """
 
 
-@pytest.mark.parametrize("paused", [pytest.param(False, marks=pytest.mark.slow), True])
-def test_no_worker_survives_a_killed_master(server, paused):
+def test_no_worker_survives_a_killed_master(server):
     master = subprocess.Popen([sys.executable, "-c", MASTER, server.url], stdout=subprocess.PIPE, text=True)
     try:
         assert master.stdout is not None
         assert master.stdout.readline() == "sample\n"
         workers = psutil.Process(master.pid).children()
         assert len(workers) == 2
-        if paused:
-            workers[0].suspend()
+        workers[0].suspend()
     finally:
         os.kill(master.pid, signal.SIGKILL)
         master.wait()

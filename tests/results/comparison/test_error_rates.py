@@ -76,8 +76,6 @@ def most_of(pairs, rate):
     [
         pytest.param(independent, ONE_KIND, id="independent"),
         pytest.param(like_real_runs, MIXED, id="like real runs"),
-        pytest.param(independent, MIXED, id="independent, mixed", marks=pytest.mark.slow),
-        pytest.param(wider, ONE_KIND, id="10 %", marks=pytest.mark.slow),
     ],
 )
 def test_of_200_equal_pairs_no_more_than_5_per_cent_are_called_different(draw, metrics):

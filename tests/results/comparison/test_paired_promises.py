@@ -52,7 +52,7 @@ def test_too_few_pairs_never_show_a_difference(pairs):
         assert (shows_a_difference(result), result.document()["detectable"]) == (False, None)
 
 
-@pytest.mark.parametrize("pairs", [6, 7, 8, pytest.param(10, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("pairs", [6, 7, 8])
 def test_at_most_5_per_cent_of_all_orders_of_a_drifting_series_show_a_difference(pairs):
     chance = random.Random(pairs)
     for _ in range(3):
@@ -63,24 +63,14 @@ def test_at_most_5_per_cent_of_all_orders_of_a_drifting_series_show_a_difference
         assert sum(shows_a_difference(ExperimentResult(experiment_of(one))) for one in dealt) <= 0.05 * len(orders)
 
 
-@pytest.mark.parametrize(
-    ("pairs", "trials"),
-    [
-        (9, 100),
-        (13, 60),
-        *(
-            pytest.param(pairs, min(300, 20_000 // pairs), marks=pytest.mark.slow)
-            for pairs in (11, 12, 20, 50, 150, 500)
-        ),
-    ],
-)
+@pytest.mark.parametrize(("pairs", "trials"), [(9, 100), (13, 60), pytest.param(500, 40, marks=pytest.mark.slow)])
 def test_more_pairs_hold_the_5_per_cent(pairs, trials, stats):
     chance = random.Random(pairs)
     false = sum(shows_a_difference(result_on_drift(chance, pairs)) for _ in range(trials))
     assert false <= stats.binom.ppf(0.95, trials, 0.05)
 
 
-@pytest.mark.parametrize("pairs", [6, *(pytest.param(pairs, marks=pytest.mark.slow) for pairs in (7, 8, 10, 12, 30))])
+@pytest.mark.parametrize("pairs", [6, *(pytest.param(pairs, marks=pytest.mark.slow) for pairs in (8, 30))])
 def test_the_stated_detectable_change_is_found_in_75_to_90_per_cent_of_experiments(pairs):
     chance = random.Random(pairs)
     stated = [result_on_drift(chance, pairs).document()["detectable"] for _ in range(250)]

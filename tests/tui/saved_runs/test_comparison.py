@@ -13,9 +13,7 @@ from tests.support.waiting import until
 pytestmark = pytest.mark.heavy
 
 START = screen_story.START
-SIZES = pytest.mark.parametrize(
-    "sizes", [[(120, 40)], pytest.param([(60, 20), (80, 24), (200, 50)], marks=pytest.mark.slow)], ids=["one", "more"]
-)
+SIZES = [(60, 20), (120, 40)]
 """One app at each size after the other: starting one for each would cost seconds."""
 
 
@@ -45,12 +43,11 @@ def whole_text(board):
     return board.app.clipboard
 
 
-@SIZES
-async def test_two_runs_side_by_side(sizes, tmp_path):
+async def test_two_runs_side_by_side(tmp_path):
     for number in range(2):
         screen_runs.keep(tmp_path, screen_runs.result(started=START + 60 * number, slower=1 + number))
     async with open_screen(tmp_path) as board:
-        for size in sizes:
+        for size in SIZES:
             await board.pilot.resize_terminal(*size)
             await compared(board)
             screen = board.app.screen

@@ -25,9 +25,7 @@ from tests.support.screen import open_screen
 from tests.support.waiting import until
 
 START = screen_story.START
-SIZES = pytest.mark.parametrize(
-    "sizes", [[(60, 20), (120, 40)], pytest.param([(80, 24), (200, 50)], marks=pytest.mark.slow)], ids=["some", "more"]
-)
+SIZES = [(60, 20), (120, 40)]
 """One app at each size after the other: starting one for each would cost seconds."""
 
 
@@ -61,11 +59,10 @@ def shown_ids(screen):
 
 
 @pytest.mark.heavy
-@SIZES
-async def test_h_shows_the_runs_newest_first_and_what_is_asked_is_seen_whole(sizes, tmp_path):
+async def test_h_shows_the_runs_newest_first_and_what_is_asked_is_seen_whole(tmp_path):
     ids = three(tmp_path)
     async with open_screen(tmp_path) as board:
-        for size in sizes:
+        for size in SIZES:
             await board.pilot.resize_terminal(*size)
             await board.pilot.pause()
             screen = await opened(board, 3)

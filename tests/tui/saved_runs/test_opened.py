@@ -17,9 +17,7 @@ from tests.support.waiting import until
 pytestmark = pytest.mark.heavy
 
 START = screen_story.START
-SIZES = pytest.mark.parametrize(
-    "sizes", [[(120, 40)], pytest.param([(60, 20), (80, 24), (200, 50)], marks=pytest.mark.slow)], ids=["one", "more"]
-)
+SIZES = [(60, 20), (120, 40)]
 """One app at each size after the other: starting one for each would cost seconds."""
 
 
@@ -64,11 +62,10 @@ def whole_text(board):
     return board.app.clipboard
 
 
-@SIZES
-async def test_enter_opens_details_and_graphs_as_they_were_live(sizes, tmp_path):
+async def test_enter_opens_details_and_graphs_as_they_were_live(tmp_path):
     keep_story(tmp_path)
     async with open_screen(tmp_path) as board:
-        for size in sizes:
+        for size in SIZES:
             await board.pilot.resize_terminal(*size)
             screen = await open_first(board)
             assert isinstance(screen, OpenedScenario)
