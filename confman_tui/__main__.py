@@ -1,5 +1,6 @@
 """The entry point of ``confman-tui`` and ``python -m confman_tui``."""
 
+import os
 import sys
 from typing import NoReturn
 
@@ -11,7 +12,7 @@ if sys.platform == "win32":  # before the imports that fail there
     sys.exit(EXIT_USAGE)
 
 from confman_tui.core import signals
-from confman_tui.core.environment import clean_environment
+from confman_tui.core.environment import COMPLETION_VARIABLE, clean_environment
 from confman_tui.core.importing import collector_paused
 
 
@@ -19,6 +20,11 @@ def main() -> NoReturn:
     """Run the program and end it. Signal handlers are installed before the slow imports."""
     signals.install_exit_handlers()
     clean_environment()
+    if instruction := os.environ.get(COMPLETION_VARIABLE):
+        with collector_paused():
+            from confman_tui.completion.shells import run_completion
+
+        signals.exit_program(run_completion(instruction))
     with collector_paused():
         from confman_tui.cli import main as run
 

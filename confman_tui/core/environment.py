@@ -11,6 +11,8 @@ SECRET_VARIABLES = (
 )
 """The variables that hold credentials; no child process gets them. ``ETCDCTL_USER`` and ``CONSUL_HTTP_AUTH`` are
 included because their value may be ``name:password``."""
+COMPLETION_VARIABLE = "_CONFMAN_TUI_COMPLETE"
+"""Asks for shell completion instead of a command, by click's convention."""
 FOREIGN_PREFIXES = (
     *("LOCUST_", "GEVENT_", "PROMETHEUS_MULTIPROC_DIR", "WEB_CONCURRENCY", "SSLKEYLOGFILE"),
     *("TEXTUAL_PRESS", "TEXTUAL_SCREENSHOT", "TEXTUAL_DRIVER", "TEXTUAL_THEME", "TEXTUAL_SHOW_RETURN"),

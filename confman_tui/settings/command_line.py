@@ -43,17 +43,17 @@ def _click_option(setting: Setting) -> click.Option:
     return click.Option(flags, is_flag=setting.switch or None, multiple=setting.many)
 
 
-_NON_SETTING_FLAGS = ("--help", "--help-all", "--help-keys", "--help-thresholds", "--version")
+NON_SETTING_FLAGS = ("--help", "--help-all", "--help-keys", "--help-thresholds", "--version")
 _SPAWN_RATE_FLAGS = ("--spawn-rate", "-r")
 """Locust's users per second. It must not become ``--rate``, which would turn a copied command into another load."""
 _ENDPOINT = r"(?:https?://[^\s,]+|(?:[\w.-]+|\[[\w:.%]+\]):[0-9]{1,5}/?)"
 _ENDPOINT_LIST = re.compile(rf"{_ENDPOINT}(?:,{_ENDPOINT})*,?", re.IGNORECASE)
-_COMMAND_LINE = click.Command(
+COMMAND_LINE = click.Command(
     PROGRAM,
     params=[
         # Flags may come before or after the command; whether the command takes them is checked afterwards.
         *(_click_option(setting) for setting in SETTINGS if not setting.env_only),
-        *(click.Option([flag, "-h"] if flag == "--help" else [flag], is_flag=True) for flag in _NON_SETTING_FLAGS),
+        *(click.Option([flag, "-h"] if flag == "--help" else [flag], is_flag=True) for flag in NON_SETTING_FLAGS),
         click.Option(_SPAWN_RATE_FLAGS),
         click.Argument(["words"], nargs=-1),
     ],
@@ -105,10 +105,22 @@ def parse(argv: Sequence[str]) -> ParsedCommandLine:
     return _with_words(command, flags, words, locust_words)
 
 
+def parse_unfinished(argv: Sequence[str]) -> ParsedCommandLine:
+    """Parse a line that is still being typed. Unknown flags are skipped, and nothing is checked against the command.
+    Raises UsageError or click's UsageError for a flag whose value is missing."""
+    argv, _ = _expand_switch_values(argv)
+    context = COMMAND_LINE.make_context(PROGRAM, argv, ignore_unknown_options=True)
+    flags = _given_flags(context)
+    words = tuple(word for word in context.params["words"] if not word.startswith("-"))
+    if words and words[0].lower() in SUBCOMMANDS:
+        return ParsedCommandLine(words[0].lower(), flags, words=words[1:])
+    return ParsedCommandLine(BENCH, flags, words=words)
+
+
 def _parse_with_click(argv: Sequence[str]) -> click.Context:
     _refuse_long_flags_with_one_dash(argv)
     try:
-        return _COMMAND_LINE.make_context(PROGRAM, list(argv))
+        return COMMAND_LINE.make_context(PROGRAM, list(argv))
     except click.NoSuchOption as error:
         raise UsageError(_unknown_flag_message(error.option_name, argv)) from None
     except click.BadOptionUsage as error:
@@ -188,7 +200,7 @@ def _split_off_locust_words(argv: Sequence[str]) -> tuple[Sequence[str], Sequenc
     own = argv[: argv.index("--")]
     rest = argv[argv.index("--") + 1 :]
     try:
-        words = _COMMAND_LINE.make_context(PROGRAM, _expand_switch_values(own)[0]).params["words"] or rest
+        words = COMMAND_LINE.make_context(PROGRAM, _expand_switch_values(own)[0]).params["words"] or rest
     except click.UsageError:
         return argv, ()
     has_command = bool(words) and words[0].lower() in SUBCOMMANDS
@@ -256,7 +268,7 @@ def _unknown_flag_message(option: str, argv: Sequence[str]) -> str:
     if known is not None and known.env_only:
         return f"{word} is not a flag, because other users can see command lines; set {known.env_variable}"
     name = word.lstrip("-").lower()
-    flags = [*(setting.flag for setting in SETTINGS if not setting.env_only), *_NON_SETTING_FLAGS]
+    flags = [*(setting.flag for setting in SETTINGS if not setting.env_only), *NON_SETTING_FLAGS]
     if name in SUBCOMMANDS and not any(flag.startswith(f"--{name}") for flag in flags):
         return f"unknown flag {word}; {name} is a command, so write it without dashes"
     close = f"--{_FLAG_SYNONYMS[name]}" if name in _FLAG_SYNONYMS else closest(word, flags)

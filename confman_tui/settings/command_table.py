@@ -35,6 +35,14 @@ DOCS = "docs"
 CAPACITY_TRIAL_S = 10.0
 REPORT_FORMATS = ("html", "markdown", "junit")
 EXPORT_FORMATS = ("asciicast", "history")
+RUNS_ACTIONS = {
+    "list": ("scenario", "since", "label"),
+    "show": (),
+    "label": (),
+    "rm": ("yes",),
+    "prune": ("keep", "yes"),
+}
+"""The subcommands of ``runs``, each with those of its flags that not all of them take."""
 
 
 class ClusterUse(Enum):

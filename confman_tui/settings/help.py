@@ -140,7 +140,7 @@ def help_text(command: str, *, all_flags: bool = False) -> str:
     if not traits.reads_settings:
         return formatter.getvalue().rstrip()
     groups = (
-        [("most used", [_short_flag_row(BY_NAME[name], command) for name in short])] if short else _flag_groups(command)
+        [("most used", [short_flag_row(BY_NAME[name], command) for name in short])] if short else _flag_groups(command)
     )
     width = min(_FLAG_WIDTH, max(len(left) for _, rows in groups for left, _ in rows))
     for name, rows in groups:
@@ -187,7 +187,7 @@ def _flag_groups(command: str) -> list[tuple[str, list[tuple[str, str]]]]:
     ]
 
 
-def _short_flag_row(setting: Setting, command: str) -> tuple[str, str]:
+def short_flag_row(setting: Setting, command: str) -> tuple[str, str]:
     usage, text = flag_row(setting, command)
     return usage, text if setting.name in HELP_OVERRIDES.get(command, {}) else _SHORT_HELP.get(setting.name, text)
 
@@ -220,6 +220,8 @@ def _environment_and_exit_codes_text() -> str:
         "  Linux  ~/.config/confman-tui/config.toml",
         "  macOS  ~/Library/Application Support/confman-tui/config.toml",
         "  $XDG_CONFIG_HOME/confman-tui/config.toml if that variable is set",
+        "",
+        f"completion for bash, zsh and fish: {PROGRAM} {DOCS} completion",
         "",
         "exit codes:",
     ]

@@ -10,7 +10,8 @@ from confman_tui.core.text.plural import plural_s
 from confman_tui.presentation.commands.run_listing import list_runs, run_details_json, run_details_text, steps_list_text
 from confman_tui.results.formatting import one_line
 from confman_tui.settings import Settings
-from confman_tui.settings.command_table import ARGUMENT_USAGE, RUNS
+from confman_tui.settings.command_table import ARGUMENT_USAGE, RUNS, RUNS_ACTIONS
+from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.setting import PROGRAM
 from confman_tui.settings.values import closest, parse_label
 from confman_tui.storage.runs.run_store import RunStore, remove_runs
@@ -37,15 +38,11 @@ def run_runs(settings: Settings) -> tuple[str, int]:
 
 
 def _check_flags(settings: Settings, action: str) -> None:
-    given: dict[str, dict[str, object]] = {
-        "list": {"--scenario": settings.scenario_names, "--since": settings.since, "--label": settings.label},
-        "prune": {"--keep": settings.keep},
-        "rm": {"--yes": settings.yes},
-    }
-    for owner, flags in given.items():
-        for flag, value in flags.items():
-            if value not in (None, (), False) and action != owner and (flag, action) != ("--yes", "prune"):
-                raise UsageError(f"{flag} can't be used with {PROGRAM} {RUNS} {action}; it belongs to {RUNS} {owner}")
+    for owner, names in RUNS_ACTIONS.items():
+        for name in names:
+            is_given = getattr(settings, BY_NAME[name].field) not in (None, (), False)
+            if is_given and name not in RUNS_ACTIONS[action]:
+                raise UsageError(f"--{name} can't be used with {PROGRAM} {RUNS} {action}; it belongs to {RUNS} {owner}")
 
 
 def _list(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:

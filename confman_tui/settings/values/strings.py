@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Sequence
+from dataclasses import dataclass, field
 from typing import Literal
 
 from confman_tui.core.secret import Secret
@@ -28,19 +28,26 @@ def boolean(text: str) -> bool:
     raise ValueError(f"{quote_input(text)} must be one of {', '.join(TRUE + FALSE)}")
 
 
-def choice(known: Sequence[str]) -> Callable[[str], str]:
+@dataclass(frozen=True, slots=True)
+class ChoiceParser:
+    """A parser whose words shell completion can read."""
+
+    choices: tuple[str, ...]
+    by_spelling: dict[str, str] = field(compare=False)
+
+    def __call__(self, text: str) -> str:
+        word = re.sub("[ _]", "-", normalise_input(text).casefold())
+        if word not in self.by_spelling:
+            hint = with_suggestion(word, self.choices, f"choose from {', '.join(self.choices)}")
+            raise ValueError(f"{quote_input(text)} is not known; {hint}")
+        return self.by_spelling[word]
+
+
+def choice(known: Sequence[str]) -> ChoiceParser:
     """Return a case-insensitive parser for the ``known`` words; ``on`` and ``off`` accept any boolean spelling."""
     words = {word.casefold(): word for word in known}
     words |= {one: "on" for one in TRUE if "on" in known} | {one: "off" for one in FALSE if "off" in known}
-
-    def parse(text: str) -> str:
-        word = re.sub("[ _]", "-", normalise_input(text).casefold())
-        if word not in words:
-            hint = with_suggestion(word, known, f"choose from {', '.join(known)}")
-            raise ValueError(f"{quote_input(text)} is not known; {hint}")
-        return words[word]
-
-    return parse
+    return ChoiceParser(tuple(known), words)
 
 
 def text(value: str) -> str:
