@@ -10,12 +10,15 @@ from tests.support.stock_command import stock_command
 
 ROOT = Path(__file__).resolve().parents[1]
 SHORTEST = {
+    "ab_error_rates --quick --cases equal-demo": "of 1 experiments",
     "booking --writes 2000 --pairs 1 --engine-pairs 1 --seconds 0.3": "limit 600 MB",
+    "downtime_accuracy --quick --faults isolate": "± min",
     "graph_cost": "worst median",
     "locustfile --repeat 1 --seconds 1": "median ratio",
     "memory --seconds 3 --verify 100 mixed": "checked): bound",
     "observer_effect --repeat 1 --seconds 1 --delays 0 --sides stock,engine,unkept": "unkept    rps",
     "replay --seconds 60 --seeks 1": "seek, graphs included",
+    "return_accuracy --quick --faults pause": "steps agree",
     "run_store --runs 5 --seconds 1": "opens in",
     "seeding --entries 100": "ratio",
     "watch_cost --repeat 1 --seconds 2 --warm 0 --idle 0 --scenarios mixed-10u --sides stock,headless": "requests/s",

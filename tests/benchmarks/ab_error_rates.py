@@ -7,17 +7,17 @@ experiments miss that bound by chance in up to 9 % of the runs.
 """
 
 import argparse
+import json
+import shutil
 import sys
 import tempfile
 from pathlib import Path
-import json
-import shutil
 
 from tests.benchmarks import paused_etcd
 from tests.support.program import run
 
 CASES = ("equal-etcd", "equal-demo", "slower-etcd", "longer-elections")
-MAX_SHARE_DIFFERENT = 0.1
+MIN_SHARE_EQUAL = 0.9
 
 
 def experiment(arguments, home):
@@ -29,10 +29,10 @@ def experiment(arguments, home):
 
 
 def rarely_differs(arguments, repeat, home):
-    comparisons = [experiment(arguments, home)["comparisons"][0] for _ in range(repeat)]
-    different = sum(bool(comparison["better"] or comparison["worse"]) for comparison in comparisons)
-    print(f"equal sides differ in {different} of {repeat} experiments (bound {MAX_SHARE_DIFFERENT:.0%})")
-    return different <= MAX_SHARE_DIFFERENT * repeat
+    verdicts = [experiment(arguments, home)["verdict"] for _ in range(repeat)]
+    equal = verdicts.count("no difference shown")
+    print(f"no difference shown in {equal} of {repeat} experiments (bound {MIN_SHARE_EQUAL:.0%})")
+    return equal >= MIN_SHARE_EQUAL * repeat
 
 
 def finds_worse(metric, arguments, home):
@@ -66,7 +66,7 @@ def main():
     parser.add_argument("--cases", nargs="+", choices=CASES, default=CASES)
     parser.add_argument("--repeat", type=int, default=10, help="experiments with equal sides")
     parser.add_argument("--seconds", type=int, default=3, help="of each sample")
-    parser.add_argument("--quick", action="store_true", help="three short pairs, too few to show any difference")
+    parser.add_argument("--quick", action="store_true", help="three short pairs, too few to reach any bound")
     given = parser.parse_args()
     if given.quick:
         given.repeat = 1

@@ -10,8 +10,8 @@ acknowledgements should lie within ``without_writes_s`` ± ``uncertainty_s``.
 import argparse
 import sys
 import tempfile
-from pathlib import Path
 from dataclasses import dataclass
+from pathlib import Path
 from statistics import median
 
 from tests.support.agreement import fault_seconds, gaps_around

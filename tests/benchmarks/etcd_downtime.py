@@ -7,9 +7,6 @@ Without pre-votes, which etcd 3.4 has off, a healed member forces another electi
 """
 
 import argparse
-import sys
-import tempfile
-from pathlib import Path
 import asyncio
 import base64
 import contextlib
@@ -18,8 +15,11 @@ import itertools
 import json
 import statistics
 import subprocess
+import sys
+import tempfile
 import threading
 import time
+from pathlib import Path
 from urllib.parse import urlsplit
 
 from confman_tui import api
@@ -91,12 +91,11 @@ def measure(fault, rounds, busy, folder):
     if not len(elections) == len(gaps) >= rounds:
         print(f"{fault}: we saw {len(elections)} elections in {rounds} rounds, and the client {len(gaps)}")
         return False
+    # A gap includes a wait for the next write at each end, and every third write goes to the old leader.
+    overshoot_s = 3 * statistics.median(usual_gaps)
     if busy:
         # The client is delayed by the busy processes too, at each end of a gap.
         overshoot_s = 2 * statistics.quantiles(usual_gaps, n=1000)[-1]
-    else:
-        # A gap includes a wait for the next write at each end, and every third write goes to the old leader.
-        overshoot_s = 3 * statistics.median(usual_gaps)
     inside = 0
     for election, gap in zip(elections, gaps, strict=True):
         print(f"{election.cause}: {election.write_downtime_s} ± {election.uncertainty_s} s, independent {gap:.3f} s")

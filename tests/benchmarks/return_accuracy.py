@@ -9,8 +9,8 @@ by one poll interval and 20 ms, and by more only if either side reports that its
 import argparse
 import sys
 import tempfile
-from pathlib import Path
 from datetime import datetime
+from pathlib import Path
 from typing import NamedTuple
 
 from tests.support.observed_drill import RETURN_OBSERVER, observed_drill

@@ -1,24 +1,15 @@
 """Round-trip time and link faults on the demo's etcd, checked by clients that share no code with the program."""
 
-import asyncio
 import base64
 import contextlib
-import csv
 import http.client
-import itertools
 import json
-import statistics
-import subprocess
-import sys
-import threading
 import time
 from urllib.parse import urlsplit
 
 import pytest
 
-from confman_tui import api
 from confman_tui.launch.etcd import EtcdCluster
-from tests.support.needed_programs import is_etcd_3_4
 from tests.support.waiting import DEADLINE_S, wait_for
 
 pytestmark = pytest.mark.etcd
@@ -81,13 +72,3 @@ def test_a_partition_cuts_one_link_and_an_isolation_all():
         assert not writes(leader)
         cluster.heal(leader)
         wait_for(lambda: writes(leader), "the old leader back")
-
-
-
-
-
-
-
-
-
-

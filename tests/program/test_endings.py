@@ -48,12 +48,12 @@ def test_the_suite_on_the_demo_cluster(home):
 
 
 PHASES = {
-    "seeding": (["--tier", "xlarge"], "seeding:", (signal.SIGHUP,)),
-    "run": (["--scenario", "write-10u"], "write-10u started:", (signal.SIGINT,)),
+    "seeding": (["--tier", "xlarge"], "seeding:", signal.SIGHUP),
+    "run": (["--scenario", "write-10u"], "write-10u started:", signal.SIGINT),
     "cleaning": (
         ["--scenario", "write-1u", "--duration", "300ms", "--demo-data", "kept"],
         "cleaning:",
-        (signal.SIGTERM,),
+        signal.SIGTERM,
     ),
 }
 """Each phase's arguments, what says that it has begun, and its signal: all three take one way through the program, so
@@ -62,36 +62,23 @@ that each is tried in one phase."""
 
 @pytest.mark.parametrize("phase", PHASES)
 def test_a_signal_ends_it_in_order(phase, home):
-    end_by(PHASES[phase][2], phase, home)
-
-
-def end_by(signals, phase, home):
-    """One program per signal, beside each other, because most of the time goes into starting them."""
-    arguments, said, _ = PHASES[phase]
-    programs: dict[signal.Signals, StartedProgram] = {}
+    arguments, said, number = PHASES[phase]
+    started = StartedProgram([*HEADLESS_DEMO, "--demo-nodes", "1", *arguments], home)
     try:
-        for number in signals:
-            place = home / number.name
-            place.mkdir()
-            programs[number] = StartedProgram([*HEADLESS_DEMO, "--demo-nodes", "1", *arguments], place)
-        for number, started in programs.items():
-            started.wait_said(said)
-            if phase != "cleaning":  # which is over in a moment
-                started.note_ports()
-            started.process.send_signal(number)
-        for number, started in programs.items():
-            code = started.wait_end()
-            # A signal that comes when the last cleaning is all but done may find nothing left to interrupt.
-            assert code == 130 or (phase == "cleaning" and code == 0), started.said()
-            assert said in started.said()
-            assert phase == "cleaning" or f"{number.name}: stopping" in started.said()
-            assert "Traceback" not in started.said()
-            started.assert_nothing_left()
-            if phase == "run":
-                assert (started.home / "results" / "small-write-10u_summary.json").exists(), "the figures so far"
+        started.wait_said(said)
+        if phase != "cleaning":  # which is over in a moment
+            started.note_ports()
+        started.process.send_signal(number)
+        code = started.wait_end()
     finally:
-        for started in programs.values():
-            started.process.kill()
+        started.process.kill()
+    # A signal that comes when the last cleaning is all but done may find nothing left to interrupt.
+    assert code == 130 or (phase == "cleaning" and code == 0), started.said()
+    assert phase == "cleaning" or f"{number.name}: stopping" in started.said()
+    assert "Traceback" not in started.said()
+    started.assert_nothing_left()
+    if phase == "run":
+        assert (home / "results" / "small-write-10u_summary.json").exists(), "the figures so far"
 
 
 def test_sigkill_leaves_no_node(home):

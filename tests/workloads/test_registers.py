@@ -39,9 +39,6 @@ def test_only_what_the_run_wrote_is_a_value(text, value):
     assert parse_register_value("abc", text) == value
 
 
-KEPT = WriteOutcome.ACKNOWLEDGED
-
-
 class Registers:
     """An observer that writes and reads registers, and what it reported."""
 

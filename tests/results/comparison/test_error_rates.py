@@ -32,11 +32,6 @@ def independent(chance, metrics):
     return {metric.name: 100 * chance.gauss(1, CV) for metric in metrics}
 
 
-def wider(chance, metrics):
-    """The same with 10 %, where the 5 % that a tail must change keep nothing away."""
-    return {metric.name: 100 * chance.gauss(1, 0.10) for metric in metrics}
-
-
 def like_real_runs(chance, metrics):
     """What the metrics of one run have in common, tails that spread wider and lopsided, failures that are mostly none,
     and elections in two of three runs."""
