@@ -151,7 +151,7 @@ class Plugin(ABC):
     request_timeout_s = 8.0
     max_value_bytes = 512 * 1024
     keeps_values_from = 0
-    """The size in bytes from which a value stays on disk for good, even after its key is deleted; 0 if none does."""
+    """The size in bytes from which a value stays on disk even after its key is deleted; 0 if none does."""
     forwards_requests = False
     """Whether followers pass requests on to the leader. Otherwise the load goes to the leader."""
     leader_only = False

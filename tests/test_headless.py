@@ -94,7 +94,7 @@ def test_lines_about_events_have_a_word_for_their_topic_and_whole_addresses():
     printer(GeneratorLimitReached("read-1u", 1.0, GeneratorBound(3, "no core was free", "")))
     printer(LeftoversFound(("bench-small-000", "bench-small-001")))
     assert stream.getvalue().splitlines() == [
-        "cluster: 127.0.0.1:6100 lost as leader, term 6 (refused)",
+        "cluster: 127.0.0.1:6100 is no longer the leader, term 6 (refused)",
         "fault: kill 127.0.0.1:6100 (drill)",
         "info: hello",
         "warning: read-1u: generator-bound, not the cluster's limit: no core was free",

@@ -35,7 +35,7 @@ TIMEOUT_S: Final = 1.0
 
 
 class _NoMetricsError(Exception):
-    """The node's response has no metrics. The text reads as a predicate ("answers 404"); ``hint`` suggests a fix."""
+    """The node's response has no metrics. The text says why, such as "answers 404"; ``hint`` suggests a fix."""
 
     def __init__(self, text: str, hint: str = "") -> None:
         super().__init__(text)
@@ -101,7 +101,7 @@ class _NodeScraper:
 
     async def _fetch_metrics(self) -> bytes:
         if not self._metrics.path:
-            raise _NoMetricsError("has no metrics that this program reads", "")
+            raise _NoMetricsError("not read on this system", "")
         request = httpx.Request("GET", self.node + self._metrics.path, headers=self._headers)
         # A bare transport follows no redirects, and the key goes only to a node that asks for it.
         response = await self._transport.handle_async_request(request)

@@ -19,6 +19,7 @@ from confman_tui.results.headline_metric import HeadlineTopic as HeadlineTopic
 from confman_tui.results.number import Number, format_number
 from confman_tui.settings.command_table import CAPACITY
 from confman_tui.settings.setting import PROGRAM
+from confman_tui.wording.check_prefix import with_check_prefix
 
 Status = Literal["failed", "inconclusive", "warning", "note", "passed"]
 STATUS_MARKS: dict[Status, tuple[str, Tone]] = {
@@ -150,10 +151,8 @@ class Remark:
 
     @property
     def text(self) -> str:
-        """The first line, such as ``durability of write-10u failed: 3 acknowledged writes lost``."""
-        label = " of ".join(filter(None, (self.check, self.where)))
-        label += f" {self.status}" if self.check and self.status != "note" else ""
-        return one_line(f"{label}: {self.cause}" if label else self.cause, 800)
+        """The first line, such as ``write-10u: 3 acknowledged writes lost``."""
+        return one_line(with_check_prefix(self.cause, self.check, self.status, self.where), 800)
 
     @property
     def aftermath(self) -> str:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime
 from typing import Any
 
@@ -103,6 +103,11 @@ def count(number: int | None) -> str:
 def counted(number: int, noun: str) -> str:
     """Return the number with its noun in singular or plural, such as ``1 node`` or ``3 nodes``."""
     return f"{number:,} {noun}{'' if number == 1 else 's'}"
+
+
+def counted_without_zeros(counts: Mapping[str, int]) -> list[str]:
+    """Return ``["2 polls"]`` for ``{"poll": 2, "scrape": 0}``."""
+    return [counted(number, noun) for noun, number in counts.items() if number]
 
 
 def name_list(names: Iterable[str]) -> str:

@@ -7,7 +7,7 @@ from datetime import datetime
 from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.text.plural import plural_s
-from confman_tui.results.formatting import seconds
+from confman_tui.results.formatting import counted_without_zeros, name_list, seconds
 
 MAX_AGE_FOR_WEEKDAY_NAME_S = 6 * 86_400.0
 
@@ -38,6 +38,11 @@ def monitoring_headline_text(summary: WatchSummary, now: float) -> str:
         if names := [finding.subject for finding in missing if finding.timed_out is timed_out]:
             were_down += f", {' and '.join(names)} {'was' if len(names) == 1 else 'were'} {state}"
     return f"{many or 'no'} election{plural_s(many)} {when}{causes}, {leaderless}{were_down}"
+
+
+def monitoring_requests_text(polls: int, probe_writes: int, scrapes: int) -> str:
+    counts = {"health poll": polls, "probe write": probe_writes, "metric scrape": scrapes}
+    return name_list(counted_without_zeros(counts)) or "no requests"
 
 
 def polling_text(poll_s: float, incident_poll_s: float, probe_s: float | None) -> str:

@@ -272,7 +272,7 @@ def _revised_downtime_line(event: WindowRevised, now: float) -> EventLine:
     length = formatting.short_seconds(event.window.seconds or 0.0)
     text = f"with all its writes reported, the downtime was {length}"
     if not event.is_downtime:
-        text = f"the downtime of {length} was none: acknowledgements were reported late"
+        text = f"the gap of {length} was not downtime: acknowledgements were reported late"
     return EventLine(event.window.end or now, "↻", text, Topic.CLUSTER)
 
 
@@ -293,7 +293,7 @@ def _cluster_change_line(fact: Fact, node_name: NodeNamer) -> EventLine:
     news = Level.INFO
     bad = Level.WARNING
     glyph, text, level = {
-        FactKind.LEADER_LOST: ("✕", f"{node} lost as leader{term}{detail}", bad),
+        FactKind.LEADER_LOST: ("✕", f"{node} is no longer the leader{term}{detail}", bad),
         FactKind.TERM_ADVANCED: ("↑", f"term {fact.term}{detail}", news),
         FactKind.ELECTED: ("☆", f"{node} elected{term}, not serving yet{detail}", news),
         FactKind.LEADER_SERVING: ("★", f"{node} leads{term}{detail}", news),

@@ -47,7 +47,8 @@ class FaultCountsWording(NoteWording[FaultCounts]):
     label = "fault"
 
     def sentence(self, found: FaultCounts, names: NodeNames) -> str:
-        return f"{found.confirmed} of {found.requested} took effect, {found.recovered} recovered"
+        recovered = f", {found.recovered} recovered" if found.recovered else ""
+        return f"{found.confirmed} of {found.requested} took effect{recovered}"
 
 
 class FaultCommandStartedWording(NoteWording[FaultCommandStarted]):

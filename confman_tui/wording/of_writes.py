@@ -28,6 +28,7 @@ from confman_tui.wording.base import (
     Advice,
     AdviceContext,
     Wording,
+    in_brackets,
     look_at,
     nodes_text,
 )
@@ -152,25 +153,34 @@ class SwapsCountedWording(Wording[SwapsCounted]):
     no_swap = advice.unless("no swap succeeded", "look up why the swaps failed")
 
     def sentence(self, found: SwapsCounted, names: NodeNames) -> str:
-        counts = f"({found.swapped:,} swapped, {found.conflicts:,} conflicts, {found.indeterminate:,} indeterminate)"
+        counts = in_brackets(_swap_counts(found))
         if found.unread_nodes:
             counts += f"; {found.unread_nodes} node{plural_s(found.unread_nodes)} could not be read"
         if found.diverged:
             differ = "1 counter differs" if found.diverged == 1 else f"{found.diverged:,} counters differ"
-            diverged = f"{differ} on {nodes_text(found, names)} {counts}"
+            diverged = f"{differ} on {nodes_text(found, names)}{counts}"
             return f"{label_of(found.word)}, and {diverged}" if found.lost or found.doubled else diverged
         if found.was_partly_read and not (found.lost or found.doubled):
-            return f"the final values are unknown: nodes had not caught up, or could not be read {counts}"
+            return f"the final values are unknown: nodes had not caught up, or could not be read{counts}"
         if found.lost or found.doubled:
-            return f"{label_of(found.word)} {counts}"
+            return f"{label_of(found.word)}{counts}"
         if found.is_complete and found.swapped:
-            return f"0 lost and 0 doubled updates {counts}"
-        return f"{'no swap succeeded' if found.is_complete else 'the final values were not read'} {counts}"
+            return f"no update lost or doubled{counts}"
+        return f"{'no swap succeeded' if found.is_complete else 'the final values were not read'}{counts}"
 
     def advice_on(self, found: SwapsCounted, context: AdviceContext) -> Advice:
         if found.lost or found.doubled or found.diverged:
             return self.advice
         return self.no_swap if found.is_complete else self.not_read
+
+
+def _swap_counts(found: SwapsCounted) -> str:
+    counts = {
+        "swapped": found.swapped,
+        f"conflict{plural_s(found.conflicts)}": found.conflicts,
+        "indeterminate": found.indeterminate,
+    }
+    return ", ".join(f"{count:,} {what}" for what, count in counts.items() if count)
 
 
 class ClaimLostWording(Wording[ClaimLost]):

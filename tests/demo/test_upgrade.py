@@ -130,6 +130,6 @@ def test_a_pickle_that_would_run_code_runs_none(tmp_path):
     snapshot = folder / "node-1" / "snapshot"
     command = f"cos\nmkdir\n(V{trace}\ntR.".encode()
     snapshot.write_bytes(b"confman-demo-snapshot-1\n" + command)
-    with pytest.raises(UsageError, match="is no plain value"):
+    with pytest.raises(UsageError, match="is not a plain value"):
         DataFolder.persistent(folder, 3, upgrade=upgrade)
     assert not trace.exists()

@@ -69,7 +69,7 @@ def test_a_session_of_any_length_keeps_its_violations_and_ends_with_the_verdict(
     lossy = result(verification=Verification(acknowledged=9, checked=9, lost=3))
     text = summary(lossy, *[run(500)] * 40, drill(replace(STALE, promised=True)))
     assert text.count("3 acknowledged writes lost") == 1
-    assert "reads of #42 warning: not linearizable" in text
+    assert "reads of #42: not linearizable" in text
     assert text.splitlines()[-1].startswith("✗ failed")
 
 

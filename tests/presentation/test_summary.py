@@ -323,7 +323,7 @@ def test_one_failed_scenario_fails_all_and_is_named():
 def test_a_violation_comes_with_evidence():
     revoked = Finding("leases", FindingStatus.FAILED, "3 revoked", evidence=Evidence(("first", "second", "third")))
     text = in_pipe(*suite(findings=(revoked,)), verbose=False)
-    assert "✗ leases of write-10u failed: 3 revoked\n  first\n  second\n  1 more line: --verbose\n" in text
+    assert "✗ leases of write-10u: 3 revoked\n  first\n  second\n  1 more line: --verbose\n" in text
 
 
 @pytest.mark.parametrize("finished", [1, 3])

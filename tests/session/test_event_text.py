@@ -49,7 +49,7 @@ def line(event, *known):
 @pytest.mark.parametrize(
     ("event", "text"),
     [
-        (FactObserved(LOST), ":6100 lost as leader, term 6 (connection refused)"),
+        (FactObserved(LOST), ":6100 is no longer the leader, term 6 (connection refused)"),
         (FactObserved(Fact(FactKind.LEADER_SERVING, 100.0, NODES[1], 7)), ":6200 leads, term 7"),
         (FactObserved(Fact(FactKind.SPLIT_CLAIM, 100.0, None, 7)), "two nodes claim to lead, term 7"),
         (FaultCaused(Fault(FaultKind.ISOLATE, NODES[0], 100.0, "drill")), "isolate :6100 (drill)"),
@@ -90,13 +90,13 @@ def line(event, *known):
         ),
         (
             VerificationEnded("drill", replace(VERIFIED, nodes_read=3, nodes=3, diverged=2)),
-            "drill: durability failed: 2 keys differ on a node",
+            "drill: 2 keys differ on a node",
         ),
         (
             LateWritesFound("drill", 1.0, (BrokenKey("n/a", Breach.LATE_PHANTOM), BrokenKey("n/b", Breach.PHANTOM))),
             "drill: 2 rejected writes are present, applied late: n/a and 1 more",
         ),
-        (VerificationEnded("drill", Verification()), "drill: durability warning: no acknowledged write to check"),
+        (VerificationEnded("drill", Verification()), "drill: no acknowledged write to check"),
     ],
 )
 def test_the_words_of_an_event(event, text):
@@ -172,10 +172,10 @@ def test_a_verification_names_the_nodes_that_it_leaves_out():
     note = "checked without :6300 (not ready for 30 s)"
     verified = replace(VERIFIED, note=note, without=(UnreadNode(NODES[2], "not ready for 30 s"),))
     said = line(VerificationEnded("drill", verified))
-    assert said.text == f"drill: durability warning: {note}; 0 lost of 640 acknowledged writes"
+    assert said.text == f"drill: {note}; 0 lost of 640 acknowledged writes"
     assert said.level is Level.WARNING
     lost = line(VerificationEnded("drill", replace(verified, lost=3)))
-    assert lost.text == f"drill: durability failed: 3 acknowledged writes lost; {note}"
+    assert lost.text == f"drill: 3 acknowledged writes lost; {note}"
     assert lost.topic is Topic.PROBLEMS
 
 

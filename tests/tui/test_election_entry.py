@@ -74,7 +74,7 @@ def test_the_log_has_one_entry_in_place_of_the_lines_that_repeat_it():
     texts = [line.text for line in every]
     assert sum(line.election is not None for line in every) == 1
     for repeated in (
-        "lost as leader",
+        "is no longer the leader",
         "elected",
         ":6200 leads",
         "all agree on :6200",
@@ -85,7 +85,7 @@ def test_the_log_has_one_entry_in_place_of_the_lines_that_repeat_it():
         assert not any(repeated in text for text in texts if not text.startswith("election after")), repeated
     assert ":6100 leads, term 6" in texts, "the leader at the start is no step of it"
     about = [line.text for line in state.log.newest_first(Topic.CLUSTER)]
-    assert any("lost as leader" in text for text in about), "the lines are there for who asks for them"
+    assert any("is no longer the leader" in text for text in about), "the lines are there for who asks for them"
     assert any(text.startswith("election after kill :6100 → :6200, term 7: 1.62 s write downtime") for text in about)
     assert "kill :6100 (you)" in [line.text for line in state.log.newest_first(Topic.FAULTS)]
 

@@ -123,7 +123,8 @@ def test_a_verification_that_was_stopped_is_no_pass_anywhere():
     stopped = Verification(acknowledged=12_339, checked=80, unread=12_259, note="stopped after 80 of 12,339 writes")
     apply(state, VerificationEnded("write-10u", stopped), T + 30)
     line = state.log.lines[-1]
-    assert "inconclusive: acknowledged writes could not be checked: stopped after 80 of 12,339" in line.text
+    assert line.glyph == "?"
+    assert "acknowledged writes could not be checked: stopped after 80 of 12,339" in line.text
     assert line.level is Level.WARNING
     ended = replace(screen_story.result("write-10u", 10, T + 15, T + 29), verification=stopped)
     apply(state, ScenarioEnded(ended), T + 30)
@@ -140,7 +141,7 @@ def test_a_run_with_other_users_ends_in_the_row_of_its_scenario():
 def test_an_inconclusive_check_is_never_shown_as_a_pass():
     state = played(until=29)
     apply(state, VerificationEnded("read-1u", Verification(note="no acknowledged write")), T + 30)
-    assert state.log.lines[-1].text == "read-1u: durability warning: no acknowledged write"
+    assert state.log.lines[-1].text == "read-1u: no acknowledged write"
 
 
 def test_the_log_is_bounded_and_can_be_narrowed():

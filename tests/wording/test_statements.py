@@ -22,7 +22,11 @@ from confman_tui.wording.of_messages import ON_ANY_REASON
 
 STORED = Path(__file__).parents[1] / "data/stored/statements-0.7.0.jsonl"
 RELEASED = msgspec.json.Decoder(tuple[SavedStatement, str]).decode_lines(STORED.read_bytes())
-REWORDED = {"1 lost and 0 doubled updates": "1 lost update", "0 lost and 1 doubled updates": "1 doubled update"}
+REWORDED = {
+    "1 lost and 0 doubled updates": "1 lost update",
+    "0 lost and 1 doubled updates": "1 doubled update",
+    ", 0 conflicts, 0 indeterminate": "",
+}
 
 
 def test_every_kind_has_a_name_of_its_own_and_a_wording():

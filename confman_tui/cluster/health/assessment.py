@@ -109,12 +109,12 @@ def _broken_links(members: Iterable[MemberHealth], among: frozenset[str], optimi
 
 def _split_brain_and_divergence_findings(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
     advice = {
-        Problem.SPLIT_BRAIN: "Stop the clients' writes, and keep one half: wipe the other's members and add them anew.",
+        Problem.SPLIT_BRAIN: "Stop the clients' writes and keep one half: wipe the other's members and add them again.",
         Problem.MEMBERS_DISAGREE: "Was a new cluster forced (--force-new-cluster, peers.json)? Keep the members with "
-        "the right list: stop the others, wipe them and add them anew.",
-        Problem.DATA_DIVERGED: "Remove the member whose data is wrong, wipe its data directory, and add it anew.",
+        "the right list: stop the others, wipe them and add them again.",
+        Problem.DATA_DIVERGED: "Remove the member whose data is wrong, wipe its data directory, and add it again.",
     }
-    alone = "It may serve old data: restart it. If it was forced to be a cluster of its own, wipe it and add it anew."
+    alone = "It may serve old data: restart it. If it was forced to be a cluster of its own, wipe it and add it again."
     for (kind, text), count in Counter(filter(None, (member.evidence.conflict for member in members))).items():
         is_deposed_leader = kind is Problem.SPLIT_BRAIN and count == 1
         yield HealthFinding(kind, Severity.CRITICAL, text, alone if is_deposed_leader else advice[kind])
@@ -152,7 +152,7 @@ def _no_quorum_finding(health: ClusterHealth, voters: Sequence[MemberHealth], qu
         return None
     who = "members" if health.unidentified_non_voters else "voters"
     text = f"no quorum ({down} of {len(voters)} {who} down, {quorum} needed)"
-    advice = "Bring the members back. If they are lost for good, restore the cluster from a snapshot."
+    advice = "Bring the members back. If they are permanently lost, restore the cluster from a snapshot."
     timed_out = any(voter.timed_out for voter in voters)
     return HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice, timed_out=timed_out)
 

@@ -121,7 +121,7 @@ def as_sentence(advice: str) -> str:
 
 
 UNREACHABLE_FOLLOWER_ADVICE: Final = (
-    "Restore its address, or remove the member and add it anew, before any maintenance."
+    "Restore its address, or remove the member and add it again, before any maintenance."
 )
 UNREACHABLE_FINDING: Final = HealthFinding(
     Problem.UNREACHABLE,

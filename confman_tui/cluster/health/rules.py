@@ -90,7 +90,7 @@ class ExpectedVoters:
         if voters >= max(self._most, configured):
             return None
         expected = f"{configured} are configured" if configured >= self._most else f"there were {self._most}"
-        remedy = "lower the configured size" if configured >= self._most else "start this program anew"
+        remedy = "lower the configured size" if configured >= self._most else "start this program again"
         advice = f"Wait until all members vote before you stop another. If the cluster was shrunk on purpose, {remedy}."
         text = f"only {voters} voter{plural_s(voters)}, but {expected}"
         return HealthFinding(Problem.VOTERS_MISSING, Severity.DEGRADED, text, advice)

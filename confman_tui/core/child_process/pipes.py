@@ -78,7 +78,7 @@ class MessageDecoder:
             try:
                 message = self._decode(line)
             except ValueError as error:
-                log.error("a line that is no message was left out: %s", error)
+                log.error("a line that is not a message was left out: %s", error)
                 continue
             yield message
 

@@ -65,7 +65,7 @@ def _write_snapshot(old_path: Path, new_path: Path) -> None:
                 _convert_entry(*last), _convert_entry(*previous), store.snapshot_rows()[0], len(store)
             )
         except _UNPICKLING_ERRORS as error:
-            raise DamagedError(old_path, f"it is no whole snapshot ({error})", file.tell()) from None
+            raise DamagedError(old_path, f"it is not a whole snapshot ({error})", file.tell()) from None
     with os.fdopen(disk.create(new_path), "wb") as written:
         writer = SnapshotWriter(written, head)
         for rows in row_slices(store.snapshot_rows()[1]):
@@ -127,7 +127,7 @@ class _PlainUnpickler(pickle.Unpickler):
     """Loads containers, numbers and strings only: any other pickle could run code."""
 
     def find_class(self, module: str, name: str) -> Any:
-        raise pickle.UnpicklingError(f"{module}.{name} is no plain value")
+        raise pickle.UnpicklingError(f"{module}.{name} is not a plain value")
 
 
 _UNPICKLING_ERRORS = (

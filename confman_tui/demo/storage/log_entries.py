@@ -70,7 +70,7 @@ def dumps(call: tuple[int, tuple[Any, ...]]) -> bytes:
     """Encode a call of `Store.apply`, given in PySyncObj's form: method number and arguments."""
     number, arguments = call
     if number != _APPLY_METHOD_ID:
-        raise ValueError(f"method {number} is no command of the store")
+        raise ValueError(f"method {number} is not a command of the store")
     return encode_msgpack(arguments)
 
 
@@ -89,4 +89,4 @@ def check(command: bytes) -> None:
     try:
         _decode(memoryview(command)[1:])
     except (msgspec.DecodeError, RecursionError, UnicodeDecodeError) as error:
-        raise ValueError(f"it is no command of the store ({error})") from None
+        raise ValueError(f"it is not a command of the store ({error})") from None

@@ -75,7 +75,7 @@ class SnapshotReader:
             if begin != MAGIC:
                 other = begin.startswith(_MAGIC_PREFIX)
                 raise DamagedError(
-                    path, "another version of this program wrote it" if other else "it is no snapshot", 0
+                    path, "another version of this program wrote it" if other else "it is not a snapshot", 0
                 )
             self.header: SnapshotHeader = self._read_frame(_decode_header)
             for command, index, _ in (self.header.previous, self.header.last):

@@ -53,7 +53,7 @@ def other_services(
     foreign = {name: one for name, one in sorted(addresses.items()) if one is not None and one not in known}
     names_cluster = any(one is not None and (one in known or one.port in usual_ports) for one in addresses.values())
     kept = {name: one for name, one in foreign.items() if names_cluster and one.port not in usual_ports}
-    remarks = [f"{name} sends to its own host {one}, which is no node of the cluster" for name, one in kept.items()]
+    remarks = [f"{name} sends to its own host {one}, which is not a node of the cluster" for name, one in kept.items()]
     moved = [f"{name} ({one})" for name, one in foreign.items() if name not in kept]
     if moved and len({one for name, one in addresses.items() if name not in kept}) > 1:
         remarks.append(

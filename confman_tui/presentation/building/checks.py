@@ -21,6 +21,7 @@ from confman_tui.results.findings import measured_runs
 from confman_tui.results.formatting import counted
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.number import duration, format_number
+from confman_tui.results.reasons.labels import in_present_words
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
 from confman_tui.results.timeline.incidents import first_request_at
@@ -52,7 +53,7 @@ def _summary_for_people(
         # of repeats, the totals may have a worse finding than this one
         is_of_totals = durability_finding(verification).status is finding.status
         text = durability_text(verification, names, runs) if is_of_totals else ""
-    return text or finding_text(finding, names)
+    return text or in_present_words(finding_text(finding, names))
 
 
 def expected_reads_text(finding: Finding) -> str:

@@ -9,7 +9,7 @@ from urllib.parse import urlsplit
 from confman_tui.core.text.plural import plural_s
 from confman_tui.presentation.tables.table import Table
 from confman_tui.results.formatting import node_display_name, one_line
-from confman_tui.results.monitoring_text import polling_text
+from confman_tui.results.monitoring_text import monitoring_requests_text, polling_text
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.storage.runs.run_data import RunData
 
@@ -80,10 +80,7 @@ def _settings_table(data: RunData) -> Table:
         ("heartbeat", timeouts and (heartbeat := settings.get("demo_heartbeat_ms")) and f"{heartbeat} ms"),
         ("added round-trip time", timeouts and (rtt := settings.get("demo_rtt_ms")) and f"{rtt} ms"),
         ("watch", use and polling_text(use.pace.poll_s, use.pace.poll_alert_s, use.pace.probe_s)),
-        (
-            "monitoring added",
-            use and f"{use.polls:,} polls, {use.probe_writes:,} probe writes, {use.scrapes:,} scrapes",
-        ),
+        ("monitoring added", use and monitoring_requests_text(use.polls, use.probe_writes, use.scrapes)),
         ("run", data.id),
     )
 

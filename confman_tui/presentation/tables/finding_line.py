@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.formatting import one_line
+from confman_tui.results.reasons.labels import in_present_words
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
+from confman_tui.wording.check_prefix import with_check_prefix
 from confman_tui.wording.finding_text import finding_text
 
 STATUS_GLYPHS = {
@@ -16,5 +18,5 @@ STATUS_GLYPHS = {
 
 
 def finding_line(finding: Finding, scenario: str = "", names: NodeNames = NO_NAMES) -> str:
-    text = finding_text(finding, names)
-    return one_line(f"{finding.check}{f' of {scenario}' if scenario else ''} {finding.status}: {text}", 600)
+    text = in_present_words(finding_text(finding, names))
+    return one_line(with_check_prefix(text, finding.check, finding.status, scenario), 600)

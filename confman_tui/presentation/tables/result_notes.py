@@ -22,6 +22,7 @@ from confman_tui.results.formatting import (
 )
 from confman_tui.results.metrics import METRICS
 from confman_tui.results.model import Change, ScenarioResult, Unit
+from confman_tui.results.monitoring_text import monitoring_requests_text
 from confman_tui.results.statistics.noise import relative_margin_text
 from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.results.statistics.trend import first_seconds_differ
@@ -248,8 +249,7 @@ def monitoring_load_line(result: ScenarioResult) -> str:
     use = result.watch
     if use is None or use.polls + use.probe_writes + use.scrapes <= _MIN_MONITORING_SHARE * result.outcome.requests:
         return ""
-    line = f"{result.name}: monitoring added {use.polls:,} health polls, {use.probe_writes:,} probe writes"
-    line += f" and {use.scrapes:,} metric scrapes"
+    line = f"{result.name}: monitoring added {monitoring_requests_text(use.polls, use.probe_writes, use.scrapes)}"
     return f"{line} (fast polling for {use.alert_s:.1f} s)" if use.alert_s else line
 
 

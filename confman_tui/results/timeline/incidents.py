@@ -166,7 +166,7 @@ def _start_after_its_fault(outage: Outage, listed_faults: Sequence[Fault]) -> fl
 
 def _election_incidents(election: Election, name_of: NodeNamer) -> Iterator[Incident]:
     if election.lost_s is not None:
-        text = f"{name_of(election.old_leader)} lost as leader"
+        text = f"{name_of(election.old_leader)} is no longer the leader"
         yield Incident(election.origin + election.lost_s, IncidentKind.LEADER_LOST, text)
     text = election_text(election, name_of)
     if election.fault is not None and not election.events:

@@ -13,7 +13,7 @@ from confman_tui.systems.interface import Facts
 
 
 class PermanentSpace:
-    """Estimates the bytes per node that writes leave behind for good, and tells the user before and after."""
+    """Estimates the bytes per node that writes leave behind permanently, and tells the user before and after."""
 
     def __init__(self, facts: Facts, notice: Callable[[str, Level], None]) -> None:
         self.matters = True
@@ -44,7 +44,9 @@ class PermanentSpace:
         """Say that this much may stay, if anything does. ``avoidable``: ``--payload-kind same`` would save space."""
         if size_bytes:
             self._has_warned = True
-            text = f"up to {format_size(size_bytes)} on each node's disk may stay used for good{condition}: {self._why}"
+            text = (
+                f"up to {format_size(size_bytes)} on each node's disk may stay used permanently{condition}: {self._why}"
+            )
             saves = avoidable and self._facts.stores_equal_values_once
             self._notice(f"{text}; --payload-kind same avoids most of it" if saves else text, Level.WARNING)
 
@@ -60,7 +62,7 @@ class PermanentSpace:
 
     @property
     def what_stays_text(self) -> str:
-        """A sentence on the space that this session has taken for good; empty if there is none."""
+        """A sentence on the space that this session has taken permanently; empty if there is none."""
         if not self._used_bytes:
             return ""
         return f"about {format_size(self._used_bytes)} stay on each node's disk: {self._why}"

@@ -65,7 +65,7 @@ def _path_or_mapping_as_json(value: Any) -> Any:
         return str(value)
     if isinstance(value, Mapping):
         return dict(value)
-    raise TypeError(f"an event holds a {type(value).__name__}, which is no plain value")
+    raise TypeError(f"an event holds a {type(value).__name__}, which is not a plain value")
 
 
 def _replace_lone_surrogates(value: Any) -> Any:

@@ -140,7 +140,7 @@ class Vault(Plugin):
         response = yield Request("GET", f"/v1/sys/internal/ui/mounts/{self._mount}", headers=self._in_namespace)
         found = response.json()["data"]
         if found["type"] not in ("kv", "generic") or found["path"] != f"{self._mount}/":
-            raise PluginError(f"{self._mount} is no KV secrets engine: name one with --system-option mount=PATH")
+            raise PluginError(f"{self._mount} is not a KV secrets engine: name one with --system-option mount=PATH")
         version = (found["options"] or {}).get("version") or "1"
         if self._version not in (_AUTO, version):
             raise PluginError(f"{self._mount} is KV version {version}, not {self._version}")

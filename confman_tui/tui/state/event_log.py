@@ -12,8 +12,10 @@ from confman_tui.checks.downtime import CHECK as DOWNTIME_CHECK
 from confman_tui.cluster.downtime.part_lists import parts_text_with_advice
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import FactKind
+from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline import run_timeline
+from confman_tui.results.verdict import label_of
 from confman_tui.session import event_text
 from confman_tui.session.event_text import EventLine
 from confman_tui.session.event_text import Topic as Topic
@@ -253,7 +255,7 @@ def _text_without_numbers(event: Event) -> str:
         case WindowRevised(is_downtime=True):
             return "write downtime corrected, now that all its writes are reported"
         case CheckEnded(scenario, finding) if finding.check in (DOWNTIME_CHECK, STALL_CHECK):
-            return f"{scenario}: {finding.check} {finding.status}"
+            return f"{scenario}: {_finding_without_numbers(finding)}"
         case DrillRoundEnded(ended) if ended.judged and not ended.no_return:
             return f"drill round {ended.number} of {ended.total} checked"
         case ScenarioEnded(result):
@@ -264,6 +266,12 @@ def _text_without_numbers(event: Event) -> str:
             return f"{series.title} ended"
         case _:
             return ""
+
+
+def _finding_without_numbers(finding: Finding) -> str:
+    if finding.status is FindingStatus.PASSED:
+        return f"{finding.check} passed"
+    return label_of(finding.brief) or finding.check
 
 
 def deferred_run_message(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:

@@ -16,7 +16,7 @@ from confman_tui.wording.verdicts import run_note
 from tests.support import result_samples
 from tests.support.pages import in_pipe, unwrapped
 
-UNCHECKED = "durability inconclusive: acknowledged writes could not be checked: "
+UNCHECKED = "acknowledged writes could not be checked: "
 
 
 def test_the_table_of_a_series():
@@ -55,7 +55,7 @@ def test_the_table_of_a_series():
         "What happened",
         "write-10u, 5.00 s  kill 127.0.0.1:6100 (drill)",
         "write-10u, 5.00 s  write downtime 1.62 ± 0.02 s",
-        "write-10u, 5.12 s  127.0.0.1:6100 lost as leader",
+        "write-10u, 5.12 s  127.0.0.1:6100 is no longer the leader",
         "write-10u, 6.43 s  127.0.0.1:6200 elected in term 7 after 1.43 s",
         "",
         "peak read throughput: 531.0 req/s (read-10u: 10 users without think time)",
@@ -194,11 +194,11 @@ def test_each_tier_is_named():
         ),
         (
             Verification(acknowledged=9, checked=9, lost=1),
-            "failed: 1 acknowledged write lost",
+            "✗ 1 acknowledged write lost",
         ),
         (
             Verification(acknowledged=9, checked=9, phantom=1),
-            "failed: 1 rejected write present",
+            "✗ 1 rejected write present",
         ),
         (
             Verification(acknowledged=9, checked=3, stale=2),
@@ -206,7 +206,7 @@ def test_each_tier_is_named():
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=3, nodes=3, diverged=1),
-            "failed: 1 key differs on a node",
+            "✗ 1 key differs on a node",
         ),
         (
             Verification(acknowledged=9, checked=9, nodes_read=1, nodes=3, unproven=9),

@@ -174,7 +174,7 @@ def decode_from_master(data: bytes) -> Message:
 def _decode_message(
     data: bytes, decoders_by_kind: dict[str, Any], decode_custom_message: Any, sender: str | None
 ) -> Message:
-    what = "it is no message"
+    what = "it is not a message"
     try:
         kind, raw, receiver = _decode_envelope(data)
         decode = decoders_by_kind.get(kind)
