@@ -76,7 +76,7 @@ def test_a_lost_quorum_is_not_spurious(tmp_path):
             started.wait_said("req/s")
             for member in followers:
                 member.kill()
-            started.wait_said("lost as leader")
+            started.wait_said("is no longer the leader")
             for member in followers:
                 member.start(cluster.members)
             assert started.wait_end() == 0, started.said()

@@ -96,7 +96,7 @@ def test_disk_space_that_stays_is_announced_confirmed_and_reported(tmp_path):
     assert refused.returncode == 2
     assert re.search(r"GB that can never be deleted.*needs --yes.*--payload-kind same", refused.stderr)
     before, _, after = done.stderr.partition("seeding:")
-    assert re.search(r"up to \S+ MB on each node's disk may stay used for good.*--payload-kind same", before)
+    assert re.search(r"up to \S+ MB on each node's disk may stay used permanently.*--payload-kind same", before)
     (row,) = json.loads(done.stdout)["scenarios"]
     stayed_mb = float(re.search(r"about (\S+) MB stay on each node's disk", after)[1])
     assert stayed_mb == pytest.approx((100 + row["requests"]) / 10.24, abs=0.3)

@@ -76,7 +76,7 @@ def test_clean_removes_what_a_run_left(vault, tmp_path):
 def test_another_engine_is_refused(vault, tmp_path):
     done = program(vault, tmp_path, "--headless --system-option mount=cubbyhole")
     assert done.returncode == 2
-    assert "cubbyhole is no KV secrets engine" in done.stderr
+    assert "cubbyhole is not a KV secrets engine" in done.stderr
 
 
 def test_the_variables_of_vaults_client_are_enough_even_for_one_standby(vault, tmp_path):
