@@ -6,10 +6,10 @@ import json
 from typing import Any
 
 import pytest
-from confman_tui.cluster.downtime.write_stream import WriteStream
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.election_analysis.meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.fault_command import FaultCommand

@@ -3,8 +3,8 @@
 from dataclasses import replace
 
 import pytest
-from confman_tui.cluster.downtime.write_stream import WriteStream
 
+from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.health.model import Health, Problem, Role
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.polling_mode import PollingMode

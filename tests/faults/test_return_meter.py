@@ -3,8 +3,8 @@
 from dataclasses import replace
 
 import pytest
-from confman_tui.cluster.downtime.write_stream import WriteStream
 
+from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.node_recovery import NodeRecovery

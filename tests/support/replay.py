@@ -9,9 +9,8 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
-from confman_tui.cluster.downtime.write_stream import WriteStream
-
 from confman_tui.clients.addresses import normalise
+from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.election_analysis.meter import ElectionMeter
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.states import Fact, Poll, PollKind

@@ -1,5 +1,8 @@
-"""Tells why no write was acknowledged in a period of downtime: no leader, an unreachable one, refusals, or slowness.
-No I/O."""
+"""Tells why no write was acknowledged in a downtime: no leader, an unreachable one, refusals, or slowness. No I/O.
+
+A downtime's *reason* describes how it ended. If a leader had led for long enough by then, the writes that failed under
+it decide between refused and slow. Otherwise the polls tell why no leader was seen. `parts` gives all causes in order.
+"""
 
 from __future__ import annotations
 
@@ -56,7 +59,10 @@ class DowntimeExplainer:
         self._ongoing_parts: tuple[DowntimePart, ...] = ()
 
     def record_failed_write(self, write: Operation) -> None:
-        (self._failures_on_unable_nodes if write.node in self._unable_nodes else self._failures).append(write)
+        if write.node in self._unable_nodes:
+            self._failures_on_unable_nodes.append(write)
+        else:
+            self._failures.append(write)
         self.divider.record_failure(write.start, self._failure_of(write))
 
     def _failure_of(self, write: Operation) -> Failure:
@@ -89,6 +95,7 @@ class DowntimeExplainer:
         reason = window.reason or self._reason(window.start, self._new_leader_seen_soon_after(end) or end)
         if reason is not None and reason.kind is DowntimeKind.SLOW:
             previous_end = max((at for at in self._slow_ends if at < end), default=-inf)
+            # A slow downtime continues the previous one if it lasts longer than the time between them.
             continues = not reason.after_election and window.start - previous_end < end - window.start
             reason = replace(reason, continues=continues)
             if window.end is not None:
@@ -106,9 +113,18 @@ class DowntimeExplainer:
         return fitted(self._ongoing_parts, now - window.start)
 
     def _new_leader_seen_soon_after(self, end: float) -> float | None:
-        leaders = [(at, leader) for at, leader in self._leaders if leader and at <= end + POLL_LAG_S]
-        known = [leader for at, leader in leaders if at <= end][-1:]
-        return next((at for at, leader in leaders if at > end and leader not in known), None)
+        """Return when a poll showed a new leader that may have acknowledged the write at ``end``; None if none did."""
+        known_leader = self._last_leader_by(end)
+        for at, leader in self._leaders:
+            if leader and leader != known_leader and end < at <= end + POLL_LAG_S:
+                return at
+        return None
+
+    def _last_leader_by(self, until: float) -> str | None:
+        for at, leader in reversed(self._leaders):
+            if leader and at <= until:
+                return leader
+        return None
 
     def _reason(self, start: float, end: float) -> DowntimeReason | None:
         if not self._leaders:
@@ -121,8 +137,11 @@ class DowntimeExplainer:
             return self._reason_of_failures(failed, after_election=False)
         leaderless = DowntimeReason(self._leaderless_kind(start, end, led_since))
         after_election = leaderless.kind is DowntimeKind.NO_LEADER
+        led_s = end - led_since
+        if led_s < NEW_LEADER_GRACE_S:
+            return leaderless
         # Only "no leader" can be told as the first of two reasons; otherwise the longer one counts.
-        if end - led_since < max(NEW_LEADER_GRACE_S, 0.0 if after_election else led_since - start):
+        if not after_election and led_s < led_since - start:
             return leaderless
         failed = self._failed_writes(start, end, led_since)
         return self._reason_of_failures(failed, after_election=after_election) or leaderless
@@ -156,8 +175,9 @@ class DowntimeExplainer:
                 seconds[why] = seconds.get(why, 0.0) + min(until, end) - max(at, start)
         if seconds.get(DowntimeKind.UNREACHABLE, 0.0) > (led_since - start) / 2:
             return DowntimeKind.UNREACHABLE
-        before = [leader for at, leader in self._leaders if leader and at <= start][-1:]
-        leaders = {*before, *(leader for at, leader in self._leaders if leader and start < at <= end)}
+        leaders = {leader for at, leader in self._leaders if leader and start < at <= end}
+        if leader_before := self._last_leader_by(start):
+            leaders.add(leader_before)
         if DowntimeKind.NO_LEADER in seconds or len(leaders) > 1:
             return DowntimeKind.NO_LEADER
         return DowntimeKind.UNREACHABLE if DowntimeKind.UNREACHABLE in seconds else DowntimeKind.LEADER_UNREACHABLE
@@ -166,6 +186,7 @@ class DowntimeExplainer:
         """Return since when the leader at ``end`` had led, or ``end`` if there was none."""
         changes = [*(change for change in self._leaders if change[0] <= end), (end, None)]
         late_poll_s = min(_LATE_POLL_S, (end - start) / 4)
+        # A short time without a leader was only a late poll, and does not interrupt a leader's time.
         spans = [(at, leader) for (at, leader), (until, _) in pairwise(changes) if leader or until - at > late_poll_s]
         since = end
         for at, leader in reversed(spans):

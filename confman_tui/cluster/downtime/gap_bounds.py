@@ -1,21 +1,28 @@
-"""Computes bounds on when writes were impossible within a period without acknowledgements. No I/O.
+"""Computes between which times a gap's writes became impossible, and possible again. No I/O.
 
-Writes became impossible between the last acknowledgement before the period (A) and the first attempt after A, plus the
-longest usual wait for an acknowledgement. They became possible again before the first acknowledgement after
-the period (B), and after the last moment at which B's node is known to have accepted no write. Such a moment is the
-start of a failed write to that node, or a poll that showed that neither it nor the next leader led; or, if B's write or
-one acknowledged with it was held up, 100 ms or twice the usual wait before B. After an election just before B, that
-wait proves nothing: a first write may be slow by itself, above all on a busy machine. Nor do failures at other nodes,
-since users keep trying a dead leader.
+Let A be the acknowledgement before the gap, and B the one after it. Under load:
 
-The lower bound runs from the outage's latest possible start to its earliest possible end. The upper bound is A to B
-plus 10 ms at each edge, which is the most that another client would see if it writes every 10 ms.
+    earliest start   A, or a later poll at which the leader that was then lost still led
+    latest start     the first attempt after A, plus the longest usual latency
+    earliest end     the last moment at which B's node is known to have accepted no write
+    latest end       B
+
+Three things show that B's node accepted no write:
+
+- A write to it failed. Failures at other nodes prove nothing, since users keep trying a dead leader.
+- A poll showed that neither it nor the next leader led.
+- B's write, or one acknowledged with it, was held up. That counts until 100 ms or twice the usual latency before B, but
+  not beyond an election just before B: a new leader's first write may be slow by itself, above all on a busy machine.
+
+The lower bound of the length runs from the latest start to the earliest end. The upper bound runs between the other
+two, plus 10 ms at each edge, which is the most that another client would see if it writes every 10 ms.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from math import inf
 
 from confman_tui.cluster.downtime.service_evidence import ServiceEvidence
 from confman_tui.cluster.downtime.slots import Ack, AttemptSummary
@@ -23,7 +30,7 @@ from confman_tui.cluster.downtime.usual_writes import MIN_DOWNTIME_S, UsualLaten
 from confman_tui.cluster.downtime.write_record import WriteRecord
 
 EDGE_MARGIN_S = 0.01
-"""Added to the upper bound at each end of an outage: another client may see it begin earlier and end later."""
+"""Added to the upper bound at each end of a gap: another client may see it begin earlier and end later."""
 SLOW_WRITE_FACTOR = 2.0
 """A write counts as delayed if it takes longer than `SLOW_WRITE_S` and this multiple of the longest usual latency."""
 SLOW_WRITE_S = 0.1
@@ -34,7 +41,7 @@ SLOW_FIRST_WRITE_S = 1.0
 
 @dataclass(frozen=True, slots=True)
 class GapStart:
-    """The start of a period without acknowledgements; with ``from_poll``, a leader poll, as no write was attempted."""
+    """The start of a gap; with ``from_poll``, a leader poll, as no write was attempted."""
 
     start: float
     latest: float
@@ -51,7 +58,7 @@ class GapStart:
 
 @dataclass(frozen=True, slots=True)
 class GapBounds:
-    """The (earliest, latest) time at which a write outage may have begun, and at which it may have ended."""
+    """The (earliest, latest) time at which writes may have become impossible, and possible again."""
 
     start: tuple[float, float]
     end: tuple[float, float]
@@ -68,7 +75,7 @@ class GapBounds:
 
 
 def is_overdue(waited_s: float, usual: UsualLatency) -> bool:
-    """Return whether a write that has waited this long proves an outage by itself."""
+    """Return whether a write that has waited this long proves downtime by itself."""
     slow_s = SLOW_WRITE_S if usual.has_enough_samples else SLOW_FIRST_WRITE_S
     return waited_s > usual.longest_s + max(slow_s, SLOW_WRITE_FACTOR * usual.longest_s)
 
@@ -92,29 +99,37 @@ def start_after_idle_time(
 
 
 def bounds_of_gap(
-    record: WriteRecord, beginning: GapStart, ack: Ack, attempts: Sequence[AttemptSummary], usual: UsualLatency
+    record: WriteRecord, gap_start: GapStart, ack: Ack, attempts: Sequence[AttemptSummary], usual: UsualLatency
 ) -> GapBounds:
     """Return the bounds of the gap that ``ack`` ended. If its node is unknown (empty), the gap's earlier ``attempts``
     are assumed to have failed on the same node."""
     acked_at, sent_at, _, node = ack
-    latest_start = min(beginning.latest, acked_at)
+    latest_start = min(gap_start.latest, acked_at)
     if node:
         unwritable_at = record.evidence.last_unwritable_at(node, latest_start, acked_at)
     else:
         unwritable_at = max((attempt.last_at for attempt in attempts if attempt.last_at < sent_at), default=None)
     earliest_end = max(latest_start, unwritable_at or latest_start)
-    slow_s = max(SLOW_WRITE_S, SLOW_WRITE_FACTOR * usual.longest_s)
-    released = record.acks.between(acked_at, acked_at + SLOW_WRITE_S)
-    waited_s = max(slot.longest_latency_s - (slot.last_at - acked_at) for slot in released)
-    if max(waited_s, acked_at - sent_at) > slow_s:
-        before_election = record.evidence.last_poll_before_election(acked_at - MIN_DOWNTIME_S, acked_at)
-        earliest_end = max(earliest_end, min(acked_at - slow_s, before_election))
+    earliest_end = max(earliest_end, _held_up_until(record, ack, usual))
     if usual.has_enough_samples:
-        is_unusual = not beginning.cold or acked_at - beginning.earliest + 2 * EDGE_MARGIN_S >= SLOW_FIRST_WRITE_S
+        is_unusual = not gap_start.cold or acked_at - gap_start.earliest + 2 * EDGE_MARGIN_S >= SLOW_FIRST_WRITE_S
     else:  # the very first write has nothing to be compared with
         is_unusual = usual.longest_s > 0 and is_overdue(acked_at - sent_at, usual)
     return GapBounds(
-        (beginning.earliest - EDGE_MARGIN_S, latest_start),
+        (gap_start.earliest - EDGE_MARGIN_S, latest_start),
         (earliest_end, acked_at + EDGE_MARGIN_S),
         proven=earliest_end - latest_start > EDGE_MARGIN_S and (is_unusual or unwritable_at is not None),
     )
+
+
+def _held_up_until(record: WriteRecord, ack: Ack, usual: UsualLatency) -> float:
+    """Return until when delayed writes show that none was accepted; minus infinity if none was delayed."""
+    acked_at, sent_at, _, _ = ack
+    slow_s = max(SLOW_WRITE_S, SLOW_WRITE_FACTOR * usual.longest_s)
+    # A new write may overtake those that have waited, so look at the acknowledgements just after it too.
+    released = record.acks.between(acked_at, acked_at + SLOW_WRITE_S)
+    waited_s = max(slot.longest_latency_s - (slot.last_at - acked_at) for slot in released)
+    if max(waited_s, acked_at - sent_at) <= slow_s:
+        return -inf
+    before_election = record.evidence.last_poll_before_election(acked_at - MIN_DOWNTIME_S, acked_at)
+    return min(acked_at - slow_s, before_election)

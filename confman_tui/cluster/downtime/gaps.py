@@ -1,9 +1,8 @@
-"""Finds write downtime in a `WriteRecord`. These functions depend on nothing else, so the live view and the result
-differ only in how much was recorded when they were called.
+"""Finds the gaps in a `WriteRecord`, and decides which are downtime. The package's docstring has the model.
 
 A gap between acknowledgements is downtime if it exceeds both 300 ms and 3 times the usual gap, and
 
-- its lower bound (`outage_bounds`) is above zero, or
+- its lower bound (`gap_bounds`) is above zero, or
 - a write waited that long in it, and the leader changed, or the write timed out on the node that acknowledged the next
   one. The lower bound may then be zero, but to report no downtime would hide that no write was served.
 
@@ -17,6 +16,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import pairwise
 from math import inf
+from operator import itemgetter
 
 from confman_tui.cluster.downtime.gap_bounds import (
     GapBounds,
@@ -46,26 +46,31 @@ class Gap:
 
 def find_gaps(record: WriteRecord, now: float, since: float = -inf) -> list[Gap]:
     """Return the gaps that are long enough to be downtime, in order, except those that ended by ``since``."""
-    return [
-        gap
-        for previous_ack, ack in _neighbouring_acks(record, since, inf)
-        if (now if ack is None else ack[0]) - previous_ack > MIN_DOWNTIME_S
-        for gap in _GapAnalysis(record, previous_ack, ack, now).gaps()
-    ]
+    gaps: list[Gap] = []
+    for previous_ack, ack in _neighbouring_acks(record, since, inf):
+        until = now if ack is None else ack[0]
+        if until - previous_ack > MIN_DOWNTIME_S:
+            gaps += _GapAnalysis(record, previous_ack, ack, now).gaps()
+    return gaps
 
 
 def longest_gap(record: WriteRecord, since: float, until: float, now: float) -> Gap | None:
     """Return the longest gap of 20 ms or more that overlaps the period and has ended, whether or not it is downtime."""
-    pairs = [(previous_ack, ack) for previous_ack, ack in _neighbouring_acks(record, since, until) if ack is not None]
+    candidates = [
+        (ack[0] - previous_ack, previous_ack, ack)
+        for previous_ack, ack in _neighbouring_acks(record, since, until)
+        if ack is not None
+    ]
     longest = None
     longest_s = SLOT_S
-    for previous_ack, ack in sorted(pairs, key=lambda pair: pair[0] - pair[1][0]):
-        if ack[0] - previous_ack < longest_s:
-            break
+    for between_acks_s, previous_ack, ack in sorted(candidates, key=itemgetter(0), reverse=True):
+        if between_acks_s < longest_s:
+            break  # idle time can only make a gap shorter than this
         *_, gap = _GapAnalysis(record, previous_ack, ack, now).gaps()
-        if gap.window.start < until and ack[0] - gap.window.start >= longest_s:
+        gap_s = gap.next_ack_at - gap.window.start
+        if gap.window.start < until and gap_s >= longest_s:
             longest = gap
-            longest_s = ack[0] - gap.window.start
+            longest_s = gap_s
     return longest
 
 
@@ -79,8 +84,10 @@ def _neighbouring_acks(record: WriteRecord, since: float, until: float) -> Itera
         previous_ack = -inf if earlier is None else earlier.last_at
         if previous_ack >= until:
             return
-        if later is None or later.first_at > since:
-            yield previous_ack, None if later is None else later.first
+        if later is None:
+            yield previous_ack, None
+        elif later.first_at > since:
+            yield previous_ack, later.first
 
 
 class _GapAnalysis:
@@ -92,18 +99,18 @@ class _GapAnalysis:
         self._previous_ack = previous_ack
         self._ack = ack
         self._now = now
-        self._threshold_s = longest_normal_gap_s(record, previous_ack)
+        self._longest_normal_gap_s = longest_normal_gap_s(record, previous_ack)
         self._usual = usual_latency(record, previous_ack)
 
     def gaps(self) -> Iterator[Gap]:
         idle_since = self._previous_ack
-        stretches = self._busy_stretches()
-        for attempts in stretches:
-            beginning = self._beginning(idle_since, attempts[0].first_at)
-            if self._ack is not None and attempts is stretches[-1]:
-                yield self._ended_gap(beginning, attempts, self._ack)
+        groups = self._attempts_by_gap()
+        for attempts in groups:
+            gap_start = self._gap_start(idle_since, attempts[0].first_at)
+            if self._ack is not None and attempts is groups[-1]:
+                yield self._ended_gap(gap_start, attempts, self._ack)
             else:
-                yield self._unfinished_gap(beginning, attempts)
+                yield self._unfinished_gap(gap_start, attempts)
             idle_since = max(attempt.ended_at for attempt in attempts)
 
     def _attempts(self) -> list[AttemptSummary]:
@@ -117,66 +124,70 @@ class _GapAnalysis:
             attempts.append(AttemptSummary.of_write(sent_at, acked_at))
         return sorted(attempts) or [AttemptSummary.of_write(sent_at, acked_at)]
 
-    def _busy_stretches(self) -> list[list[AttemptSummary]]:
+    def _attempts_by_gap(self) -> list[list[AttemptSummary]]:
         """Return the attempts in groups that idle times separate."""
-        stretches: list[list[AttemptSummary]] = []
+        groups: list[list[AttemptSummary]] = []
         busy_until = -inf
         for attempt in self._attempts():
             if self._is_idle_time(attempt.first_at - busy_until):
-                stretches.append([])
-            stretches[-1].append(attempt)
+                groups.append([])
+            groups[-1].append(attempt)
             busy_until = max(busy_until, attempt.ended_at)
-        return stretches
+        return groups
 
     def _is_idle_time(self, seconds: float) -> bool:
-        return seconds > max(IDLE_S, self._threshold_s)
+        return seconds > max(IDLE_S, self._longest_normal_gap_s)
 
-    def _beginning(self, idle_since: float, first_attempt: float) -> GapStart:
-        if idle_since == -inf:
+    def _gap_start(self, idle_since: float, first_attempt: float) -> GapStart:
+        if idle_since == -inf:  # these are the very first writes
             return GapStart(first_attempt, first_attempt)
-        if first_attempt - self._previous_ack <= self._threshold_s:
+        if first_attempt - self._previous_ack <= self._longest_normal_gap_s:
             return start_under_load(self._evidence, self._previous_ack, first_attempt, self._usual)
         return start_after_idle_time(self._evidence, idle_since, first_attempt, self._usual)
 
-    def _ended_gap(self, beginning: GapStart, attempts: Sequence[AttemptSummary], ack: Ack) -> Gap:
+    def _ended_gap(self, gap_start: GapStart, attempts: Sequence[AttemptSummary], ack: Ack) -> Gap:
         acked_at = ack[0]
-        estimate = bounds_of_gap(self._record, beginning, ack, attempts, self._usual)
-        is_downtime = estimate.proven and acked_at - beginning.start > self._threshold_s
-        if not is_downtime and (leaderless := self._estimate_without_leader(beginning, attempts, ack)) is not None:
-            estimate = leaderless
+        bounds = bounds_of_gap(self._record, gap_start, ack, attempts, self._usual)
+        is_downtime = bounds.proven and acked_at - gap_start.start > self._longest_normal_gap_s
+        if not is_downtime and (leaderless := self._bounds_without_leader(gap_start, attempts, ack)) is not None:
+            bounds = leaderless
             is_downtime = True
         is_downtime = is_downtime or self._left_writes_unanswered(attempts, ack)
         window = WriteWindow(
-            beginning.start,
-            acked_at,
-            estimate.uncertainty_s,
-            sum(attempt.writes for attempt in attempts),
-            self._longest_wait_s(acked_at) if is_downtime else 0.0,
-            estimate.likely_s,
-            beginning.from_poll,
-            start_bounds=estimate.start,
-            end_bounds=estimate.end,
+            start=gap_start.start,
+            end=acked_at,
+            uncertainty_s=bounds.uncertainty_s,
+            intended=sum(attempt.writes for attempt in attempts),
+            longest_wait_s=self._longest_wait_s(acked_at) if is_downtime else 0.0,
+            likely_s=bounds.likely_s,
+            from_poll=gap_start.from_poll,
+            start_bounds=bounds.start,
+            end_bounds=bounds.end,
         )
         return Gap(window, is_downtime, acked_at)
 
-    def _estimate_without_leader(
-        self, beginning: GapStart, attempts: Sequence[AttemptSummary], ack: Ack
+    def _bounds_without_leader(
+        self, gap_start: GapStart, attempts: Sequence[AttemptSummary], ack: Ack
     ) -> GapBounds | None:
         """Return the bounds that follow from a lost leader alone; None if they prove no downtime."""
         acked_at = ack[0]
-        lost_at = self._evidence.leader_lost_at(beginning.start, acked_at)
-        if lost_at is None or acked_at - beginning.start <= MIN_DOWNTIME_S:
+        lost_at = self._evidence.leader_lost_at(gap_start.start, acked_at)
+        if lost_at is None or acked_at - gap_start.start <= MIN_DOWNTIME_S:
             return None
-        leaderless = replace(beginning, latest=max(beginning.start, lost_at), cold=False)
-        estimate = bounds_of_gap(self._record, leaderless, ack, attempts, self._usual)
-        return estimate if estimate.proven else None
+        leaderless = replace(gap_start, latest=max(gap_start.start, lost_at), cold=False)
+        bounds = bounds_of_gap(self._record, leaderless, ack, attempts, self._usual)
+        return bounds if bounds.proven else None
 
     def _left_writes_unanswered(self, attempts: Sequence[AttemptSummary], ack: Ack) -> bool:
+        """Return whether writes waited unusually long, and one timed out on the node of ``ack``, or the leader
+        changed."""
         acked_at, _, _, node = ack
         first_attempt = attempts[0].first_at
-        if acked_at - first_attempt <= self._threshold_s or not is_overdue(acked_at - first_attempt, self._usual):
+        if acked_at - first_attempt <= self._longest_normal_gap_s or not is_overdue(
+            acked_at - first_attempt, self._usual
+        ):
             return False
-        has_timed_out = self._evidence.longest_failure_s(node, first_attempt, acked_at) > self._threshold_s
+        has_timed_out = self._evidence.longest_failure_s(node, first_attempt, acked_at) > self._longest_normal_gap_s
         return has_timed_out or self._evidence.leader_changed_during(first_attempt, acked_at)
 
     def _longest_wait_s(self, ended_at: float) -> float:
@@ -184,19 +195,26 @@ class _GapAnalysis:
         later = self._record.acks.between(ended_at, inf)
         return max((slot.longest_wait_s for slot in later if slot.first_at - slot.longest_wait_s < ended_at), default=0)
 
-    def _unfinished_gap(self, beginning: GapStart, attempts: Sequence[AttemptSummary]) -> Gap:
+    def _unfinished_gap(self, gap_start: GapStart, attempts: Sequence[AttemptSummary]) -> Gap:
+        """Return a gap that no acknowledgement has ended: it still lasts, or the attempts ceased."""
         first_attempt = attempts[0].first_at
         busy_until = max(attempt.ended_at for attempt in attempts)
         is_open = self._ack is None and not self._is_idle_time(self._now - busy_until)
-        until = self._now if is_open else busy_until
-        start = first_attempt if beginning.from_poll else beginning.start
+        if is_open:
+            until = self._now
+            end_bounds = None
+        else:
+            until = busy_until
+            end_bounds = (busy_until, busy_until)
+        start = first_attempt if gap_start.from_poll else gap_start.start
         has_evidence = is_overdue(until - first_attempt, self._usual) or self._evidence.has_trouble(start, until)
         window = WriteWindow(
-            start,
-            None,
-            beginning.latest - start,
-            sum(attempt.writes for attempt in attempts),
-            end_bounds=None if is_open else (busy_until, busy_until),
+            start=start,
+            end=None,
+            uncertainty_s=gap_start.latest - start,
+            intended=sum(attempt.writes for attempt in attempts),
+            end_bounds=end_bounds,
         )
         next_ack_at = inf if self._ack is None else self._ack[0]
-        return Gap(window, until - start > self._threshold_s and has_evidence, next_ack_at, is_open)
+        is_downtime = until - start > self._longest_normal_gap_s and has_evidence
+        return Gap(window, is_downtime, next_ack_at, is_open)

@@ -15,7 +15,7 @@ Example: writes time out from 0 s. The leader misses a poll at 20 s and at 61 s,
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import groupby, pairwise
 from math import ceil, floor
@@ -57,6 +57,8 @@ class _Change(NamedTuple):
 
 
 class _Stretch(NamedTuple):
+    """A period with one leader, or with one reason why none was seen. With neither, nothing is known of it."""
+
     start: float
     end: float
     leader: str | None = None
@@ -92,7 +94,7 @@ class DowntimeDivider:
                 return
             if latest.leader is not None:
                 change = change._replace(at=max(latest.at, _lost_at(latest.leader, view)))
-            if latest.leader is not None and change.leader is not None:
+            if latest.leader is not None and change.leader is not None:  # a whole election between two views
                 self._changes.append(_Change(change.at, None, DowntimeKind.NO_LEADER))
         self._changes.append(change)
 
@@ -114,7 +116,9 @@ class DowntimeDivider:
         stretches = self._stretches(start, start + seconds)
         if not stretches:
             return ()
-        stretches = _joined(self._with_elections_widened(_without_late_polls(_with_elections_named(stretches))))
+        stretches = _with_elections_named(stretches)
+        stretches = _without_late_polls(stretches)
+        stretches = _joined(self._with_elections_widened(stretches))
         parts = _merged(part for stretch in stretches for part in self._parts_of(stretch) if part.seconds > 0)
         reason = window.reason
         if len(parts) > 1 or (parts and reason is not None and _corrects(parts[0], reason)):
@@ -134,6 +138,7 @@ class DowntimeDivider:
         return stretches
 
     def _with_elections_widened(self, stretches: Sequence[_Stretch]) -> Iterator[_Stretch]:
+        """Count an old leader's last moments, and a new leader's short time, towards the time without a leader."""
         for before, stretch, after in _with_neighbours(stretches):
             if stretch.leader is None:
                 yield stretch
@@ -154,9 +159,10 @@ class DowntimeDivider:
         if led.seconds < _FALTERING_S:
             return led.start
         since = max(led.end - _FALTERING_S, led.start + _MIN_PART_S)
-        return next(
-            (change.at for change in self._changes if since <= change.at < led.end and not change.leader), led.end
-        )
+        for change in self._changes:
+            if since <= change.at < led.end and not change.leader:  # it had missed a poll shortly before
+                return change.at
+        return led.end
 
     def _removed_at(self, led: _Stretch) -> float | None:
         """Return when a fault cut the leader off or ended it; None if none did, or if the leader outlasted it."""
@@ -167,7 +173,7 @@ class DowntimeDivider:
             if fault.kind.removes_node:
                 removed_at = removed_at or fault.at
             elif fault.kind not in ALL_FAULTS and fault.at < led.end - _FALTERING_S:
-                removed_at = None
+                removed_at = None  # the fault was undone, and the leader went on
         return removed_at
 
     def _parts_of(self, stretch: _Stretch) -> list[DowntimePart]:
@@ -177,23 +183,33 @@ class DowntimeDivider:
         failures = {slot: counts.copy() for slot in slots if (counts := self._failures_by_slot.get(slot))}
         if not failures:
             return [DowntimePart(DowntimeKind.SLOW, stretch.seconds)]
-        on_able_nodes = any(failure.could_have_served for counts in failures.values() for failure in counts)
-        usual: dict[float, Failure] = {}
-        timeout_s = None
-        for slot, counts in failures.items():
-            for failure, _ in counts.most_common():
-                if failure.could_have_served is on_able_nodes:
-                    usual.setdefault(slot * _SLOT_S, failure)
-                    timeout_s = timeout_s or failure.timeout_s
-        edges = [stretch.start, *list(usual)[1:], stretch.end]
-        parts = _merged(
-            DowntimePart(failure.kind, until - since, timeout_s if failure.kind is DowntimeKind.SLOW else None)
-            for failure, (since, until) in zip(usual.values(), pairwise(edges), strict=True)
-        )
-        main = max(totals_by_cause(parts), key=lambda part: part.seconds)
-        return [
-            part if part.seconds >= _MIN_CHANGE_OF_FAILURES_S else replace(main, seconds=part.seconds) for part in parts
-        ]
+        return _without_brief_changes(_parts_by_failures(stretch, failures))
+
+
+def _parts_by_failures(stretch: _Stretch, failures_by_slot: Mapping[int, Counter[Failure]]) -> list[DowntimePart]:
+    """Divide a leader's stretch by each slot's most common failure, which holds until the next slot with failures."""
+    # Failures on nodes that could not have served count only if there are no others.
+    on_able_nodes = any(failure.could_have_served for counts in failures_by_slot.values() for failure in counts)
+    kind_by_start: dict[float, DowntimeKind | None] = {}
+    timeout_s = None
+    for slot, counts in failures_by_slot.items():
+        for failure, _ in counts.most_common():
+            if failure.could_have_served is on_able_nodes:
+                kind_by_start.setdefault(slot * _SLOT_S, failure.kind)
+                timeout_s = timeout_s or failure.timeout_s
+    edges = [stretch.start, *list(kind_by_start)[1:], stretch.end]
+    return _merged(
+        DowntimePart(kind, until - since, timeout_s if kind is DowntimeKind.SLOW else None)
+        for kind, (since, until) in zip(kind_by_start.values(), pairwise(edges), strict=True)
+    )
+
+
+def _without_brief_changes(parts: Sequence[DowntimePart]) -> list[DowntimePart]:
+    """Give each short part the cause that lasted longest."""
+    main = max(totals_by_cause(parts), key=lambda part: part.seconds)
+    return [
+        part if part.seconds >= _MIN_CHANGE_OF_FAILURES_S else replace(main, seconds=part.seconds) for part in parts
+    ]
 
 
 def _corrects(only_part: DowntimePart, reason: DowntimeReason) -> bool:
@@ -220,9 +236,9 @@ def _with_elections_named(stretches: Sequence[_Stretch]) -> list[_Stretch]:
         if group[0].leader is not None:
             named += group
             continue
-        leaders = {other[0].leader for other in groups[max(position - 1, 0) : position + 2]} - {None}
+        adjacent_leaders = {other[0].leader for other in groups[max(position - 1, 0) : position + 2]} - {None}
         cause = max(group, key=lambda stretch: stretch.seconds).why_no_leader
-        if len(leaders) > 1 or any(stretch.why_no_leader is DowntimeKind.NO_LEADER for stretch in group):
+        if len(adjacent_leaders) > 1 or any(stretch.why_no_leader is DowntimeKind.NO_LEADER for stretch in group):
             cause = DowntimeKind.NO_LEADER
         unseen = [stretch for stretch in group if _is_unseen(stretch)]
         if unseen and sum(stretch.seconds for stretch in group if stretch not in unseen) < _MIN_PART_S:
@@ -236,12 +252,13 @@ def _is_unseen(stretch: _Stretch) -> bool:
 
 
 def _without_late_polls(stretches: Sequence[_Stretch]) -> list[_Stretch]:
+    """Give a short stretch in which the leader was only out of sight to the stretch beside it."""
     kept = []
     for before, stretch, after in _with_neighbours(stretches):
-        led = before or after
+        neighbour = before or after
         is_out_of_sight = stretch.leader is None and stretch.why_no_leader is not DowntimeKind.NO_LEADER
-        if is_out_of_sight and stretch.seconds < _MIN_PART_S and led is not None:
-            kept.append(led._replace(start=stretch.start, end=stretch.end))
+        if is_out_of_sight and stretch.seconds < _MIN_PART_S and neighbour is not None:
+            kept.append(neighbour._replace(start=stretch.start, end=stretch.end))
         else:
             kept.append(stretch)
     return _joined(kept)

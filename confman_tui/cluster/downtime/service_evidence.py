@@ -64,7 +64,7 @@ class ServiceEvidence:
         del self._leaders[: max(bisect_left(self._leaders, (at,)) - 1, 0)]
 
     def thin_out_between(self, since: float, until: float) -> None:
-        """Free memory in the middle of a long outage: keep only when each node's behaviour changed."""
+        """Free memory in the middle of a long gap: keep only when each node's behaviour changed."""
         for failures in self._failed_writes.values():
             failures.join_between(since, until, inf)
         for polls in self._polls.values():
@@ -124,10 +124,10 @@ class ServiceEvidence:
         found = []
         for polls in self._polls.values():
             around = _polls_between(polls, since - _MAX_POLL_INTERVAL_S, until, before=1)
-            led = max((at for at, leads in around if leads), default=until)
-            after = [at for at, _ in around if at > led]
-            if len(after) > 1 and until - after[0] > _MAX_RESPONSE_S:
-                found.append(after[0])
+            last_led_at = max((at for at, leads in around if leads), default=until)
+            later_polls = [at for at, _ in around if at > last_led_at]
+            if len(later_polls) > 1 and until - later_polls[0] > _MAX_RESPONSE_S:
+                found.append(later_polls[0])
         return min(found, default=None)
 
     def leader_changed_during(self, since: float, until: float) -> bool:
@@ -143,8 +143,15 @@ class ServiceEvidence:
 
     def _had_stable_leader(self, since: float, until: float) -> bool:
         """Return whether one node led at each of its polls in this period, and no other node at any."""
-        roles = [{leads for _, leads in _polls_between(polls, since, until)} for polls in self._polls.values()]
-        return [role for role in roles if True in role] == [{True}]
+        leaders = 0
+        for polls in self._polls.values():
+            led = [leads for _, leads in _polls_between(polls, since, until)]
+            if not any(led):
+                continue
+            if not all(led):
+                return False
+            leaders += 1
+        return leaders == 1
 
     def lost_leader_last_seen_at(self, since: float, until: float) -> float | None:
         """Return the last poll time in [since, until] of a leader that no longer led at its next poll. A node that

@@ -29,24 +29,26 @@ _OUTLIER_MEDIAN_FACTOR = 4.0
 
 def longest_normal_gap_s(record: WriteRecord, at: float) -> float:
     """Return how long a gap that begins at this time must be to count as downtime. The usual gap is the median of the
-    last 10 s (9 to 255 gaps); a mean would be skewed by outages."""
+    last 10 s (9 to 255 gaps); a mean would be skewed by downtime."""
     gaps: list[float] = []
     for later, earlier in pairwise(record.acks.back_from(at)):
         if len(gaps) >= _MAX_GAPS or (len(gaps) >= _MIN_GAPS and later.last_at < at - _MEDIAN_WINDOW_S):
             break
-        gaps += [0.0] * (later.writes - 1)
+        gaps += [0.0] * (later.writes - 1)  # the gaps within a slot are too short to matter
         gaps.append(_gap_with_writes_in_flight_s(record, earlier, later))
     return max(MIN_DOWNTIME_S, USUAL_GAP_FACTOR * median(gaps[:_MAX_GAPS] or [0.0]))
 
 
 def _gap_with_writes_in_flight_s(record: WriteRecord, earlier: AckSummary, later: AckSummary) -> float:
-    """Time a gap from its first write attempt. Otherwise, with one probe a second, an outage of two seconds would
+    """Time a gap from its first write attempt. Otherwise, with one probe a second, a downtime of two seconds would
     look normal."""
     acked_at, sent_at, _, _ = later.first
     if acked_at - earlier.last_at < SLOT_S or sent_at <= earlier.last_at:
         return acked_at - earlier.last_at
     attempts = record.attempts_between(earlier.last_at, sent_at, acked_at)
-    return acked_at - min([sent_at, *(attempt.first_at for attempt in attempts[:1])])
+    if attempts:
+        return acked_at - min(sent_at, attempts[0].first_at)
+    return acked_at - sent_at
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,4 +1,4 @@
-"""What is known of the recent writes and polls. It decides nothing: `outages` does that. No I/O."""
+"""What is known of the recent writes and polls. It decides nothing: `gaps` does that. No I/O."""
 
 from __future__ import annotations
 
@@ -84,12 +84,13 @@ class WriteRecord:
     def attempts_between(self, since: float, until: float, now: float) -> list[AttemptSummary]:
         """Return the writes that were sent after ``since`` and by ``until``, in order, except the fast ones. Those in
         flight count as ending ``now``."""
-        ended = (
-            # which of a slot's writes came first after `since` is not known, so take the latest that it can be
-            slot if slot.first_at > since else slot._replace(first_at=slot.last_at)
-            for slot in self._attempts.between(since, until)
-            if slot.last_at > since
-        )
+        ended = []
+        for slot in self._attempts.between(since, until):
+            if slot.first_at > since:
+                ended.append(slot)
+            elif slot.last_at > since:
+                # Which of the slot's writes came first after `since` is not known, so take the latest that it can be.
+                ended.append(slot._replace(first_at=slot.last_at))
         in_flight = (AttemptSummary.of_write(at, now) for at in self._in_flight if since < at <= until)
         return sorted((*ended, *in_flight))
 
@@ -115,5 +116,6 @@ class WriteRecord:
             self.complete_since = context[0].last_at
             for part in (self.acks, self._attempts, self.evidence):
                 part.forget_before(context[-1].first_at)
+        # In a gap that is longer than `DETAIL_S`, only the edges decide the bounds.
         self._attempts.join_between(self.complete_since + IDLE_S, detail_since - IDLE_S, IDLE_S)
         self.evidence.thin_out_between(self.complete_since + IDLE_S, detail_since - IDLE_S)

@@ -23,7 +23,7 @@ LATE_REPORT_WAIT_S = 0.15
 """How long to wait for late reports before a gap is announced: other processes batch them for up to 50 ms."""
 
 _START_CALLBACK_INTERVAL_S = 0.005
-_MAX_WINDOWS = 5_000
+_MAX_DOWNTIMES = 5_000
 _EVIDENCE_REACH_S = 0.5
 """A poll is evidence about the gaps that ended up to this long before it was sent."""
 _FORGET_EVERY_S = 1.0
@@ -33,7 +33,7 @@ _T = TypeVar("_T")
 
 @dataclass(frozen=True, slots=True)
 class WriteActivity:
-    """The acknowledgements and downtime windows since the last `WriteStream.drain`."""
+    """The acknowledgements and downtimes since the last `WriteStream.drain`."""
 
     at: float
     counts: tuple[tuple[float, int], ...]
@@ -58,8 +58,8 @@ def take_all(queue: list[_T]) -> list[_T]:
 
 
 class WriteStream:
-    """Takes the starts and ends of writes from any thread, and follows their downtime as `outages` finds it. Nothing is
-    decided for good: each drain looks again at the gaps about which something was reported."""
+    """Takes the starts and ends of writes from any thread, and follows their downtime as `find_gaps` finds it. No
+    decision is final: each drain looks again at the gaps about which something was reported."""
 
     def __init__(self, on_start: Callable[[float], None] | None = None) -> None:
         """``on_start`` gets the start time of a write, on the thread that reports the write, at most every 5 ms."""
@@ -131,16 +131,22 @@ class WriteStream:
         self._record_reports(acks, withdrawn, now)
         was_open = self._open_window
         settled_before = self._drained_at - self.late_report_wait_s
-        since = -inf if everything else min(self.record.take_changed_since() - _EVIDENCE_REACH_S, settled_before)
+        if everything:
+            since = -inf
+            settled = now
+        else:
+            # Only the gaps that ended after `since` can have changed, or have yet to be announced.
+            since = min(self.record.take_changed_since() - _EVIDENCE_REACH_S, settled_before)
+            settled = now - self.late_report_wait_s
         since = max(since, self.record.complete_since)
         self._update_downtimes(now, since)
         self._drained_at = now
-        settled = now if everything else now - self.late_report_wait_s
         if (slot := next(self.record.acks.back_from(settled), None)) is not None:
             self.last_processed_ack = slot.last_at
-        news = [*self._windows_to_announce(since, settled_before, settled, everything=everything)]
-        closed = tuple(window for window in news if window.end not in self._announced)
-        revised = tuple(window for window in news if window.end in self._announced)
+        to_announce = [*self._windows_to_announce(since, settled_before, settled, everything=everything)]
+        closed = tuple(window for window in to_announce if window.end not in self._announced)
+        revised = tuple(window for window in to_announce if window.end in self._announced)
+        self._note_announced(to_announce)
         slots = count_by_bin(map(itemgetter(0), acks), SLOTS_PER_SECOND)
         return WriteActivity(
             at=now,
@@ -149,7 +155,7 @@ class WriteStream:
             closed=closed,
             retracted=bool(withdrawn and was_open and not acks) and self._open_window is None,
             revised=revised,
-            disproved=self._announce(news, since),
+            disproved=self._take_disproved(since),
         )
 
     def _record_reports(self, acks: list[Ack], withdrawn: Sequence[float], now: float) -> None:
@@ -171,13 +177,14 @@ class WriteStream:
         while self._downtimes and self._downtimes[-1].next_ack_at > since:
             self._downtimes.pop()
         self._downtimes += (gap for gap in find_gaps(self.record, now, since) if gap.is_downtime)
-        del self._downtimes[:-_MAX_WINDOWS]
+        del self._downtimes[:-_MAX_DOWNTIMES]
 
     def _windows_to_announce(
         self, since: float, settled_before: float, settled: float, *, everything: bool
     ) -> Iterator[WriteWindow]:
         """Yield the ended downtimes that are new or have changed. Each is given when it has just ended, and again once
-        its writes have ended too, but not for each of them that fails."""
+        its writes have ended too, but not for each of them that fails. No more reports are expected about the time up
+        to ``settled``, which was ``settled_before`` at the previous drain."""
         for window in self._windows_since(since):
             if window.end is None or window.end > settled:
                 continue
@@ -187,12 +194,15 @@ class WriteStream:
             if everything or window.end > settled_before or not self._has_writes_in_flight(window):
                 yield window
 
-    def _announce(self, windows: Sequence[WriteWindow], since: float) -> tuple[WriteWindow, ...]:
-        """Note that these windows are announced, and return those announced earlier that are no downtime any more."""
+    def _note_announced(self, windows: Sequence[WriteWindow]) -> None:
         self._announced = {end: known for end, known in self._announced.items() if end > self.record.complete_since}
         self._announced |= {window.end: window for window in windows if window.end is not None}
-        current = {window.end for window in self._windows_since(since)}
-        return tuple(self._announced.pop(end) for end in tuple(self._announced) if end > since and end not in current)
+
+    def _take_disproved(self, since: float) -> tuple[WriteWindow, ...]:
+        """Forget and return the announced downtimes that the record no longer shows."""
+        current_ends = {window.end for window in self._windows_since(since)}
+        disproved_ends = [end for end in self._announced if end > since and end not in current_ends]
+        return tuple(self._announced.pop(end) for end in disproved_ends)
 
     def _windows_since(self, since: float) -> list[WriteWindow]:
         return [gap.window for gap in self._downtimes if gap.next_ack_at > since]
@@ -202,7 +212,9 @@ class WriteStream:
 
     @property
     def _open_window(self) -> WriteWindow | None:
-        return next((gap.window for gap in self._downtimes[-1:] if gap.is_open), None)
+        if self._downtimes and self._downtimes[-1].is_open:
+            return self._downtimes[-1].window
+        return None
 
     @property
     def windows(self) -> tuple[WriteWindow, ...]:

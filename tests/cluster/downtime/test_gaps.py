@@ -8,10 +8,10 @@ from itertools import pairwise
 from random import Random
 
 import pytest
-from confman_tui.cluster.downtime.write_stream import WriteStream
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.elections import WriteWindow
 
 EPOCH = 1_700_000_000.0
@@ -70,6 +70,15 @@ def steady(start, end, every, wait=0.005):
 
 def failing(start, end, every):
     return [Write(write.start, None) for write in steady(start, end, every)]
+
+
+def test_the_example_in_the_packages_docstring():
+    served = [Write(tenth / 10, tenth / 10 + 0.04, "a") for tenth in (*range(101), 110)]
+    refused = [Write(tenth / 10, None, "a") for tenth in range(101, 110)]
+    _, (downtime,), _ = replay(served + refused)
+    assert downtime.start_bounds == pytest.approx((10.03, 10.14))
+    assert downtime.end_bounds == pytest.approx((10.90, 11.05))
+    assert (downtime.seconds, downtime.uncertainty_s) == pytest.approx((0.89, 0.13))
 
 
 def test_an_outage_between_steady_writes_is_one_window():

@@ -53,6 +53,11 @@ def test_polls_divide_an_outage(changes, parts):
     assert parts_of(30, changes) == parts
 
 
+def test_the_example_in_the_modules_docstring():
+    changes = [(20, LATE), (20.5, "a"), (61, LATE), (61.5, "a"), (63, NONE), (65.7, "b")]
+    assert parts_of(66, changes) == [("slow", 61), ("no_leader", 5)]
+
+
 @pytest.mark.parametrize(
     "changes", [[(0.4, LATE), (2, NONE), (4.5, "b")], [(2.5, NONE), (5.9, "b")], [(0.1, LATE), (6.1, "b")]]
 )

@@ -5,10 +5,10 @@ from itertools import pairwise
 from random import Random
 
 import pytest
-from confman_tui.cluster.downtime.write_stream import WriteStream
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.results.timeline.cluster_events import FaultCaused
 from confman_tui.results.timeline.run_timeline import RunTimeline

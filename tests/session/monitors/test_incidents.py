@@ -4,7 +4,6 @@ from types import SimpleNamespace
 from typing import Any, cast
 
 from confman_tui.cluster.downtime.write_stream import WriteStream
-
 from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.faults.fault_log import FaultLog
