@@ -1,8 +1,8 @@
-"""Renews the manual's screenshots: the real program on a pseudo-terminal of 120×40, on the demo cluster or etcd.
+"""Renews the README's animation and the screenshots: the real program at 120×40, on the demo cluster or etcd.
 
 ``python -m tests.readme_pictures [FOLDER [NAME ...]]``, from the repository's folder, takes about three minutes;
 without a folder they go to ``.github``. Look at them before you commit them. Nothing is drawn by hand: keys are
-pressed, and the program's own screenshot key saves what is on its screen.
+pressed, and the program's own screenshot key saves what is on its screen. The animation is its terminal output.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ import tempfile
 import time
 from pathlib import Path
 
+from tests.support.animation import Recording
 from tests.support.program import run
 from tests.support.terminal import TerminalProgram
 from tests.support.waiting import wait_for
@@ -36,18 +37,23 @@ def picture(screen: TerminalProgram, target: Path) -> None:
     print(target)
 
 
-def election(screen: TerminalProgram, target: Path) -> None:
-    """Ten writers whose leader was killed, a few seconds after the others have elected a new one."""
+def animation(screen: TerminalProgram, target: Path) -> None:
+    """Ten writers, a kill of their leader, the election, and its view."""
+    recording = Recording(screen, rows=40, columns=120)
     screen.wait_idle()
     screen.press("2")
     screen.wait_shows("10 users")
-    time.sleep(6.0)
+    time.sleep(4.0)  # the first frame is what a reader sees who has turned animations off
+    recording.record_for(3.0)
     screen.press("k")
-    screen.wait_shows("term 2")
-    time.sleep(2.5)
-    picture(screen, target)
-    screen.press("r")
-    wait_for((screen.home / "results" / "small-write-10u_summary.json").exists, screen.said)
+    recording.record_until_shown("term 2")
+    recording.record_for(3.5)
+    screen.press("W")
+    recording.record_until_shown("Client stall")
+    recording.record_for(1.0)
+    screen.press("q")
+    recording.save(target)
+    print(target)
 
 
 def election_view(screen: TerminalProgram, target: Path) -> None:
@@ -121,7 +127,7 @@ def comparison(screen: TerminalProgram, target: Path) -> None:
 
 
 PICTURES = {
-    "dashboard": election,
+    "dashboard": animation,
     "election": election_view,
     "drill": drill,
     "launch": launched_drill,
@@ -137,8 +143,9 @@ def main() -> None:
             if name == "compare":
                 runs_to_compare(Path(home))
             screen = TerminalProgram(LAUNCHED_DRILL if name == "launch" else DEMO, Path(home))
+            suffix = "gif" if name == "dashboard" else "svg"
             try:
-                PICTURES[name](screen, folder / f"{name}.svg")
+                PICTURES[name](screen, folder / f"{name}.{suffix}")
                 screen.press("qq")
                 screen.wait_end()
             finally:

@@ -80,7 +80,9 @@ def result_without_blame(program):
     assert program.output.read_text(), program.said()
     (row,) = json.loads(program.output.read_text())["scenarios"]
     assert (row["elections"], row["outages"], row["verification"]["lost"]) == ([], [], 0), program.said()
-    assert not [word for word in ("is no longer the leader", "is down", "unavailable") if word in program.said()], program.said()
+    assert not [word for word in ("is no longer the leader", "is down", "unavailable") if word in program.said()], (
+        program.said()
+    )
     return code, {finding["check"]: finding for finding in row["findings"]}
 
 
