@@ -82,6 +82,11 @@ def test_the_changelog_begins_with_this_version():
     assert re.findall(r"^## \[(\d.+?)\]", PAGES[".github/CHANGELOG.md"], flags=re.MULTILINE)[0] == __version__
 
 
+def test_the_changelog_has_only_the_usual_headings():
+    headings = re.findall(r"^### (.+)", PAGES[".github/CHANGELOG.md"], flags=re.MULTILINE)
+    assert set(headings) <= {"Added", "Changed", "Fixed", "Security"}
+
+
 @pytest.mark.parametrize("page", [page for page in PAGES if "CHANGELOG" not in page])
 def test_every_flag_named_exists(page):
     prose = FENCED.sub("", PAGES[page])
