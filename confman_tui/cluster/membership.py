@@ -1,4 +1,21 @@
-"""Who belongs to the cluster, and through which endpoints we reach them. No I/O."""
+"""Who belongs to the cluster, and through which endpoints we reach them. No I/O.
+
+There are two lists. *Endpoints* are the URLs to which we may send requests. *Members* are the voters and learners that
+the cluster lists. Neither contains the other: a user may name two nodes of three, or a proxy. A `Membership` pairs
+them, by the Raft ID that an endpoint reports, or else by a URL that only one of the remaining members advertises.
+`cluster.discovery` makes the first one, and `observer.member_tracker` replaces it when the member list changes.
+
+Invariants:
+
+- An endpoint has at most one member, and a member at most one endpoint.
+- A member list adds no endpoint. Only ``--discover`` does.
+- With a member list, the quorum is a majority of all its voters, whether or not we can reach them.
+- `spare_votes` assumes the worst: if the list does not say which members have no vote, they are among those that work.
+
+Example: the endpoints are A, B and L. The cluster lists the voters A, B and C, and the learner L. So the quorum is 2, C
+is `unlisted`, and only A and B are `serving`. While all endpoints work, there is still no spare vote, since L has none
+and C may be down. If the next list lacks B, its endpoint stays, but is `removed` and no longer serving.
+"""
 
 from __future__ import annotations
 
@@ -59,32 +76,45 @@ class Membership:
             return self._with_count(node_list.count)
         members = self._with_endpoints(node_list, raft_ids)
         matched = {member.endpoint for member in members if member.endpoint}
-        present = {member.id for member in members}
-        gone = {member.endpoint for member in self.members if self.reported and member.id not in present}
-        removed = () if rejoin else tuple(url for url in self.endpoints if url in {*gone, *self.removed} - matched)
-        unknown = set(self.unidentified if self.reported else self.endpoints) - {*matched, *self.proxies}
-        unidentified = tuple(url for url in self.endpoints if url in unknown or url in foreign)
         return Membership(
             self.endpoints,
             tuple(members),
             node_list.cluster_id,
             reported=True,
-            removed=removed,
+            removed=() if rejoin else self._removed_endpoints(members, matched),
             proxies=self.proxies,
-            unidentified=unidentified,
+            unidentified=self._unidentified_endpoints(matched, foreign),
             balancers=self.balancers,
         )
 
+    def _removed_endpoints(self, members: Sequence[RaftMember], matched: set[str]) -> tuple[str, ...]:
+        """Return the endpoints that have lost their member, now or earlier, and have not got another one."""
+        lost: set[str | None] = set(self.removed)
+        if self.reported:  # assumed members have no real IDs to compare
+            present_ids = {member.id for member in members}
+            lost.update(member.endpoint for member in self.members if member.id not in present_ids)
+        return tuple(url for url in self.endpoints if url in lost and url not in matched)
+
+    def _unidentified_endpoints(self, matched: set[str], foreign: Collection[str]) -> tuple[str, ...]:
+        """Return the endpoints of other clusters, and those that have yet to turn out to be a member or a proxy."""
+        unknown_before = self.unidentified if self.reported else self.endpoints
+        still_unknown = set(unknown_before) - matched - set(self.proxies)
+        return tuple(url for url in self.endpoints if url in still_unknown or url in foreign)
+
     def _with_endpoints(self, node_list: MemberList, raft_ids: Mapping[str, str]) -> list[RaftMember]:
         """Return the listed members: first those that match an endpoint, with it, then the others."""
-        unlisted = {member.raft_id: replace(member, endpoint=None) for member in node_list.members}
-        matched = {url: unlisted.pop(raft_ids[url]) for url in self.endpoints if raft_ids.get(url) in unlisted}
+        unmatched = {member.raft_id: replace(member, endpoint=None) for member in node_list.members}
+        matched: dict[str, RaftMember] = {}
+        # IDs come first: behind a port mapping, a member may advertise the URL at which we reach another one.
         for url in self.endpoints:
-            advertising = [member for member in unlisted.values() if url in map(normalise, member.client_urls)]
+            if raft_ids.get(url) in unmatched:
+                matched[url] = unmatched.pop(raft_ids[url])
+        for url in self.endpoints:
+            advertising = [member for member in unmatched.values() if url in map(normalise, member.client_urls)]
             if url not in (*matched, *self.proxies) and len(advertising) == 1:
-                matched[url] = unlisted.pop(advertising[0].raft_id)
+                matched[url] = unmatched.pop(advertising[0].raft_id)
         members = [replace(matched[url], endpoint=url) for url in self.endpoints if url in matched]
-        return members + sorted(unlisted.values(), key=lambda member: (member.name, member.id))
+        return members + sorted(unmatched.values(), key=lambda member: (member.name, member.id))
 
     def _with_count(self, count: MemberCount) -> Membership:
         """Return the membership with each endpoint as a possible voter, and a placeholder for each further member."""
@@ -136,7 +166,11 @@ class Membership:
     def names_by_id(self) -> dict[str, str]:
         """Each member's name, with the start of its ID if another member has the same name, as etcd allows."""
         names = [member.name for member in self.members]
-        return {one.id: one.name + (f"-{one.id[:6]}" if names.count(one.name) > 1 else "") for one in self.members}
+        unique_names = {}
+        for member in self.members:
+            suffix = f"-{member.id[:6]}" if names.count(member.name) > 1 else ""
+            unique_names[member.id] = member.name + suffix
+        return unique_names
 
     def member(self, label: str | None) -> RaftMember | None:
         """Return the member with this `RaftMember.label` (its endpoint, if it has one), or None."""

@@ -1,4 +1,5 @@
-"""Keeps the membership current while the nodes are polled, and recognizes other clusters and load balancers."""
+"""Keeps the membership current while the nodes are polled, and recognizes other clusters and load balancers.
+`confman_tui.cluster.membership` has the model."""
 
 from __future__ import annotations
 
@@ -58,7 +59,9 @@ class MemberTracker:
         self._discover = discover
         self._system = client.system if isinstance(client.system, ListsMembers) else None
         self._cluster_identity = set(membership.identity)
-        self._raft_ids = {m.endpoint: m.raft_id for m in membership.members if m.endpoint and membership.reported}
+        self._raft_ids = {
+            member.endpoint: member.raft_id for member in membership.members if member.endpoint and membership.reported
+        }
         """The Raft ID that each endpoint reported when it last belonged to this cluster."""
         self._seen_voters: set[str] = set()
         self._responding: set[str] = set()
@@ -99,6 +102,7 @@ class MemberTracker:
     def _is_from_other_cluster(self, poll: Poll) -> bool:
         if poll.identity and self._cluster_identity and self._cluster_identity.isdisjoint(poll.identity):
             return True
+        # Within one cluster, no two nodes have the same ID.
         return any(self._raft_ids[url] == poll.own_name for url in self._responding)
 
     def read_if_due(self, poll: Poll, view: ClusterView, poll_s: float) -> bool:
@@ -111,6 +115,7 @@ class MemberTracker:
         # A node without a leader may have an outdated list, which is only better than none.
         if poll.node != view.write_endpoint and (view.write_endpoint or self._has_list):
             return False
+        # Half a poll early, so that jitter does not put the read off by a whole poll.
         self._next_read_at = view.at + max(MIN_READ_INTERVAL_S, MIN_POLLS_PER_READ * poll_s) - poll_s / 2
         self._read_task = asyncio.create_task(self._read_member_list(poll.node), name="member list")
         return True
@@ -123,8 +128,10 @@ class MemberTracker:
         await cancel_and_wait([self._read_task])
 
     async def _read_member_list(self, node: str) -> None:
-        at, before = self._clock(), self._membership
-        listed, denied = None, False
+        at = self._clock()
+        before = self._membership
+        listed = None
+        denied = False
         try:
             async with asyncio.timeout(TIMEOUT_S):
                 listed = await self._client.members(node)
@@ -134,24 +141,30 @@ class MemberTracker:
             self._read_task = None
         uncertainty_s = at - self._read_at
         if listed is not None:
-            self._membership, self._read_at = self._updated_membership(listed), at
+            self._membership = self._updated_membership(listed)
+            self._read_at = at
         elif denied and not self._has_list:
             self._next_read_at = at + UNREADABLE_LIST_RETRY_S
         self._report(MembersRead(self._membership if self._membership != before else None, at, uncertainty_s))
 
     def _updated_membership(self, listed: MemberList) -> Membership:
         assert self._system is not None
-        before, rejoin = self._membership, self._system.members_rejoin
-        before = replace(before, proxies=tuple(url for url in before.endpoints if url in self._proxies))
+        rejoin = self._system.members_rejoin
+        proxies = tuple(url for url in self._membership.endpoints if url in self._proxies)
+        before = replace(self._membership, proxies=proxies)
         after = before.updated(listed, self._raft_ids, rejoin=rejoin, foreign=self._other_cluster_endpoints)
         if not self._discover:
             return after
         # TLS was set up, or not, for the schemes that the endpoints had at the start.
         schemes = tuple(f"{url.partition(':')[0]}:" for url in before.endpoints)
-        new = [url for url, one in discoverable(after).items() if url.startswith(schemes) and one not in before.members]
-        if not new or len(after.endpoints) >= MAX_MEMBERS:
+        new_endpoints = [
+            url
+            for url, member in discoverable(after).items()
+            if url.startswith(schemes) and member not in before.members
+        ]
+        if not new_endpoints or len(after.endpoints) >= MAX_MEMBERS:
             return after
-        after = replace(after, endpoints=(*after.endpoints, *new))
+        after = replace(after, endpoints=(*after.endpoints, *new_endpoints))
         return after.updated(listed, self._raft_ids, rejoin=rejoin, foreign=self._other_cluster_endpoints)
 
 
@@ -175,22 +188,29 @@ class BalancerDetector:
             if poll.kind is PollKind.REFUSED:  # its next process may have another address
                 self._claimed_names.pop(node, None)
             return poll
-        if self._shows_other_node(poll) if poll.own_name is None else self._shows_other_member(poll, membership):
+        if poll.own_name is None:
+            is_balancer = self._shows_other_node(poll)
+        else:
+            is_balancer = self._shows_other_member(node, poll.own_name, membership)
+        if is_balancer:
             self.balancer_endpoints.add(node)
         if node not in self.balancer_endpoints:
             return poll
         self._recent_polls = {
-            key: one for key, one in self._recent_polls.items() if poll.sent - one.sent < LEADER_REPORT_MAX_AGE_S
+            key: recent
+            for key, recent in self._recent_polls.items()
+            if poll.sent - recent.sent < LEADER_REPORT_MAX_AGE_S
         }
         self._recent_polls[node, poll.own_name or (poll.role, poll.leader)] = poll
-        best = _best_response([one for one in self._recent_polls.values() if one.node == node])
+        best = _best_response([recent for recent in self._recent_polls.values() if recent.node == node])
         forwarded = replace(poll, own_name=f"balancer {full_name(node)}", proxy=True, learner=False, response=poll)
         forwarded = replace(forwarded, role="follower", term=None, vitals=None)
         return replace(forwarded, ready=best.ready, leader=best.leader, detail=best.detail)
 
-    def _shows_other_member(self, poll: Poll, membership: Membership) -> bool:
-        node, responder = poll.node, poll.own_name or ""
-        before, self._responder[node] = self._responder.get(node, responder), responder
+    def _shows_other_member(self, node: str, responder: str, membership: Membership) -> bool:
+        """Note the ID of the member that responded at the endpoint, and return whether it has changed often enough."""
+        before = self._responder.get(node, responder)
+        self._responder[node] = responder
         if before != responder and (not membership.reported or _are_members(membership, before, responder)):
             self._member_switches[node] += 1
         return self._member_switches[node] >= _MIN_MEMBER_SWITCHES
@@ -199,9 +219,12 @@ class BalancerDetector:
         """Return whether the responses of an endpoint without an ID can't all come from one node: it keeps changing its
         role under one leader, or it leads under two names."""
         node = poll.node
-        before, self._previous_polls[node] = self._previous_polls.get(node, poll), poll
-        same_leader = (before.leader, before.term) == (poll.leader, poll.term)
-        self._member_switches[node] = self._member_switches[node] + (before.role != poll.role) if same_leader else 0
+        before = self._previous_polls.get(node, poll)
+        self._previous_polls[node] = poll
+        if (before.leader, before.term) != (poll.leader, poll.term):
+            self._member_switches[node] = 0
+        elif before.role != poll.role:
+            self._member_switches[node] += 1
         # With terms, a deposed leader keeps its role for a moment after it has learned its successor's name.
         name = poll.leader if poll.role == "leader" and poll.term is None else None
         renamed = name is not None and self._claimed_names.setdefault(node, name) != name
@@ -211,10 +234,10 @@ class BalancerDetector:
 def _best_response(responses: list[Poll]) -> Poll:
     """Return the response that best tells who leads. A member that is cut off knows no leader, or an old one, which
     says nothing of the others. Without terms, a leader counts that says so itself, and that others follow."""
-    claimed = {one.leader for one in responses if one.role == "leader"}
-    named = Counter(one.leader for one in responses)
+    claimed = {poll.leader for poll in responses if poll.role == "leader"}
+    named = Counter(poll.leader for poll in responses)
     return max(
-        responses, key=lambda one: (one.ready, one.term or 0, one.leader in claimed, named[one.leader], one.sent)
+        responses, key=lambda poll: (poll.ready, poll.term or 0, poll.leader in claimed, named[poll.leader], poll.sent)
     )
 
 

@@ -150,3 +150,11 @@ def test_limitations_are_named_and_a_complete_cluster_has_none():
     assert list(limitations(membership(range(3)))) == []
     (text,) = limitations(Membership.assumed([url(1)], "403"))
     assert "membership can't be read" in text
+
+
+def test_the_example_in_the_modules_docstring():
+    first = membership(voters="abc", learners="l", given="abl")
+    assert (first.quorum, first.serving, first.spare_votes(first.endpoints)) == (2, (url("a"), url("b")), 0)
+    assert [member.id for member in first.unlisted] == ["c"]
+    second = first.updated(listed(voters="ac", learners="l"), {})
+    assert (second.endpoints, second.removed, second.serving) == (first.endpoints, (url("b"),), (url("a"),))

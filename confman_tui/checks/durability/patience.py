@@ -137,6 +137,7 @@ class Patience:
             if left:
                 self.status.on_waiting(left)
             await read_again(wrong)
+            # `left` is from before this read, so a node is decided only by a read that began after its time was over.
             decided |= wrong - left.keys() - behind.keys()
             left = {node: left[node] for node in sorted(wrong_nodes()) if node in left}
             if not left:
@@ -174,6 +175,7 @@ class Patience:
     def _deadline(self, node: str, standing: NodeStanding) -> float:
         now = self._now()
         if standing.catch_up is CatchUp.BEHIND:
+            # Its time in step with the leader begins again once it is back.
             self._in_step_since.pop(node, None)
             self._confirmed_since.pop(node, None)
             since = max(self._load_ended_at, now - standing.behind_s)

@@ -106,15 +106,21 @@ class KeyExpectation:
 def expectation_of(writes: Iterable[Operation]) -> KeyExpectation:
     every = tuple(writes)
     acknowledged = [write for write in every if write.outcome is WriteOutcome.ACKNOWLEDGED]
+    # A write that ended before another acknowledged one began has certainly been replaced.
     latest_start = max((write.start for write in acknowledged), default=0.0)
     allowed = {write.value for write in acknowledged if write.end >= latest_start}
     unknown = {write.value for write in every if write.outcome is WriteOutcome.UNKNOWN}
     written = {write.value for write in acknowledged} | unknown
     refused = {write.value for write in every} - {NO_VALUE}
-    kind = WriteOutcome.ACKNOWLEDGED if acknowledged else WriteOutcome.UNKNOWN if unknown else WriteOutcome.REFUSED
-    # tuples, because there are millions of these and nearly all have one digest
+    if acknowledged:
+        outcome = WriteOutcome.ACKNOWLEDGED
+    elif unknown:
+        outcome = WriteOutcome.UNKNOWN
+    else:
+        outcome = WriteOutcome.REFUSED
     shown = (acknowledged or every)[-1]
-    return KeyExpectation(kind, tuple(allowed | unknown), tuple(refused - written), shown, every[-1])
+    # tuples, because there are millions of these and nearly all have one digest
+    return KeyExpectation(outcome, tuple(allowed | unknown), tuple(refused - written), shown, every[-1])
 
 
 class WriteFate(Enum):
@@ -141,7 +147,7 @@ def write_fate(node_count: int, node_states: Mapping[str, KeyState], lagging_nod
         return WriteFate.UNREADABLE
     if wrong:
         return WriteFate.DIVERGED
-    if good + len(bad) < len(node_states):
+    if good + len(bad) < len(node_states):  # the other nodes lag
         return WriteFate.NOT_CAUGHT_UP
     return WriteFate.DURABLE if good >= quorum_of(node_count) else WriteFate.UNPROVEN
 
@@ -221,13 +227,28 @@ class VerificationCounts:
 
     def apply_to(self, verification: Verification, outcomes: tuple[int, int, int]) -> Verification:
         """Return ``verification`` with these counts and the (acknowledged, refused, indeterminate) ``outcomes``."""
-        names = ("lost", "diverged", "stale", "not_caught_up", "unproven", "recovered", "phantom")
-        counts = {name: getattr(self, name) for name in (*names, "unreadable", "seeded", "lost_seeded", "lost_deletes")}
-        counts["checked"] = self.checked - self.untouched
-        counts.update(zip(("acknowledged", "refused", "unknown"), outcomes, strict=True))
-        counts["lost_interrupted"] = self.lost_interrupted
-        counts["diverged_nodes"] = self.violations.wrong_nodes(Breach.DIVERGED)
-        return replace(verification, broken=tuple(self.broken_keys), **counts)
+        acknowledged, refused, unknown = outcomes
+        return replace(
+            verification,
+            acknowledged=acknowledged,
+            refused=refused,
+            unknown=unknown,
+            checked=self.checked - self.untouched,
+            lost=self.lost,
+            diverged=self.diverged,
+            stale=self.stale,
+            not_caught_up=self.not_caught_up,
+            unproven=self.unproven,
+            recovered=self.recovered,
+            phantom=self.phantom,
+            unreadable=self.unreadable,
+            seeded=self.seeded,
+            lost_seeded=self.lost_seeded,
+            lost_deletes=self.lost_deletes,
+            lost_interrupted=self.lost_interrupted,
+            diverged_nodes=self.violations.wrong_nodes(Breach.DIVERGED),
+            broken=tuple(self.broken_keys),
+        )
 
     def count_key(
         self,

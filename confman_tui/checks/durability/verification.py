@@ -1,7 +1,7 @@
-"""Verifies after a run that every acknowledged write is still on every node. All writes are read from all responding
-nodes. A missing, wrong or failing key is read again for as long as `confman_tui.checks.durability.patience` allows, and
-`confman_tui.checks.durability.rules` decides what the last responses prove. An
-indeterminate write that any node has counts as recovered. A refused write that any node has is called a phantom."""
+"""Reads a run's writes back from all responding nodes, and counts the results. The package's docstring has the model.
+
+An indeterminate write that any node has counts as recovered. A refused write that any node has is called a phantom.
+"""
 
 from __future__ import annotations
 
@@ -179,26 +179,27 @@ class _ReadBack:
     async def recheck_mismatches(self) -> None:
         """Reread and count all mismatched keys together, so that a slow node is waited for only once."""
         mismatched = self._mismatched
-        firsts = self._first_wrong_nodes
+        first_wrong_nodes = self._first_wrong_nodes
         self._mismatched = {}
         self._first_wrong_nodes = {}
-        late = await self._reader.reread(mismatched.values())
-        async for (namespace, key), first in iterate_cooperatively(firsts.items()):
-            part = mismatched[namespace]
-            expected = part.expectations[key]
-            observed = part.digests_of(key, self._reader.nodes)
+        lagging = await self._reader.reread(mismatched.values())
+        was_stopped = lagging is None
+        behind = lagging or {}
+        async for (namespace, key), wrong_at_first in iterate_cooperatively(first_wrong_nodes.items()):
+            key_slice = mismatched[namespace]
+            expected = key_slice.expectations[key]
+            observed = key_slice.digests_of(key, self._reader.nodes)
             wrong = [node for node, digest in observed.items() if expected.violated_by(digest)]
-            if not observed or (wrong and late is None):
+            if not observed or (wrong and was_stopped):
                 continue
-            behind = late or {}
             self._lagging.update({node: behind[node] for node in wrong if node in behind})
-            healed = not wrong and any(node in observed for node in first)
-            self._count_key(part, key, observed, behind, healed=healed)
+            healed = not wrong and any(node in observed for node in wrong_at_first)
+            self._count_key(key_slice, key, observed, behind, healed=healed)
         self._report_progress(self._keys_read)
 
     def _count_key(
         self,
-        batch: KeySlice,
+        key_slice: KeySlice,
         key: str,
         digests: Mapping[str, int],
         behind: Collection[str] = (),
@@ -206,24 +207,24 @@ class _ReadBack:
         healed: bool = False,
     ) -> None:
         """Log and count a key. ``behind`` are the lagging nodes; ``healed``: the key was correct only when reread."""
-        expected = batch.expectations[key]
-        if key in batch.errors:
-            digests = self._note_errors(batch, key, digests)
+        expected = key_slice.expectations[key]
+        if key in key_slice.errors:
+            digests = self._note_errors(key_slice, key, digests)
         if self.counts.checked <= self._log_capacity:
-            self._log.extend(read_back_operations(batch.namespace, key, digests, behind, healed, self._clock()))
+            self._log.extend(read_back_operations(key_slice.namespace, key, digests, behind, healed, self._clock()))
         observed = {node: expected.classify(digest) for node, digest in digests.items()}
-        errors = batch.errors.get(key)
+        errors = key_slice.errors.get(key)
         self.counts.count_key(
-            batch.namespace, key, expected, observed, behind, healed=healed, digests=digests, errors=errors
+            key_slice.namespace, key, expected, observed, behind, healed=healed, digests=digests, errors=errors
         )
 
-    def _note_errors(self, batch: KeySlice, key: str, digests: Mapping[str, int]) -> dict[str, int]:
+    def _note_errors(self, key_slice: KeySlice, key: str, digests: Mapping[str, int]) -> dict[str, int]:
         """Remember a key that a node still fails to return, and return the digests without the failures that prove
         nothing."""
         if failing := [node for node, digest in digests.items() if digest < 0]:
             self._keys_with_errors += 1
             if len(failing) > self._example_error[0]:
-                self._example_error = len(failing), f"{batch.namespace}/{key}: {batch.errors[key][failing[0]]}"
+                self._example_error = len(failing), f"{key_slice.namespace}/{key}: {key_slice.errors[key][failing[0]]}"
         unproven = (NO_USABLE_RESPONSE, ERROR_RESPONSE) if self.has_other_members else (NO_USABLE_RESPONSE,)
         return {node: digest for node, digest in digests.items() if digest not in unproven}
 

@@ -6,7 +6,6 @@ import math
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import lru_cache
-from operator import mul
 from typing import Protocol
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
@@ -69,9 +68,9 @@ class RequestStatistics(Protocol):
 class _FinishedRunStatistics:
     def __init__(self, result: ScenarioResult, selection: Selection) -> None:
         outcome = result.outcome
-        every_ok = outcome.requests - outcome.failures
+        all_ok = outcome.requests - outcome.failures
         totals: dict[Selection, tuple[int, int, str]] = {
-            RequestGroup.ALL: (every_ok, outcome.failures, outcome.histogram),
+            RequestGroup.ALL: (all_ok, outcome.failures, outcome.histogram),
             RequestGroup.READS: (outcome.reads_ok, outcome.reads_failed, outcome.read_histogram),
             RequestGroup.WRITES: (outcome.writes_ok, outcome.writes_failed, outcome.write_histogram),
             **{kind: (part.ok, part.failures, part.histogram) for kind, part in outcome.operations.items()},
@@ -79,24 +78,31 @@ class _FinishedRunStatistics:
         parts = [totals.get(selection, (0, 0, ""))]
         if isinstance(selection, NamedRequests):
             parts = [(part.ok, part.failures, part.histogram) for part in selection.matching_rows(outcome.named)]
-        self.ok, self.failed = sum(part[0] for part in parts), sum(part[1] for part in parts)
-        self._histograms = tuple(part[2] for part in parts)
+        self.ok = sum(ok for ok, _, _ in parts)
+        self.failed = sum(failed for _, failed, _ in parts)
+        self._histograms = tuple(histogram for _, _, histogram in parts)
         self.seconds = outcome.ended - outcome.started
         self._max_latency_us = float(outcome.max_us or 0) or math.inf
         self._saved_percentiles: dict[float, int | None] = {}
-        if self.ok == every_ok:  # there are no others
+        if self.ok == all_ok:  # no other request succeeded, so the run's own percentiles apply
             self._histograms = (outcome.histogram,)
-            self._saved_percentiles = {one.percent: getattr(outcome, one.field) for one in PERCENTILES}
+            self._saved_percentiles = {saved.percent: getattr(outcome, saved.field) for saved in PERCENTILES}
 
     def mean(self) -> float | None:
-        slots = _merged_buckets(self._histograms)
-        return min(sum(map(mul, slots, slots.values())) / sum(slots.values()), self._max_latency_us) if slots else None
+        buckets = _merged_buckets(self._histograms)
+        if not buckets:
+            return None
+        total_us = sum(latency_us * count for latency_us, count in buckets.items())
+        # A bucket stands for its upper bound, which may lie above the slowest request.
+        return min(total_us / sum(buckets.values()), self._max_latency_us)
 
     def percentile(self, percent: float) -> float | None:
         if (known := self._saved_percentiles.get(percent)) is not None:
             return float(known)
-        slots = _merged_buckets(self._histograms)
-        return min(float(histogram_percentiles(slots, [percent])[0]), self._max_latency_us) if slots else None
+        buckets = _merged_buckets(self._histograms)
+        if not buckets:
+            return None
+        return min(float(histogram_percentiles(buckets, [percent])[0]), self._max_latency_us)
 
 
 @lru_cache(maxsize=8)
@@ -108,7 +114,8 @@ def _merged_buckets(histograms: tuple[str, ...]) -> Mapping[int, int]:
 def check_against_result(threshold: Threshold, result: ScenarioResult) -> ThresholdOutcome:
     if threshold.window_s is not None:
         return check_value(threshold, None, "windows are only checked during a run")
-    outcome, watch, family = result.outcome, result.watch, threshold.definition.family
+    outcome = result.outcome
+    family = threshold.definition.family
     if family is MetricFamily.WRITE_VERIFICATION:
         value, why = _verification_value(threshold, result.verification)
         return check_value(threshold, value, NodeNames(result.node_names).resolve(why))
@@ -121,13 +128,6 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
         return check_value(
             threshold, outcome.client_stall_s if outcome.requests else None, "client stall was not measured"
         )
-    wrote = outcome.writes_ok + outcome.writes_failed > 0 and not outcome.named  # a locustfile's are not recorded
-    if family is MetricFamily.WRITE_DOWNTIME and not wrote and watch is not None and watch.pace.probe_s == 0.0:
-        return check_value(
-            threshold,
-            None,
-            "no writes: the run only reads, and --probe is off" if not outcome.named else "--probe is off",
-        )
     if family is MetricFamily.WRITE_DOWNTIME:
         return _check_downtime(threshold, result)
     requests = _FinishedRunStatistics(result, threshold.definition.selection)
@@ -137,7 +137,13 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
 
 def _check_downtime(threshold: Threshold, result: ScenarioResult) -> ThresholdOutcome:
     """Check the run's write downtime. An upper limit passes only if it holds at the top of each outage's interval."""
-    outages = [outage for outage in result.outages if outage.latest_end > result.outcome.started]
+    outcome = result.outcome
+    if result.watch is not None and result.watch.pace.probe_s == 0.0:
+        if outcome.named:  # a locustfile's writes are not recorded
+            return check_value(threshold, None, "--probe is off")
+        if outcome.writes_ok + outcome.writes_failed == 0:
+            return check_value(threshold, None, "no writes: the run only reads, and --probe is off")
+    outages = [outage for outage in result.outages if outage.latest_end > outcome.started]
     checked = check_value(threshold, threshold_value(threshold, None, [outage.seconds for outage in outages]))
     if checked.failed or threshold.aggregation == "count" or threshold.operator not in ("<", "<="):
         return checked
@@ -183,7 +189,8 @@ def threshold_value(
 
 
 def _request_value(threshold: Threshold, requests: RequestStatistics) -> float | None:
-    ok, failed = requests.ok, requests.failed
+    ok = requests.ok
+    failed = requests.failed
     if threshold.request and not ok + failed and threshold.window_s is None:
         return None  # a mistyped name must not pass
     if threshold.aggregation == "count":
@@ -192,8 +199,8 @@ def _request_value(threshold: Threshold, requests: RequestStatistics) -> float |
         return failed / (ok + failed) if ok + failed else None
     if threshold.aggregation == "rps":
         # a window without any response still has a throughput: zero
-        began = ok + failed > 0 or threshold.window_s is not None
-        return ok / requests.seconds if began and requests.seconds > 0 else None
+        has_throughput = ok + failed > 0 or threshold.window_s is not None
+        return ok / requests.seconds if has_throughput and requests.seconds > 0 else None
     if not ok:
         return None
     return requests.mean() if threshold.as_percentile is None else requests.percentile(threshold.as_percentile)
@@ -215,13 +222,13 @@ def aggregate(values: Sequence[float], aggregation: str, percent: float | None) 
 def election_value(threshold: Threshold, elections: Sequence[Election]) -> float | None:
     """Return an election metric, ignoring stalls after which the same leader continued. Return None without data, or if
     the threshold counts the elections of one cause and the causes are unknown."""
-    known = [one for one in elections if not one.stalled]
+    counted = [election for election in elections if not election.stalled]
     if threshold.aggregation in ELECTION_CAUSES:
-        counts = cause_counts(known)
+        counts = cause_counts(counted)
         return None if counts is None else float(counts[ElectionCause(threshold.aggregation)])
     if not threshold.definition.field:
-        return float(len(known))
-    steps = [value for one in known if (value := getattr(one, threshold.definition.field)) is not None]
+        return float(len(counted))
+    steps = [value for election in counted if (value := getattr(election, threshold.definition.field)) is not None]
     return aggregate(steps, threshold.aggregation, threshold.as_percentile)
 
 
@@ -243,43 +250,47 @@ def _stale_reads_value(threshold: Threshold, verdict: ReadsVerdict | None) -> tu
         return None, "the reads were not checked (--check-reads)"
     if not verdict.stale and not verdict.enough:
         return None, f"the reads could not be checked: {verdict.note}"
-    return float(verdict.stale) if threshold.aggregation == "count" else verdict.oldest_s or 0.0, ""
+    if threshold.aggregation == "count":
+        return float(verdict.stale), ""
+    return verdict.oldest_s or 0.0, ""
 
 
 def merge_worst_results(
     earlier: Sequence[ThresholdOutcome], latest: Sequence[ThresholdOutcome]
 ) -> tuple[ThresholdOutcome, ...]:
     """Combine the threshold results of two repeats, so that a failure in either counts."""
-    known = {one.expression: one for one in earlier}
-    latest_names = {one.expression for one in latest}
-    whole = [one for one in earlier if one.expression not in latest_names]
-    for one in latest:
-        before = known.get(one.expression)
-        whole.append(one if before is None else _worse_result(before, one))
-    return tuple(whole)
+    earlier_by_expression = {result.expression: result for result in earlier}
+    latest_expressions = {result.expression for result in latest}
+    merged = [result for result in earlier if result.expression not in latest_expressions]
+    for result in latest:
+        before = earlier_by_expression.get(result.expression)
+        merged.append(result if before is None else _worse_result(before, result))
+    return tuple(merged)
 
 
 def _worse_result(before: ThresholdOutcome, latest: ThresholdOutcome) -> ThresholdOutcome:
     if _SEVERITY[latest.state] != _SEVERITY[before.state]:
-        return max(before, latest, key=lambda one: _SEVERITY[one.state])
+        return max(before, latest, key=lambda result: _SEVERITY[result.state])
     if latest.value is None or before.value is None:
         return latest
     try:
-        most = parse_saved(latest.expression).operator in ("<", "<=", "==")
+        higher_is_worse = parse_saved(latest.expression).operator in ("<", "<=", "==")
     except ThresholdError:  # from a file of another version
         return latest
-    return (max if most else min)(latest, before, key=lambda one: one.value or 0.0)
+    if higher_is_worse:
+        return before if before.value > latest.value else latest
+    return before if before.value < latest.value else latest
 
 
 def recheck_verification(
     before: Sequence[ThresholdOutcome], verification: Verification
 ) -> tuple[ThresholdOutcome, ...]:
     """Recheck the thresholds on verified writes against a later verification, keeping each one's worse result."""
-    thresholds = []
-    for known in before:
+    results = []
+    for result in before:
         with suppress(ThresholdError):  # from a file of another version
-            demanded = parse_saved(known.expression)
-            if demanded.definition.family is MetricFamily.WRITE_VERIFICATION:
-                known = _worse_result(known, check_value(demanded, *_verification_value(demanded, verification)))
-        thresholds.append(known)
-    return tuple(thresholds)
+            threshold = parse_saved(result.expression)
+            if threshold.definition.family is MetricFamily.WRITE_VERIFICATION:
+                result = _worse_result(result, check_value(threshold, *_verification_value(threshold, verification)))
+        results.append(result)
+    return tuple(results)

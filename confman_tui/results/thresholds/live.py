@@ -45,18 +45,23 @@ class RequestWindow:
 
     def __init__(self, selection: Selection, window_s: int | None, thresholds: Iterable[Threshold]) -> None:
         thresholds = tuple(thresholds)
-        self.ok = self.failed = 0
+        self.ok = 0
+        self.failed = 0
         self.seconds = 0.0
         self.filled = window_s is None
         """Whether the samples span the whole window."""
         self._selection = selection
         self._window_s = window_s
-        self._wanted_percentiles = sorted({one.as_percentile for one in thresholds if one.as_percentile is not None})
-        self._needs_mean = any(one.aggregation == "avg" for one in thresholds)
-        self._whole_run_latencies, self._window_latencies = LatencyCounts(), _SlidingLatencyCounts()
+        self._wanted_percentiles = sorted(
+            {threshold.as_percentile for threshold in thresholds if threshold.as_percentile is not None}
+        )
+        self._needs_mean = any(threshold.aggregation == "avg" for threshold in thresholds)
+        self._whole_run_latencies = LatencyCounts()
+        self._window_latencies = _SlidingLatencyCounts()
         self._samples: deque[SecondSample] = deque()
-        self._timed = self._latency_sum_us = 0
-        """The number and the sum of latencies; a locustfile may report requests without one."""
+        self._latency_count = 0
+        """May be less than `ok`: a locustfile may report requests without a latency."""
+        self._latency_sum_us = 0
         self._percentiles: dict[float, int] = {}
 
     def add(self, sample: SecondSample) -> bool:
@@ -69,29 +74,31 @@ class RequestWindow:
         else:
             self._accumulate(sample, 1)
             self._samples.append(sample)
-            begins = sample.end - self._window_s
-            while self._samples[0].start < begins - WINDOW_TOLERANCE_S and len(self._samples) > 1:
+            window_start = sample.end - self._window_s
+            while self._samples[0].start < window_start - WINDOW_TOLERANCE_S and len(self._samples) > 1:
                 self._accumulate(self._samples.popleft(), -1)
             self.seconds = sample.end - self._samples[0].start
-            self.filled = self._samples[0].start <= begins + WINDOW_TOLERANCE_S
-        counts = self._whole_run_latencies if self._window_s is None else self._window_latencies
-        found = counts.nearest_ranks(self._wanted_percentiles) if self._timed and self._wanted_percentiles else []
-        self._percentiles = dict(zip(self._wanted_percentiles, found, strict=False))
+            self.filled = self._samples[0].start <= window_start + WINDOW_TOLERANCE_S
+        self._percentiles = self._compute_percentiles()
         return True
+
+    def _compute_percentiles(self) -> dict[float, int]:
+        if not (self._latency_count and self._wanted_percentiles):
+            return {}
+        counts = self._whole_run_latencies if self._window_s is None else self._window_latencies
+        return dict(zip(self._wanted_percentiles, counts.nearest_ranks(self._wanted_percentiles), strict=False))
 
     def _accumulate(self, sample: SecondSample, sign: int) -> None:
         """Add a sample to the statistics if ``sign`` is 1, or remove it if ``sign`` is -1."""
-        of = self._selection
-        part = (
-            OperationSample.merged(of.matching_rows(sample.named))
-            if isinstance(of, NamedRequests)
-            else sample.combined(operation_kinds_of(of))
-        )
+        if isinstance(self._selection, NamedRequests):
+            part = OperationSample.merged(self._selection.matching_rows(sample.named))
+        else:
+            part = sample.combined(operation_kinds_of(self._selection))
         latencies = part.latencies
         self.ok += sign * part.ok
         self.failed += sign * part.failed
         if self._needs_mean or self._wanted_percentiles:
-            self._timed += sign * sum(latencies.values())
+            self._latency_count += sign * sum(latencies.values())
         if self._needs_mean:
             self._latency_sum_us += sign * sum(map(mul, latencies.keys(), latencies.values()))
         if self._wanted_percentiles:
@@ -102,7 +109,7 @@ class RequestWindow:
 
     def mean(self) -> float | None:
         """Return the mean latency in µs; None without latencies."""
-        return self._latency_sum_us / self._timed if self._timed else None
+        return self._latency_sum_us / self._latency_count if self._latency_count else None
 
     def percentile(self, percent: float) -> float | None:
         """Return a latency percentile in µs; None without successes, or if no threshold uses this percentile."""
@@ -119,28 +126,31 @@ class _SlidingLatencyCounts:
     def add(self, latencies: Mapping[int, int], sign: int = 1) -> None:
         """Add these request counts, keyed by latency in µs, if ``sign`` is 1; remove them if ``sign`` is -1."""
         # inlined, since this loop delays the load of this process
-        counts, buckets = self._counts, self._buckets
-        for took, count in latencies.items():
-            bucket = took >> _BUCKET_BITS
+        counts = self._counts
+        buckets = self._buckets
+        for latency_us, count in latencies.items():
+            bucket = latency_us >> _BUCKET_BITS
             buckets[bucket] = buckets.get(bucket, 0) + sign * count
-            if left := counts.get(took, 0) + sign * count:
-                counts[took] = left
+            if left := counts.get(latency_us, 0) + sign * count:
+                counts[latency_us] = left
             else:
-                del counts[took]
+                del counts[latency_us]
 
     def nearest_ranks(self, percents: Sequence[float]) -> list[int]:
         """Return the latency in µs at each percentile, by the nearest-rank method."""
         buckets = sorted(self._buckets)
-        not_greater = list(accumulate(map(self._buckets.__getitem__, buckets)))
+        cumulative_counts = list(accumulate(map(self._buckets.__getitem__, buckets)))
         found = []
         for percent in percents:
-            rank = nearest_rank(percent, not_greater[-1])
-            at = bisect_left(not_greater, rank)
-            took = buckets[at] << _BUCKET_BITS
-            rank -= not_greater[at - 1] if at else 0
-            while (rank := rank - self._counts.get(took, 0)) > 0:
-                took += 1
-            found.append(took)
+            rank = nearest_rank(percent, cumulative_counts[-1])
+            # Find the bucket that holds this rank, and then walk through it microsecond by microsecond.
+            position = bisect_left(cumulative_counts, rank)
+            latency_us = buckets[position] << _BUCKET_BITS
+            if position > 0:
+                rank -= cumulative_counts[position - 1]
+            while (rank := rank - self._counts.get(latency_us, 0)) > 0:
+                latency_us += 1
+            found.append(latency_us)
         return found
 
 
@@ -166,11 +176,13 @@ class _WindowTally:
             self.failed += 1
             if self.failed == 1:
                 self.first_failure_s = at_s
-        if self.worst is None or threshold.operator in ("<", "<="):
-            self.worst = value if self.worst is None else max(self.worst, value)
+        if self.worst is None:
+            self.worst = value
+        elif threshold.operator in ("<", "<="):
+            self.worst = max(self.worst, value)
         elif threshold.operator in (">", ">="):
             self.worst = min(self.worst, value)
-        elif not passes and self.failed == 1:
+        elif not passes and self.failed == 1:  # == and != have no direction, so keep the first failure
             self.worst = value
 
     @property
@@ -192,23 +204,27 @@ class _ThresholdTracker:
 
 
 class LiveThresholds:
+    """The states of one run's thresholds. The package's docstring has the model."""
+
     def __init__(self, thresholds: Sequence[Threshold]) -> None:
         self._seconds = 0.0
         """Seconds of the run so far, without the warm-up."""
-        self._max_send_delay_s = self._longest_client_stall_s = 0.0
-        wanted: dict[tuple[Selection, int | None], list[Threshold]] = {}
-        for one in thresholds:
-            if one.definition.supports_windows:
-                wanted.setdefault((one.definition.selection, one.window_s), []).append(one)
-        self._request_windows = {key: RequestWindow(*key, those) for key, those in wanted.items()}
+        self._max_send_delay_s = 0.0
+        self._longest_client_stall_s = 0.0
+        by_window: dict[tuple[Selection, int | None], list[Threshold]] = {}
+        for threshold in thresholds:
+            if threshold.definition.supports_windows:
+                by_window.setdefault((threshold.definition.selection, threshold.window_s), []).append(threshold)
+        self._request_windows = {key: RequestWindow(*key, sharing) for key, sharing in by_window.items()}
         self._trackers: list[_ThresholdTracker] = []
-        for one in thresholds:
-            requests = self._request_windows.get((one.definition.selection, one.window_s))
-            self._trackers.append(_ThresholdTracker(one, requests, threshold_result(one, ThresholdState.PENDING)))
+        for threshold in thresholds:
+            requests = self._request_windows.get((threshold.definition.selection, threshold.window_s))
+            pending = threshold_result(threshold, ThresholdState.PENDING)
+            self._trackers.append(_ThresholdTracker(threshold, requests, pending))
 
     @property
     def current_results(self) -> tuple[ThresholdOutcome, ...]:
-        return tuple(one.latest_result for one in self._trackers)
+        return tuple(tracker.latest_result for tracker in self._trackers)
 
     def add_sample(
         self, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
@@ -220,79 +236,78 @@ class LiveThresholds:
         self._seconds += sample.end - sample.start
         self._max_send_delay_s = max(self._max_send_delay_s, sample.schedule_lag_s)
         self._longest_client_stall_s = max(self._longest_client_stall_s, sample.client_stall_s or 0.0)
-        whole = {key: stretch.add(sample) for key, stretch in self._request_windows.items()}
-        news = []
-        for one in self._trackers:
-            threshold = one.threshold
-            if threshold.window_s is not None:
-                if whole[threshold.definition.selection, threshold.window_s]:
-                    one.latest_result = self._check_window(one)
-            else:
-                one.latest_result = self._check_whole_run(one, sample, outages, elections)
-            if one.latest_result.state is ThresholdState.FAILED and not one.has_failed:
-                one.has_failed = True
-                news.append(one.latest_result)
-        return tuple(news)
+        has_advanced = {key: window.add(sample) for key, window in self._request_windows.items()}
+        newly_failed = []
+        for tracker in self._trackers:
+            threshold = tracker.threshold
+            if threshold.window_s is None:
+                tracker.latest_result = self._check_whole_run(tracker, sample, outages, elections)
+            elif has_advanced[threshold.definition.selection, threshold.window_s]:
+                tracker.latest_result = self._check_window(tracker)
+            if tracker.latest_result.state is ThresholdState.FAILED and not tracker.has_failed:
+                tracker.has_failed = True
+                newly_failed.append(tracker.latest_result)
+        return tuple(newly_failed)
 
     def take_aborting_result(self) -> ThresholdOutcome | None:
         """Return the first failed threshold that aborts the run; None if none failed, and on later calls."""
-        if any(one.aborted for one in self._trackers):
+        if any(tracker.aborted for tracker in self._trackers):
             return None
-        for one in self._trackers:
-            if one.threshold.abort and one.latest_result.state is ThresholdState.FAILED:
-                one.aborted = replace(one.latest_result, aborted=True)
-                return one.aborted
+        for tracker in self._trackers:
+            if tracker.threshold.abort and tracker.latest_result.state is ThresholdState.FAILED:
+                tracker.aborted = replace(tracker.latest_result, aborted=True)
+                return tracker.aborted
         return None
 
     def final_results(self, result: ScenarioResult) -> tuple[ThresholdOutcome, ...]:
-        ended = []
-        for one in self._trackers:
-            last = (
-                check_against_result(one.threshold, result)
-                if one.threshold.window_s is None
-                else self._final_windowed_result(one)
-            )
-            named = one.threshold.definition.selection
-            if isinstance(named, NamedRequests) and not named.matching_rows(result.outcome.named):
-                last = check_value(one.threshold, None, f"there was no request named {named}")
-            if one.aborted is not None:
-                # a threshold that ended the run stays failed, whatever the last requests do to its value
-                broken = last if last.state is ThresholdState.FAILED else one.aborted
-                last = replace(broken, aborted=True)
-            ended.append(last)
-        return tuple(ended)
+        return tuple(self._final_result(tracker, result) for tracker in self._trackers)
 
     # -- one threshold
 
+    def _final_result(self, tracker: _ThresholdTracker, result: ScenarioResult) -> ThresholdOutcome:
+        threshold = tracker.threshold
+        selection = threshold.definition.selection
+        if isinstance(selection, NamedRequests) and not selection.matching_rows(result.outcome.named):
+            final = check_value(threshold, None, f"there was no request named {selection}")
+        elif threshold.window_s is None:
+            final = check_against_result(threshold, result)
+        else:
+            final = self._final_windowed_result(tracker)
+        if tracker.aborted is None:
+            return final
+        if final.state is ThresholdState.FAILED:
+            return replace(final, aborted=True)
+        # A threshold that ended the run stays failed, whatever the last requests do to its value.
+        return tracker.aborted
+
     def _check_window(self, tracker: _ThresholdTracker) -> ThresholdOutcome:
-        threshold, stretch = tracker.threshold, tracker.requests
-        assert stretch is not None
-        if not stretch.filled:
+        threshold = tracker.threshold
+        window = tracker.requests
+        assert window is not None
+        if not window.filled:
             return threshold_result(threshold, ThresholdState.PENDING)
-        value = threshold_value(threshold, stretch)
+        value = threshold_value(threshold, window)
         tracker.windows.add(threshold, value, self._seconds)
         if tracker.windows.failed:
-            worst = tracker.windows.worst
-            now_text = (
-                ""
-                if value is None
-                else f"now {format_threshold_value(value, threshold.measured_in, threshold.limit)}, "
-            )
-            return threshold_result(threshold, ThresholdState.FAILED, worst, now_text + tracker.windows.failure_text)
+            why = tracker.windows.failure_text
+            if value is not None:
+                why = f"now {format_threshold_value(value, threshold.measured_in, threshold.limit)}, {why}"
+            return threshold_result(threshold, ThresholdState.FAILED, tracker.windows.worst, why)
         if value is None:
             return threshold_result(threshold, ThresholdState.PENDING)
         return check_value(threshold, value)
 
     def _final_windowed_result(self, tracker: _ThresholdTracker) -> ThresholdOutcome:
-        threshold, windows = tracker.threshold, tracker.windows
+        threshold = tracker.threshold
+        windows = tracker.windows
         if windows.failed:
             return threshold_result(threshold, ThresholdState.FAILED, windows.worst, windows.failure_text)
-        why = ""
         if not windows.checked:
-            why = f"no window was full, the run lasted {self._seconds:.1f} s"
-        elif windows.without_data:
+            return check_value(threshold, None, f"no window was full, the run lasted {self._seconds:.1f} s")
+        if windows.without_data:
             why = f"nothing to check in {windows.without_data} of {windows.checked} windows"
-        return check_value(threshold, windows.worst if not why else None, why)
+            return check_value(threshold, None, why)
+        return check_value(threshold, windows.worst)
 
     def _check_whole_run(
         self, tracker: _ThresholdTracker, sample: SecondSample, outages: Sequence[float], elections: Sequence[Election]
@@ -309,15 +324,15 @@ class LiveThresholds:
 
     def _is_result_meaningful_yet(self, threshold: Threshold, value: float) -> bool:
         if threshold.aggregation in _MONOTONIC_AGGREGATIONS:
-            may_come = threshold.operator in (">", ">=", "!=")
-            may_come = may_come or (threshold.operator == "==" and value < threshold.limit)
-            return threshold.passes(value) or not may_come
+            may_pass_later = threshold.operator in (">", ">=", "!=")
+            may_pass_later = may_pass_later or (threshold.operator == "==" and value < threshold.limit)
+            return threshold.passes(value) or not may_pass_later
         if threshold.definition.family not in (MetricFamily.LATENCY, MetricFamily.FAILURES):
             return True
         if threshold.aggregation == "min":
             # it can only decrease
             return threshold.passes(value) or threshold.operator in (">", ">=")
-        return self._seconds >= SETTLING_TIME_S - 0.05
+        return self._seconds >= SETTLING_TIME_S - 0.05  # a sample may be slightly shorter than a second
 
 
 def downtime_durations(
@@ -326,9 +341,9 @@ def downtime_durations(
     """Return the length in seconds of each write downtime that overlaps the run, which lasted from ``began`` to
     ``ended``. ``closed`` are the finished downtimes; ``open_window`` is an ongoing downtime, counted until ``now``."""
     lengths = [
-        one.seconds
-        for one in closed
-        if one.end is not None and one.end > began and one.start < ended and one.seconds is not None
+        downtime.seconds
+        for downtime in closed
+        if downtime.end is not None and downtime.end > began and downtime.start < ended and downtime.seconds is not None
     ]
     if open_window is not None and open_window.start < ended:
         lengths.append(max(0.0, now - open_window.start - open_window.uncertainty_s))

@@ -14,8 +14,8 @@ Invariants:
 - It ends, since the pass visits each part once, and runs no setup more than `FINAL_RUNS_IF_UNSTEADY` times.
 
 Example: [isolate, kill, pause] with get and put loses writes. So does [isolate, kill], and the pause is dropped.
-[isolate] passes twice, so the kill stays. [kill] fails, and no fault at all passes twice. [kill] with only put fails,
-and fails two more times: that is the result, "3 of 3 runs". One pass does not guarantee the smallest possible setup.
+[isolate] passes twice, so the kill stays. [kill] fails, so the isolation is dropped. [kill] with only put fails, and
+fails two more times: that is the result, "3 of 3 runs". One pass does not guarantee the smallest possible setup.
 """
 
 from __future__ import annotations
@@ -32,8 +32,9 @@ from confman_tui.settings.workload import WRITE_KINDS, OperationKind
 
 ATTEMPTS = 2
 """How often a smaller setup may miss the violation before it is given up: some bugs show only by chance."""
-FINAL_RUNS, FINAL_RUNS_IF_UNSTEADY = 3, 5
-"""How often the final command is run in all: if it always fails, and if not."""
+FINAL_RUNS = 3
+"""How often the final command is run in all, if it fails every time."""
+FINAL_RUNS_IF_UNSTEADY = 5
 _MIN_WRITES_WITHOUT_FAULT = 1000
 
 
@@ -88,9 +89,9 @@ class Shrinker:
     def _without_fault(self, number: int) -> TrialSetup:
         setup = self.smallest
         if setup.fault_count == 1:
-            return replace(
-                setup, faults=f"end after {max(self._writes, _MIN_WRITES_WITHOUT_FAULT)} writes", fault_count=0
-            )
+            # Without a fault to wait for, the run needs another end: at least as many writes as showed the violation.
+            writes = max(self._writes, _MIN_WRITES_WITHOUT_FAULT)
+            return replace(setup, faults=f"end after {writes} writes", fault_count=0)
         smaller = setup_of(without_fault(faults_of(setup), number), setup.operations)
         return replace(setup, faults=smaller.faults, fault_count=smaller.fault_count)
 
@@ -107,7 +108,7 @@ class Shrinker:
     def _try(self, setup: TrialSetup) -> Trials:
         """Run the setup until it shows the violation, which makes it the smallest, or it has had its attempts."""
         while not self._failures(setup) and self._attempts(setup) < ATTEMPTS:
-            if not self._has_time_for(FINAL_RUNS):
+            if not self._has_time_for(FINAL_RUNS):  # this run, and the repeats of the result
                 self.was_cut_short = True
                 return
             yield NextTrial(setup, is_final=False)
@@ -116,11 +117,14 @@ class Shrinker:
 
     def _repeat_smallest(self) -> Trials:
         setup = self.smallest
-        while self._attempts(setup) < (FINAL_RUNS if self._failure_share(setup) == 1 else FINAL_RUNS_IF_UNSTEADY):
+        while self._attempts(setup) < self._final_runs(setup):
             if not self._has_time_for(1):
                 self.was_cut_short = True
                 return
             yield NextTrial(setup, is_final=True)
+
+    def _final_runs(self, setup: TrialSetup) -> int:
+        return FINAL_RUNS if self._failure_share(setup) == 1 else FINAL_RUNS_IF_UNSTEADY
 
     def _attempts(self, setup: TrialSetup) -> int:
         return sum(trial.setup == setup for trial in self._hunt().trials)

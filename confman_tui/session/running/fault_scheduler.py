@@ -1,6 +1,7 @@
 """Carries out a fault schedule (``--faults``) during a run, and undoes its faults at the end. The steps run in turn,
 each at its offset from the run's first request or after its events. A fault's duration counts from its observed effect.
-The schedule halts if an event does not happen, or if a step would remove the quorum by accident."""
+The schedule halts if an event does not happen, or if a step would remove the quorum by accident.
+`confman_tui.session.running.schedule.waiting` explains how events are awaited."""
 
 from __future__ import annotations
 
@@ -109,14 +110,18 @@ class FaultScheduler:
 
     async def finish(self, *, completed: bool) -> None:
         """Undo all faults, each once its command has taken effect; ``completed``: the run lasted as long as planned."""
-        ended = self._faults.ended = self._now()
-        for step in () if self._has_violation else self._steps:
-            if step.kind is not None and (completed or self._wait_reason):
-                self._report_missed_step(step.kind, "", step, step.at_s, self._wait_reason or "the run ended first")
-            self._wait_reason = ""
+        ended = self._now()
+        self._faults.ended = ended
+        if not self._has_violation:  # a violation ends the schedule on purpose
+            for step in self._steps:
+                if step.kind is not None and (completed or self._wait_reason):
+                    self._report_missed_step(step.kind, "", step, step.at_s, self._wait_reason or "the run ended first")
+                self._wait_reason = ""  # only the first of these steps was waiting
         self._steps.clear()
-        for number, ending in self._endings.items() if completed else ():
-            self._report_missed_event(number, MissedEvent(f"the run ended while it waited for {ending.awaited_text}"))
+        if completed:
+            for number, ending in self._endings.items():
+                missed = MissedEvent(f"the run ended while it waited for {ending.awaited_text}")
+                self._report_missed_event(number, missed)
         self._end_all_faults()
         while self._progress.in_effect and self._now() < ended + COMMAND_LIMIT_S:
             await self._wait_until(self._now() + _CHECK_EVERY_S)
@@ -140,6 +145,7 @@ class FaultScheduler:
             await self._wait_until(self._now() + _CHECK_EVERY_S)
         if waiting.missed is not None:
             self._halt_reason = waiting.missed.why
+            # A fault is reported as skipped later, with this reason.
             if step.kind is None or waiting.missed.without_writes_s is not None:
                 self._report_missed_event(self._number, waiting.missed)
             self._end_all_faults()
@@ -172,8 +178,8 @@ class FaultScheduler:
         """Sleep until the time ``at``, and meanwhile undo the faults that expire."""
         self._undo_expired_faults()
         while (now := self._now()) < at:
-            is_unknown = self._endings or any(not active.cycle.can_undo for active in self._progress.in_effect)
-            look_again_at = now + (_CHECK_EVERY_S if is_unknown else FAST_POLLING_LEAD_S)
+            may_undo_any_time = self._endings or any(not active.cycle.can_undo for active in self._progress.in_effect)
+            look_again_at = now + (_CHECK_EVERY_S if may_undo_any_time else FAST_POLLING_LEAD_S)
             await self._sleep(min(at, self._next_undo_at(), look_again_at) - now)
             self._undo_expired_faults()
 
@@ -328,7 +334,8 @@ class FaultScheduler:
                 self._request_undo(active)
 
     def _request_undo(self, active: ActiveFault) -> None:
-        kind, node = UNDONE_BY[active.cycle.fault.kind], active.cycle.node
+        kind = UNDONE_BY[active.cycle.fault.kind]
+        node = active.cycle.node
         try:
             request = self._tracker.inject(kind, node, BY_SCHEDULE)
         except FaultRefusedError as error:
@@ -382,7 +389,8 @@ async def running_fault_schedule(session: Session, run: ScenarioRun) -> AsyncIte
 
 async def wait_for_recovery(session: Session) -> None:
     """Wait until the nodes have recovered from all faults, the wait times out, or the user stops the verification."""
-    tracker, stop = session.cluster.incidents.fault_tracker, session.stop_verifying
+    tracker = session.cluster.incidents.fault_tracker
+    stop = session.stop_verifying
     if (unsettled := tracker.faults_in_progress()) and not stop.is_set():
         names = name_list(dict.fromkeys(tracker.injector.short_name(cycle.node) for cycle in unsettled))
         session.report_phase(Phase.VERIFYING, f"waiting for {names} to recover")

@@ -83,6 +83,17 @@ async def test_a_wrong_node_gets_its_time_once_and_has_then_diverged(standing, t
     assert list(_kinds_of(counters)) == [ViolationKind.DIVERGED]
 
 
+async def test_the_example_in_the_modules_docstring():
+    class MixedStore(Store):
+        async def standings(self, nodes):
+            return {node: CONFIRMED if node == B else UNCONFIRMED for node in nodes}
+
+    store = MixedStore(None, late=[B, C])
+    asyncio.get_running_loop().call_later(20, store.late.remove, C)
+    keys, counters, _, seconds = await read_back(store)
+    assert (keys.lost, keys.diverged_nodes, counters.nodes, seconds) == (0, (B,), (B,), 20)
+
+
 async def test_what_a_majority_lacks_is_lost():
     keys, counters, claim, _ = await read_back(Store(CONFIRMED, [B, C]))
     assert (keys.lost, counters.metrics["lost"], counters.metrics["diverged"], claim) == (1, 1, 0, ClaimLost())

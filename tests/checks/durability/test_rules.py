@@ -111,3 +111,18 @@ def test_each_key_is_counted_under_one_fate_and_broken_ones_with_what_each_node_
 )
 def test_a_read_of_an_acknowledged_write(digest, state):
     assert ACKNOWLEDGED.classify(digest) is state
+
+
+@pytest.mark.parametrize(
+    ("having", "lacking", "lagging", "fate"),
+    [
+        ("A", "BC", "", WriteFate.LOST),
+        ("AB", "C", "", WriteFate.DIVERGED),
+        ("AB", "C", "C", WriteFate.NOT_CAUGHT_UP),
+        ("AB", "", "", WriteFate.DURABLE),
+        ("A", "", "", WriteFate.UNPROVEN),
+    ],
+)
+def test_the_example_in_the_packages_docstring(having, lacking, lagging, fate):
+    states = dict.fromkeys(having, KeyState.GOOD) | dict.fromkeys(lacking, KeyState.ABSENT)
+    assert write_fate(3, states, set(lagging)) is fate

@@ -68,6 +68,15 @@ class Run:
         return [one.state for one in self.live.current_results]
 
 
+def test_the_example_in_the_packages_docstring():
+    run = Run("write.avg<50ms", "write.avg[2s]<50ms")
+    states = [run.second([latency_ms * 1000]) for latency_ms in (10, 10, 150, 10, 10)]
+    assert states == [[OPEN, OPEN], [HELD, HELD], [BROKEN, BROKEN], [HELD, BROKEN], [HELD, BROKEN]]
+    whole_run, windowed = run.live.current_results
+    assert (whole_run.value, windowed.value) == (38_000, 80_000)
+    assert "in 2 of 4 windows" in windowed.why
+
+
 def test_nothing_is_checked_before_there_is_data():
     run = Run("write.p(99)<50ms", "lost.count==0", "read.rps>1", "failures.rate<1%", "elections.count==0")
     assert [one.state for one in run.live.current_results] == [OPEN] * 5

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from confman_tui.results.hunt.model import HuntTrial, Violation, ViolationKind
 from confman_tui.results.hunt.result import HuntResult
-from confman_tui.session.hunt.setups import faults_of, without_fault
+from confman_tui.session.hunt.setups import faults_of, setup_of, without_fault
 from confman_tui.session.hunt.shrinking import Shrinker
 from confman_tui.settings.faults.patterns import PATTERNS
 from confman_tui.settings.faults.schedule import format_schedule, parse
@@ -16,10 +16,10 @@ from tests.support.hunts import LOST, plan_of
 CRASH = Violation(ViolationKind.CRASH, LOST.finding)
 
 
-def shrunk(pattern, outcome, max_trials=1000):
+def shrunk(pattern, outcome, max_trials=1000, setup=None):
     """The hunt after the shrinking; ``outcome`` gives a setup's violation, if any."""
     plan = plan_of("--demo --lose-unsynced=no")
-    setup = replace(plan.named_setups()[pattern], lose_unsynced=True)
+    setup = setup or replace(plan.named_setups()[pattern], lose_unsynced=True)
     found = HuntTrial(number=1, pattern=pattern, setup=setup, violations=(LOST,), acknowledged_writes=2500)
     hunt = replace(plan.hunt, trials=(found,))
     shrinker = Shrinker(found, lambda: hunt, lambda more: len(hunt.trials) + more <= max_trials)
@@ -32,6 +32,17 @@ def shrunk(pattern, outcome, max_trials=1000):
 
 def failed_of(result):
     return len(result.failed_final_trials), len(result.final_trials)
+
+
+def test_the_example_in_the_modules_docstring():
+    faults = parse(
+        "isolate leader after 5 writes for 1s; kill leader after undo for 1s; pause leader after undo for 1s"
+    )
+    found = setup_of(faults, ["get", "put"])
+    result, _ = shrunk("random", lambda setup: "kill" in setup.faults and LOST, setup=found)
+    tried = [" ".join(step.verb for step in faults_of(trial.setup)) for trial in result.hunt.trials]
+    assert tried == ["isolate kill pause", "isolate kill", "isolate", "isolate", "kill", "kill", "kill", "kill"]
+    assert (result.hunt.smallest.operations, failed_of(result)) == (("put",), (3, 3))
 
 
 def test_only_what_the_bug_needs_is_left():

@@ -40,6 +40,13 @@ async def test_one_schedule_takes_effect_on_a_fast_and_on_a_slow_cluster(electio
     assert (ended.exit_code, ended.session.result.verdict.reasons, cluster.most_down) == (0, (), 1)
 
 
+async def test_a_time_counts_from_the_event_before_it():
+    """The example in the docstring of `waiting`. Its two variants with a paused follower are tested below."""
+    async with SimulatedCluster(outage_s=3.0) as cluster:
+        ended = await run_schedule(cluster, "kill leader @1s until election + 2s; end after recovery")
+    assert offsets(ended) == pytest.approx([1.0, 6.0], abs=0.4)
+
+
 async def test_writes_count_only_from_the_wait_on():
     async with SimulatedCluster(outage_s=2.0) as cluster:
         ended = await run_schedule(cluster, "kill leader after 50 writes until 1 write; end after 300 writes")

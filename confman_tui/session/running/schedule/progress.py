@@ -34,7 +34,9 @@ class ActiveFault:
             return inf
         if any(cycle.needs_undo and not cycle.can_undo for cycle in self.together_with):
             return inf
-        return -inf if self.undo_immediately else (self.cycle.began_at or inf) + (self.step.for_s or inf)
+        if self.undo_immediately:
+            return -inf
+        return (self.cycle.began_at or inf) + (self.step.for_s or inf)
 
     def end_at(self, offset_s: float) -> None:
         self.undo_immediately = True

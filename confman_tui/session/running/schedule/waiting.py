@@ -1,4 +1,28 @@
-"""Decides whether the events that a step waits for have happened, and when to give up on them. No I/O."""
+"""Decides whether the events that a step waits for have happened, and when to give up on them. No I/O.
+
+A step's ``after`` or ``until`` is a queue of waits, such as ``election + 20 writes``. The scheduler keeps calling
+`Waiting.is_over`, which looks only at the first wait. That one ends in one of three ways:
+
+    its event happens                      the next wait begins
+    its own time (``or 2s``) runs out      the next wait begins; a plain ``2s`` is a wait without an event
+    it reaches the limit (``--wait``)      the event is *missed*, and so is the rest of the queue
+
+Only an election, writes and a recovery can be missed, since they depend on the cluster. They are missed at once if a
+node has not come back in time. A missed ``until`` ends its own fault; a missed ``after`` halts the whole schedule.
+
+Invariants:
+
+- Writes and times count from the start of their own wait. An election counts from just before the latest fault, so it
+  may have happened before its wait began.
+- The limit starts again at every fault and undo, after a pause of this program and, in a wait for writes, at every
+  acknowledgement. It does not apply to a wait with a time of its own.
+- While the progress check is deciding why the store is late, a wait for the cluster is *held*: neither its own time nor
+  the limit ends it. The next step could cure the very bug that the check is about to prove.
+
+Example: ``kill leader @1s until election + 2s``. A new leader is seen at 4 s, so the old one is restarted at 6 s.
+``pause follower @1s until election`` causes no election. With ``--wait 20s`` it is missed at 21 s, and the run is
+inconclusive. With ``until election or 2s``, the follower is resumed at 3 s, and nothing is missed.
+"""
 
 from __future__ import annotations
 
@@ -31,9 +55,7 @@ class MissedEvent:
 
 
 class Waiting:
-    """Awaits the events of one ``after`` or ``until`` in turn. The limit of each counts from the latest fault or undo
-    or, for writes, from the latest acknowledgement. With a ``progress_check``, no limit ends a wait while that check
-    has yet to decide why the store is late."""
+    """Awaits the events of one ``after`` or ``until`` in turn. Without a ``progress_check``, no wait is held."""
 
     def __init__(
         self,
@@ -72,15 +94,18 @@ class Waiting:
         self._looked_at = now
         while self._waits and self.missed is None:
             wait = self._waits[0]
-            has_run_out = wait.or_s is not None and now >= self._began + wait.or_s
-            if has_run_out and wait.kind in _LIMITED_KINDS:
-                has_run_out = not self._is_held()
-            if not (has_run_out or self._has_happened(wait, now)):
+            if not (self._has_run_out(wait, now) or self._has_happened(wait, now)):
                 self.missed = self._reason_to_give_up(wait, now)
                 break
             self._waits.popleft()
             self._begin_next_wait(now)
         return not self._waits or self.missed is not None
+
+    def _has_run_out(self, wait: Wait, now: float) -> bool:
+        """Return whether the wait ends by a time of its own."""
+        if wait.or_s is None or now < self._began + wait.or_s:
+            return False
+        return wait.kind not in _LIMITED_KINDS or not self._is_held()
 
     def _is_held(self) -> bool:
         """Return whether anything is undecided that was suspect when the wait first reached its limit."""
@@ -98,6 +123,7 @@ class Waiting:
         self._view_before = self._progress.view_at_latest_step
         self._was_leaderless = False
         self._final_acks = 0
+        # Begin with the next bin, since the present one may hold earlier writes.
         self._counted_until = ceil(now * BINS_PER_SECOND) / BINS_PER_SECOND
 
     def _has_happened(self, wait: Wait, now: float) -> bool:
@@ -118,11 +144,12 @@ class Waiting:
                 return False
 
     def _has_recovered(self) -> bool:
-        if self._progress_check is not None and not self._progress_check.has_recovered_since(self._latest_request_at()):
+        since = self._latest_fault_or_undo_at()
+        if self._progress_check is not None and not self._progress_check.has_recovered_since(since):
             return False
         if any(cycle.ended_at is not None for cycle in self._log.unrecovered()):
             return False
-        return self._log.view.leader is not None and (self._writes.last_ack or 0.0) > self._latest_request_at()
+        return self._log.view.leader is not None and (self._writes.last_ack or 0.0) > since
 
     def _has_new_leader(self) -> bool:
         view = self._log.view
@@ -131,10 +158,13 @@ class Waiting:
             self._was_leaderless = True
             return False
         if any(cycle.fault.kind.removes_node for cycle in self._log.awaiting_undo(view.leader)):
-            return False
+            return False  # a leader that we have cut off may still claim to lead
         if view.leader != before.presumed_leader:
             return True
-        return self._was_leaderless if view.term is None or before.term is None else view.term != before.term
+        # The same node may have been elected again. Without terms, only a time without a leader shows that.
+        if view.term is None or before.term is None:
+            return self._was_leaderless
+        return view.term != before.term
 
     def _acknowledged_writes(self, now: float) -> int:
         history = self._writes.history
@@ -143,7 +173,7 @@ class Waiting:
             self._counted_until = now - _ACKS_ARE_FINAL_AFTER_S
         return self._final_acks + history.count_between(self._counted_until, now)
 
-    def _latest_request_at(self) -> float:
+    def _latest_fault_or_undo_at(self) -> float:
         return self._log.requests[-1].at if self._log.requests else 0.0
 
     def _reason_to_give_up(self, wait: Wait, now: float) -> MissedEvent | None:
@@ -152,11 +182,14 @@ class Waiting:
         if any(cycle.open and cycle.overdue_reason for cycle in self._progress.cycles):
             return MissedEvent("a node has not come back")
         if wait.kind is WaitKind.RECOVERY and not self._progress.has_undone_steps_before(self._number):
+            return None  # the recovery has not begun yet
+        if wait.or_s is not None:
             return None
-        since = max(self._limit_from, self._latest_request_at())
+        since = max(self._limit_from, self._latest_fault_or_undo_at())
         without_writes_s = now - max(since, self._writes.last_ack or since)
         limit_s = self._limit_s(wait)
-        if wait.or_s is not None or (without_writes_s if wait.kind is WaitKind.WRITES else now - since) < limit_s:
+        waited_s = without_writes_s if wait.kind is WaitKind.WRITES else now - since
+        if waited_s < limit_s:
             return None
         if self._is_held():
             self._limit_from = now
