@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
-from confman_tui.core.machine.file_systems import FileSystem
+from typing import TYPE_CHECKING
+
 from confman_tui.faults.control import FullDisk
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
+
+if TYPE_CHECKING:
+    from confman_tui.core.machine.file_systems import FileSystem
 
 CHECK = "data in memory"
 DISK_SPACE_CHECK = "disk space"

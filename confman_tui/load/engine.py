@@ -1,7 +1,7 @@
 """The load engine: one thread that owns gevent's hub and every run of Locust, driven from other threads. No method of
 Locust's runners is thread-safe. So commands go into a queue that a greenlet of the engine's thread empties when it is
 woken, and results come back through futures, callbacks on the engine's thread and frozen snapshots. Call
-`prepare_locust` on the main thread first, before the TUI starts."""
+`prepare_locust` on the main thread first."""
 
 from __future__ import annotations
 

@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Protocol
+from typing import TYPE_CHECKING, Protocol
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.clock import Clock
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.faults.injector import FaultPlan
 from confman_tui.session.events import Level, NoticeGiven, Sink
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
+
+if TYPE_CHECKING:
+    from confman_tui.faults.injector import FaultPlan
 
 READ_ONLY_TEXT = "`confman-tui watch` is read-only: start without `watch` to run load or inject faults."
 

@@ -106,6 +106,9 @@ class BaseApp(CrashRecordingApp):
             # first, so that it is selected, and visible in a table that scrolls
             catalogue.insert(0, replace(self.options.workload, key=self.shown_key("workload")))
         state = initial_state(catalogue)
+        if self.options.first_phase is not None:
+            state.phase = self.options.first_phase
+            state.phase_since = self.options.clock()
         state.keymap = self.options.keymap
         state.launches = self.options.launches
         state.takes_endpoints = self.options.cluster_settings is not None

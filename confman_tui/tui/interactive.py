@@ -20,22 +20,24 @@ from confman_tui.presentation.building.headline import badge_of
 from confman_tui.results.command import CommandResult
 from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.session.cluster_access.demo_start import MakeDemo
-from confman_tui.session.events import Level, NoticeGiven
-from confman_tui.session.session_thread import SessionThread
-from confman_tui.settings import ResolvedSettings, check_key_bindings, themes
+from confman_tui.session.events import Level, NoticeGiven, Phase
+from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, themes
 from confman_tui.settings.command_table import CAPACITY_TRIAL_S, FrontEnd
+from confman_tui.tui.app import ConfmanApp
+from confman_tui.tui.first_frame import FirstApp, LazySession, create_session
+from confman_tui.tui.keys.table import binding_ids
+from confman_tui.tui.run_app import print_exit_reasons, print_summary, run_and_report
 from confman_tui.tui.runners.outcomes import StageOutcome, overall_verdict, print_results
+from confman_tui.tui.start_options import QUIT_TIMEOUT_S, PlanExperiment, PlanHunt, UiOptions, runs_check_reads
 from confman_tui.tui.terminal.restoring import terminal_restorer
 from confman_tui.wording.verdicts import reason_text
 
 if TYPE_CHECKING:
+    from confman_tui.session.cluster_access.demo_start import MakeDemo
     from confman_tui.session.experiment.plan import ExperimentPlan
     from confman_tui.session.hunt.plan import HuntPlan
-    from confman_tui.tui.app import ConfmanApp
+    from confman_tui.session.session_thread import SessionThread
     from confman_tui.tui.runners.app import RunnerApp
-    from confman_tui.tui.start_options import PlanExperiment, PlanHunt, UiOptions
-
 SESSION_JOIN_TIMEOUT_S = 8.0
 """Longest wait for the session's thread after the TUI has closed; more than the session's own shutdown timeouts."""
 COMMAND_QUIT_TIMEOUT_S = 30.0
@@ -59,7 +61,7 @@ def run_interactive(
     stages = _Stages(options, make_demo)
     try:
         with signals.handle_exit_signals(stages.on_signal, stages.on_signal):
-            stages.run(SessionThread(resolved.settings, make_demo))
+            stages.run(resolved.settings)
     except Exception:
         print_results(stages.outcomes)
         raise
@@ -68,10 +70,10 @@ def run_interactive(
 
 def run_dashboard(resolved: ResolvedSettings, session: SessionThread, print_result: Callable[[], None]) -> int:
     """Show a command's session until both have ended, call ``print_result``, and return the exit code."""
+    prepare_locust()
     options = _prepare_dashboard(resolved)
-    from confman_tui.tui.app import ConfmanApp
-
-    return _finish([_run_session(ConfmanApp(session, options), session, (), print_result)])
+    lazy = LazySession(lambda: session)
+    return _finish([_run_session(ConfmanApp(lazy.get(), options), lazy, (), print_result)])
 
 
 def run_live_runner(plan: HuntPlan | ExperimentPlan, make_demo: MakeDemo) -> int:
@@ -100,17 +102,16 @@ class _Stages:
         if self._latest_app is not None:
             self._latest_app.request_quit(errors.EXIT_INTERRUPTED)
 
-    def run(self, session: SessionThread) -> None:
-        from confman_tui.tui.app import ConfmanApp
-
-        app = ConfmanApp(session, self._options)
+    def run(self, settings: Settings) -> None:
+        session = LazySession(partial(create_session, settings, self._make_demo))
+        app: ConfmanApp = FirstApp(session, self._options)
         while self._run_stage(app, partial(_run_session, app, session, self.outcomes)):
             if app.next_settings is not None:
-                self._drop_session_without_result(app, session)
+                self._drop_session_without_result(app, session.get())
                 self._options = replace(self._options, cluster_settings=app.next_settings, theme=app.theme)
-                session = SessionThread(app.next_settings, self._make_demo)
+                session = LazySession(partial(create_session, app.next_settings, self._make_demo))
                 needs_cluster = app.needs_cluster
-                app = ConfmanApp(session, self._options)
+                app = ConfmanApp(session.get(), self._options)
                 app.needs_cluster = needs_cluster
                 continue
             if app.next_plan is None:
@@ -121,8 +122,8 @@ class _Stages:
             on_forced_exit = partial(_print_earlier_failure, self.outcomes)
             if not self._run_stage(runner_app, partial(run_to_end, runner_app, on_forced_exit)):
                 return
-            session = session.successor()
-            app = _app_after(runner_app, app, session, self._options)
+            session = LazySession(session.get().successor)
+            app = _app_after(runner_app, app, session.get(), self._options)
 
     def _drop_session_without_result(self, app: ConfmanApp, session: SessionThread) -> None:
         has_no_result = self.outcomes[-1].badge is None and not app.state.cluster_found
@@ -141,7 +142,6 @@ class _Stages:
 
 def _app_after(runner_app: RunnerApp, before: ConfmanApp, session: SessionThread, options: UiOptions) -> ConfmanApp:
     """Return the dashboard that shows the runner's result, or why it has none, with the choices made in ``before``."""
-    from confman_tui.tui.app import ConfmanApp
     from confman_tui.tui.runners.app import ReturnedApp
 
     options = replace(options, theme=runner_app.theme)
@@ -160,8 +160,6 @@ def _app_after(runner_app: RunnerApp, before: ConfmanApp, session: SessionThread
 
 
 def _finish(outcomes: Sequence[StageOutcome]) -> int:
-    from confman_tui.tui.run_app import print_exit_reasons
-
     verdict = overall_verdict(outcomes)
     names = {url: name for outcome in outcomes for url, name in outcome.names.by_url.items()}
     with suppress(OSError):  # the terminal has closed
@@ -180,11 +178,6 @@ def _print_earlier_failure(outcomes: Sequence[StageOutcome]) -> None:
 
 
 def _prepare_dashboard(resolved: ResolvedSettings) -> UiOptions:
-    # Before the app, and on the main thread: importing Locust registers a signal handler.
-    prepare_locust()
-    from confman_tui.tui.keys.table import binding_ids
-    from confman_tui.tui.start_options import QUIT_TIMEOUT_S, UiOptions, runs_check_reads
-
     check_key_bindings(resolved, binding_ids())
     settings = resolved.settings
     command = settings.command if settings.traits.front_end is FrontEnd.LIVE_VIEW else ""
@@ -208,6 +201,7 @@ def _prepare_dashboard(resolved: ResolvedSettings) -> UiOptions:
         verbose=settings.verbose,
         max_unavailable_s=settings.max_unavailable_s,
         read_only=settings.traits.only_monitors,
+        first_phase=Phase.STARTING if settings.demo else Phase.FINDING,
         ends_after_s=settings.watch_s,
         command=command,
         quit_timeout_s=COMMAND_QUIT_TIMEOUT_S if command else QUIT_TIMEOUT_S,
@@ -216,13 +210,12 @@ def _prepare_dashboard(resolved: ResolvedSettings) -> UiOptions:
 
 def _run_session(
     app: ConfmanApp,
-    session: SessionThread,
+    lazy_session: LazySession,
     earlier: Sequence[StageOutcome],
     print_command_result: Callable[[], None] = lambda: None,
 ) -> StageOutcome:
-    from confman_tui.tui.run_app import print_summary
-
-    has_ended = _show_until_closed(app, session, earlier)
+    has_ended = _show_until_closed(app, lazy_session, earlier)
+    session = lazy_session.get()
     result = session.conclude([*app.findings(), *_findings_on_the_session(session, has_ended=has_ended)])
     verdict = result.verdict
     has_answer = result.parts or any(reason.finding != INTERRUPTION for reason in verdict.reasons)
@@ -245,18 +238,19 @@ def _run_session(
     )
 
 
-def _show_until_closed(app: ConfmanApp, session: SessionThread, earlier: Sequence[StageOutcome]) -> bool:
+def _show_until_closed(app: ConfmanApp, lazy_session: LazySession, earlier: Sequence[StageOutcome]) -> bool:
     """Run the app, and return whether its session has ended too."""
-    from confman_tui.tui.run_app import run_and_report
-
     restore = terminal_restorer()
     tui_closed = False
 
     def before_forced_exit() -> None:
-        session.abandon(DEMO_SHUTDOWN_TIMEOUT_S / 2)
+        session = lazy_session.created
+        if session is not None:
+            session.abandon(DEMO_SHUTDOWN_TIMEOUT_S / 2)
         restore()
         _print_earlier_failure(earlier)
-        _print_impaired_nodes(session)
+        if session is not None:
+            _print_impaired_nodes(session)
 
     def on_first_signal(name: str) -> None:
         if app.next_plan is not None:  # it must not begin, even if the app has closed and takes no more requests
@@ -269,7 +263,7 @@ def _show_until_closed(app: ConfmanApp, session: SessionThread, earlier: Sequenc
             app.request_quit_now(errors.EXIT_INTERRUPTED)
             return
         app.request_quit(errors.EXIT_INTERRUPTED)
-        session.quit()  # on its own, since a terminal that accepts no output blocks the TUI
+        app.session.quit()  # on its own, since a terminal that accepts no output blocks the TUI
 
     with signals.handle_exit_signals(
         on_first_signal, lambda name: app.request_quit_now(errors.EXIT_INTERRUPTED), before_forced_exit
@@ -278,6 +272,7 @@ def _show_until_closed(app: ConfmanApp, session: SessionThread, earlier: Sequenc
             run_and_report(app)
         finally:
             tui_closed = True
+            session = lazy_session.get()
             session.quit()
             ended = session.join(SHORT_JOIN_TIMEOUT_S if app.quit_without_waiting else SESSION_JOIN_TIMEOUT_S)
             if not ended:

@@ -6,19 +6,23 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import MappingProxyType
+from typing import TYPE_CHECKING
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import clock
-from confman_tui.session.experiment.plan import ExperimentPlan
-from confman_tui.session.hunt.plan import HuntPlan
+from confman_tui.session.events import Phase
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import CAPACITY_TRIAL_S
 from confman_tui.settings.scenarios import Scenario
 
+if TYPE_CHECKING:
+    from confman_tui.session.experiment.plan import ExperimentPlan
+    from confman_tui.session.hunt.plan import HuntPlan
+
 QUIT_TIMEOUT_S = 5.0
-PlanExperiment = Callable[[Mapping[str, str]], ExperimentPlan]
+PlanExperiment = Callable[[Mapping[str, str]], "ExperimentPlan"]
 """Takes the experiment form's texts by field name. Raises UsageError."""
-PlanHunt = Callable[[Mapping[str, str]], HuntPlan]
+PlanHunt = Callable[[Mapping[str, str]], "HuntPlan"]
 """The same for the hunt's form."""
 
 
@@ -65,6 +69,8 @@ class UiOptions:
     """The SPEC of ``--launch``, which the experiment form offers as side A."""
     plan_experiment: PlanExperiment | None = None
     plan_hunt: PlanHunt | None = None
+    first_phase: Phase | None = None
+    """What the session begins with, which is shown until it reports a phase."""
     ends_after_s: float | None = None
     """The TUI quits by itself after this many seconds; None for no limit."""
     command: str = ""

@@ -1,8 +1,8 @@
 """The five default scenarios with this version and with another, in alternating headless runs.
 
-python -m tests.benchmarks.other_version PYTHON [--repeat 6] [--seconds 3] [--scenario NAME] [--status]
+python -m tests.benchmarks.other_version PYTHON [--repeat 6] [--seconds 3] [--scenario NAME] [--status | --first-frame]
 
-The clusters are the demo cluster, and etcd and Consul where they are on the PATH.
+The clusters are the demo cluster, and etcd and Consul where they are on the PATH. --first-frame also tries --demo.
 """
 
 import argparse
@@ -15,6 +15,7 @@ import tempfile
 import time
 from contextlib import contextmanager
 
+from tests.benchmarks import first_frame
 from tests.benchmarks.cluster_under_test import cluster_under_test
 from tests.support.consul import PROMETHEUS, consul_cluster
 
@@ -78,6 +79,11 @@ def compare_status(system, given):
     return ratio <= STATUS_BOUND
 
 
+def compare_first_frame(system, given):
+    with nodes_of(system) as nodes:
+        return first_frame.compare(f"--nodes of {system}", ["--nodes", ",".join(nodes)], given.python, given.repeat)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("python", help="of an environment that has the other version")
@@ -85,9 +91,14 @@ def main():
     parser.add_argument("--seconds", type=int, default=3)
     parser.add_argument("--scenario", action="append", default=[], help="instead of the default ones; repeatable")
     parser.add_argument("--status", action="store_true", help="compare the time of `status` instead")
+    parser.add_argument("--first-frame", action="store_true", help="compare the dashboard's start instead")
     given = parser.parse_args()
     measure = compare_status if given.status else compare
+    if given.first_frame:
+        measure = compare_first_frame
     reached = [measure(system, given) for system in ("confman", *filter(shutil.which, ("etcd", "consul")))]
+    if given.first_frame:
+        reached.append(first_frame.compare("--demo", ["--demo", "--demo-ports", "auto"], given.python, given.repeat))
     return 0 if all(reached) else 1
 
 

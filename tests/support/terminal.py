@@ -30,7 +30,14 @@ class TerminalProgram(StartedProgram):
     """The program with a terminal of its own, as in a window."""
 
     def __init__(
-        self, arguments: list[str], home: Path, *, rows: int = 40, columns: int = 120, **variables: str
+        self,
+        arguments: list[str],
+        home: Path,
+        *,
+        rows: int = 40,
+        columns: int = 120,
+        program: list[str] = PROGRAM,
+        **variables: str,
     ) -> None:
         """``variables``: more for its environment, or others."""
         self.home = home
@@ -40,7 +47,7 @@ class TerminalProgram(StartedProgram):
         self.main, terminal = pty.openpty()
         fcntl.ioctl(terminal, termios.TIOCSWINSZ, struct.pack("HHHH", rows, columns, 0, 0))
         self.process = subprocess.Popen(
-            [*PROGRAM, *arguments],
+            [*program, *arguments],
             stdin=terminal,
             stdout=terminal,
             stderr=terminal,

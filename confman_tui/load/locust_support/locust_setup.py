@@ -1,6 +1,6 @@
-"""Imports Locust once in each process that generates load. Call `prepare_locust` on the main thread before the TUI
-starts, because importing Locust replaces the SIGWINCH handler. `LogCapture` keeps the log output of Locust and gevent
-off stderr, where it would corrupt the TUI."""
+"""Imports Locust once in each process that generates load. Call `prepare_locust` on the main thread, because importing
+Locust replaces the SIGWINCH handler. `LogCapture` keeps the log output of Locust and gevent off stderr,
+where it would corrupt the TUI."""
 
 from __future__ import annotations
 

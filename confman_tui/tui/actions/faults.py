@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
+from typing import TYPE_CHECKING
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.faults.injector import FaultPlan
 from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART
 from confman_tui.settings.faults.schedule import ALL
 from confman_tui.tui.base_app import BaseApp
@@ -18,6 +18,9 @@ from confman_tui.tui.nodes.faults import NodeFaultDialog, fault_offers
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.fault import FaultDialog, PartitionDialog
 from confman_tui.tui.screens.forms import DrillDialog
+
+if TYPE_CHECKING:
+    from confman_tui.faults.injector import FaultPlan
 
 
 class FaultActions(BaseApp):

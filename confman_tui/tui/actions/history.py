@@ -1,4 +1,5 @@
-"""Actions that open the run history and replay a saved run, in a child process that takes over the terminal."""
+"""Actions that open the run history and replay a saved run, in a child process that takes over the terminal.
+They import the storage only when they need it, so that the first frame does not wait for it."""
 
 from __future__ import annotations
 
@@ -13,14 +14,12 @@ from textual.app import App, SuspendNotSupported
 
 from confman_tui.core.child_process.start import child_environment
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
-from confman_tui.storage.files.output_folder import ResultsError
-from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
-from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import why_history_unavailable
 from confman_tui.tui.run_details.session_dialogs import ComparisonRequested, ReportRequested
 
 if TYPE_CHECKING:
+    from confman_tui.storage.runs.run_store import RunStore, StoredRun
     from confman_tui.tui.saved_runs.tasks import SavedRunTasks
 
 _TERMINATE_TIMEOUT_S = 2.0
@@ -35,7 +34,7 @@ class HistoryActions(BaseApp):
 
         self.clear_notifications()  # toasts would cover its first rows
         host = HistoryCallbacks(self.toast, lambda: why_history_unavailable(self.state), self._start_replay)
-        self.push_screen(HistoryScreen(RunStore(self.options.output_dir), self.renderer, host))
+        self.push_screen(HistoryScreen(self._run_store(), self.renderer, host))
 
     def on_comparison_requested(self, message: ComparisonRequested) -> None:
         if run_id := self._saved_id_or_warn(message.run_id):
@@ -53,10 +52,18 @@ class HistoryActions(BaseApp):
     def _saved_run_tasks(self) -> SavedRunTasks:
         from confman_tui.tui.saved_runs.tasks import SavedRunTasks  # slow to import
 
-        store = RunStore(self.options.output_dir)
+        store = self._run_store()
         return SavedRunTasks(self.screen, store, self.renderer, self.toast, lambda: why_history_unavailable(self.state))
 
+    def _run_store(self) -> RunStore:
+        from confman_tui.storage.runs.run_store import RunStore
+
+        return RunStore(self.options.output_dir)
+
     def _start_replay(self, run: StoredRun) -> None:
+        from confman_tui.storage.files.output_folder import ResultsError
+        from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
+
         reason = why_history_unavailable(self.state)
         if reason is not None:
             self.toast(reason, "warning")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from typing import TYPE_CHECKING
 
 from confman_tui.core.errors import EXIT_CRASH, EXIT_NO_CLUSTER, Reason
 from confman_tui.history.finding import Finding
@@ -18,8 +19,6 @@ from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.session.commands import SessionCommands
 from confman_tui.session.events import NoticeGiven, Phase, ProgressMade
-from confman_tui.session.experiment.plan import ExperimentPlan
-from confman_tui.session.hunt.plan import HuntPlan
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import RUNS
 from confman_tui.tui.actions.shutdown_notices import is_in_summary
@@ -27,10 +26,13 @@ from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.dialog import Dialog
-from confman_tui.tui.screens.endpoints import EndpointsForm
 from confman_tui.tui.screens.forms import ExperimentForm, HuntForm
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
+
+if TYPE_CHECKING:
+    from confman_tui.session.experiment.plan import ExperimentPlan
+    from confman_tui.session.hunt.plan import HuntPlan
 
 
 class QuitActions(BaseApp):
@@ -123,6 +125,7 @@ class QuitActions(BaseApp):
 
     def ask_for_endpoints(self) -> None:
         """Open the form. Other endpoints get a new session, so that nothing of the old ones carries over."""
+        from confman_tui.tui.screens.endpoints import EndpointsForm  # imports the clients
 
         def on_chosen(settings: Settings | None) -> None:
             if settings is not None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from textual.app import ComposeResult
 from textual.containers import Container, Horizontal
@@ -15,8 +15,6 @@ from confman_tui.core.errors import UsageError
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.objective import DEFAULT_LATENCY_THRESHOLD, applies_to_trials
 from confman_tui.session.events import ConfigurationChanged
-from confman_tui.session.experiment.plan import ExperimentPlan
-from confman_tui.session.hunt.plan import HuntPlan
 from confman_tui.settings import Settings, from_fields
 from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART
 from confman_tui.settings.options.experiment import DEFAULT_PAIRS, DEFAULT_SCENARIO
@@ -27,6 +25,10 @@ from confman_tui.tui.keys.table import describe_mix
 from confman_tui.tui.screens.dialog import Box, Dialog, Result
 from confman_tui.tui.screens.fault import FAULT_DESCRIPTIONS
 from confman_tui.tui.start_options import PlanExperiment, PlanHunt
+
+if TYPE_CHECKING:
+    from confman_tui.session.experiment.plan import ExperimentPlan
+    from confman_tui.session.hunt.plan import HuntPlan
 
 _ELECTION_DRILL_DESCRIPTION = (
     "Each round injects this fault on the leader under write load, waits for a new leader and undoes it."
@@ -211,7 +213,7 @@ class CapacityDialog(FormDialog[CapacityChoice]):
         return CapacityChoice(scenario.name, typed.thresholds, typed.step_s, typed.max_rate)
 
 
-class ExperimentForm(FormDialog[ExperimentPlan]):
+class ExperimentForm(FormDialog["ExperimentPlan"]):
     """The form that starts what ``confman-tui ab`` does. Each field accepts what its argument or flag accepts."""
 
     SUBMIT_LABEL = "start the experiment"
@@ -239,7 +241,7 @@ class ExperimentForm(FormDialog[ExperimentPlan]):
             raise ValueError(str(error)) from None
 
 
-class HuntForm(FormDialog[HuntPlan]):
+class HuntForm(FormDialog["HuntPlan"]):
     """The form that starts what ``confman-tui hunt`` does. Each field accepts what its flag accepts."""
 
     SUBMIT_LABEL = "start the hunt"

@@ -1,0 +1,106 @@
+"""The dashboard is shown before the session is imported, and nothing that the user does meanwhile is lost."""
+
+import fcntl
+import signal
+import struct
+import sys
+import termios
+
+import pytest
+
+from tests.support.terminal import SCREEN_DEMO, TerminalProgram
+from tests.support.waiting import wait_for
+
+pytestmark = pytest.mark.heavy
+
+HELD_PROGRAM = """
+import pathlib, sys, time
+
+def hold_import(event, arguments):
+    if event == "import" and arguments[0] == {module!r}:
+        pathlib.Path("modules").write_text(" ".join(sys.modules))
+        pathlib.Path("held").touch()
+        while pathlib.Path("held").exists():
+            time.sleep(0.02)
+        {afterwards}
+
+sys.addaudithook(hold_import)
+from confman_tui.__main__ import main
+main()
+"""
+SESSION = "confman_tui.session.session_thread"
+AFTER_LOCUSTS_SIGNAL_HANDLER = "locust.runners"
+HEAVY_PACKAGES = {"locust", "gevent", "httpx", "jinja2", "google.protobuf", "prometheus_client", "psutil", "plotext"}
+OUR_HEAVY_PARTS = ("storage", "observer", "demo", "launch", "faults.injector", "session.running", "session.hunt")
+
+
+@pytest.fixture
+def held_at(tmp_path):
+    """Start the dashboard, and hold its import of a module until `release`."""
+    started = []
+
+    def start(module, arguments=SCREEN_DEMO, afterwards=""):
+        code = HELD_PROGRAM.format(module=module, afterwards=afterwards)
+        screen = TerminalProgram(arguments, tmp_path, program=[sys.executable, "-c", code])
+        started.append(screen)
+        wait_for((tmp_path / "held").exists, screen.said)
+        return screen
+
+    yield start
+    for screen in started:
+        screen.end()
+        screen.assert_nothing_left()
+
+
+def release(screen):
+    (screen.home / "held").unlink()
+
+
+def test_the_first_frame_needs_no_heavy_package_and_two_signals_end_it(held_at):
+    screen = held_at(SESSION, ["--nodes", "127.0.0.1:1"])
+    screen.wait_shows("Looking for the cluster and its leader · 00:")
+    screen.wait_shows("help")
+    assert not screen.shows("Starting the nodes")
+    modules = set((screen.home / "modules").read_text().split())
+    assert modules & {*HEAVY_PACKAGES, *(f"confman_tui.{name}" for name in OUR_HEAVY_PARTS)} == set()
+    wait_for(lambda: screen.process.terminate() or screen.process.poll() is not None, screen.said)
+    assert screen.wait_end() == 130
+    screen.wait_restored()
+
+
+def test_a_key_before_the_first_frame_runs_its_scenario(held_at):
+    screen = held_at("textual", [*SCREEN_DEMO, "--duration", "1"])
+    screen.press("1")
+    release(screen)
+    assert screen.summary("write-1u")["requests"] > 0
+    assert screen.leave() == 0, screen.said()
+
+
+def test_a_key_and_a_new_size_during_the_import_of_locust_take_effect(held_at):
+    screen = held_at(AFTER_LOCUSTS_SIGNAL_HANDLER)
+    fcntl.ioctl(screen.main, termios.TIOCSWINSZ, struct.pack("HHHH", 40, 200, 0, 0))
+    screen.press("1")
+    release(screen)
+    screen.wait_shows("─" * 130)
+    screen.wait_shows("next: write-1u")
+
+
+def test_a_signal_during_the_import_ends_the_program_in_order(held_at):
+    screen = held_at(SESSION)
+    screen.process.send_signal(signal.SIGTERM)
+    release(screen)
+    assert screen.wait_end() == 130, screen.said()
+    screen.wait_restored()
+    assert not screen.shows("Traceback")
+
+
+def test_an_unusable_locust_is_one_sentence_and_exit_code_2(held_at):
+    screen = held_at(
+        "locust",
+        afterwards="import confman_tui.core.private_names as names; names.has_attribute = lambda *_: False",
+    )
+    release(screen)
+    assert screen.wait_end() == 2, screen.said()
+    screen.wait_shows("which confman-tui needs")
+    screen.wait_restored()
+    assert not screen.shows("Traceback")
