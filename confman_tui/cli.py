@@ -10,7 +10,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Literal
 
 from confman_tui.core import errors
-from confman_tui.core.importing import collector_paused
+from confman_tui.core.importing import faster_imports
 from confman_tui.core.machine.local_limits import check_can_start_threads, exit_reason_of
 from confman_tui.core.paths import config_file, ensure_home
 from confman_tui.core.secret import hide_in_message, remember
@@ -193,12 +193,12 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
 
         return run_live_command(resolved, make_demo)
     if settings.command == STATUS:
-        with collector_paused():
+        with faster_imports():
             from confman_tui.headless_status import run_status
 
         return run_status(settings, make_demo)
     if settings.headless or traits.front_end is not FrontEnd.DASHBOARD or (traits.streams_events and settings.json):
-        with collector_paused():
+        with faster_imports():
             from confman_tui import headless
 
         return headless.run_command(settings, make_demo)
@@ -209,7 +209,7 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
         from confman_tui.tui.replay.run import run_replay
 
         return run_replay(resolved)
-    with collector_paused():
+    with faster_imports():
         from confman_tui.tui.interactive import run_interactive
 
     return run_interactive(

@@ -18,9 +18,9 @@ import pathlib, sys, time
 
 def hold_import(event, arguments):
     if event == "import" and arguments[0] == {module!r}:
-        pathlib.Path("modules").write_text(" ".join(sys.modules))
-        pathlib.Path("held").touch()
-        while pathlib.Path("held").exists():
+        pathlib.Path("../modules").write_text(" ".join(sys.modules))
+        pathlib.Path("../held").touch()
+        while pathlib.Path("../held").exists():
             time.sleep(0.02)
         {afterwards}
 
@@ -29,7 +29,7 @@ from confman_tui.__main__ import main
 main()
 """
 SESSION = "confman_tui.session.session_thread"
-AFTER_LOCUSTS_SIGNAL_HANDLER = "locust.runners"
+AFTER_LOCUSTS_SIGNAL_HANDLER = "confman_tui.load.users"
 HEAVY_PACKAGES = {"locust", "gevent", "httpx", "jinja2", "google.protobuf", "prometheus_client", "psutil", "plotext"}
 OUR_HEAVY_PARTS = ("storage", "observer", "demo", "launch", "faults.injector", "session.running", "session.hunt")
 
@@ -37,11 +37,13 @@ OUR_HEAVY_PARTS = ("storage", "observer", "demo", "launch", "faults.injector", "
 @pytest.fixture
 def held_at(tmp_path):
     """Start the dashboard, and hold its import of a module until `release`."""
+    home = tmp_path / "home"
+    home.mkdir()
     started = []
 
     def start(module, arguments=SCREEN_DEMO, afterwards=""):
         code = HELD_PROGRAM.format(module=module, afterwards=afterwards)
-        screen = TerminalProgram(arguments, tmp_path, program=[sys.executable, "-c", code])
+        screen = TerminalProgram(arguments, home, program=[sys.executable, "-c", code])
         started.append(screen)
         wait_for((tmp_path / "held").exists, screen.said)
         return screen
@@ -53,7 +55,7 @@ def held_at(tmp_path):
 
 
 def release(screen):
-    (screen.home / "held").unlink()
+    (screen.home.parent / "held").unlink()
 
 
 def test_the_first_frame_needs_no_heavy_package_and_two_signals_end_it(held_at):
@@ -61,7 +63,7 @@ def test_the_first_frame_needs_no_heavy_package_and_two_signals_end_it(held_at):
     screen.wait_shows("Looking for the cluster and its leader · 00:")
     screen.wait_shows("help")
     assert not screen.shows("Starting the nodes")
-    modules = set((screen.home / "modules").read_text().split())
+    modules = set((screen.home.parent / "modules").read_text().split())
     assert modules & {*HEAVY_PACKAGES, *(f"confman_tui.{name}" for name in OUR_HEAVY_PARTS)} == set()
     wait_for(lambda: screen.process.terminate() or screen.process.poll() is not None, screen.said)
     assert screen.wait_end() == 130
@@ -77,12 +79,13 @@ def test_a_key_before_the_first_frame_runs_its_scenario(held_at):
 
 
 def test_a_key_and_a_new_size_during_the_import_of_locust_take_effect(held_at):
-    screen = held_at(AFTER_LOCUSTS_SIGNAL_HANDLER)
+    screen = held_at(AFTER_LOCUSTS_SIGNAL_HANDLER, [*SCREEN_DEMO, "--duration", "1"])
     fcntl.ioctl(screen.main, termios.TIOCSWINSZ, struct.pack("HHHH", 40, 200, 0, 0))
     screen.press("1")
     release(screen)
     screen.wait_shows("─" * 130)
-    screen.wait_shows("next: write-1u")
+    assert screen.summary("write-1u")["requests"] > 0
+    assert screen.leave() == 0, screen.said()
 
 
 def test_a_signal_during_the_import_ends_the_program_in_order(held_at):
