@@ -16,6 +16,8 @@ from confman_tui.core.errors import UsageError
 
 APP_NAME = "confman-tui"
 CONFIG_NAME = "config.toml"
+RUNS_FOLDER = "runs"
+"""The folder of the saved runs in ``--output-dir``."""
 
 
 def ensure_home() -> None:

@@ -6,12 +6,12 @@ import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
+from confman_tui.core.paths import RUNS_FOLDER
 from confman_tui.history.finding import Finding
 from confman_tui.results.model import ScenarioResult
 from confman_tui.settings.command_table import REPORT
 from confman_tui.settings.options.results import DEFAULT_OUTPUT_DIR
 from confman_tui.settings.setting import PROGRAM
-from confman_tui.storage.runs.run_folder import RUNS_FOLDER
 from confman_tui.wording.advice import advice_on_finding
 from confman_tui.wording.base import AdviceContext
 

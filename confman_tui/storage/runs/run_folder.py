@@ -10,11 +10,11 @@ from typing import Any
 
 import msgspec
 
+from confman_tui.core.paths import RUNS_FOLDER as RUNS_FOLDER
 from confman_tui.results.manifest import Manifest
 from confman_tui.storage.files.output_folder import ResultsError, os_error_text
 from confman_tui.storage.runs.manifest_file import read_manifest, write_manifest
 
-RUNS_FOLDER = "runs"
 EVENT_LOG_NAME = "events.ndjson.gz"
 _MAX_ID_SUFFIX = 10_000
 
