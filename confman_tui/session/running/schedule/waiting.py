@@ -5,7 +5,7 @@ A step's ``after`` or ``until`` is a queue of waits, such as ``election + 20 wri
 
     its event happens                      the next wait begins
     its own time (``or 2s``) runs out      the next wait begins; a plain ``2s`` is a wait without an event
-    it reaches the limit (``--wait``)      the event is *missed*, and so is the rest of the queue
+    the limit (``--wait`` or more) passes  the event is *missed*, and so is the rest of the queue
 
 Only an election, writes and a recovery can be missed, since they depend on the cluster. They are missed at once if a
 node has not come back in time. A missed ``until`` ends its own fault; a missed ``after`` halts the whole schedule.
