@@ -11,7 +11,19 @@ FOLDER = Path(__file__).parent
 INDEX, GLOSSARY = "index", "glossary"
 _LINK = re.compile(r"\[([^]]+)\]\((?:([a-z-]+)\.md)?(?:#([\w-]+))?\)")
 """A link within the manual: its text, its topic unless that is the same page, and its section's anchor."""
-_COUNT_OR_UNIT = re.compile(r"^[\d,]+ (?!%)|,? (?:ms|s|mb|b)$|(?<=[a-z]),? %$")
+_COUNT_OR_UNIT = re.compile(r"(?<!\S)[\d,]+ (?!%)|,? (?:in )?(?:ms|s|mb|b|req/s)$|(?<=[a-z]),? %$")
+_TERM_IN_PHRASE = (
+    r".*\((.+)\)",  # failed (2 writes lost)
+    r"(\d.+?) on .+",  # 4 keys differ on node-1
+    r"(.+) on (?:all nodes|a node|\S*\d.*)",
+    r"(.+?)(?:, | in \d+ of| in trial| of \S*\d).*",  # Latency in ms, last run
+    r"(.+) (?:passed|warning|inconclusive|failed)",
+    r"(?:reads|writes) (p[\d.]+|max)(?: ms)?",
+    r".+ (alarm|worse|better)(?: than a)?",
+    r"(cpu) .+",
+    r"(.+ exit code) \d+",
+)
+"""How results put a term into a longer phrase."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,12 +42,17 @@ class Explanation:
 
 def explain(word: str) -> Explanation | None:
     """Return the glossary's line on a tile, column, warning or verdict. Case, hyphens, the plural, a leading count
-    (``3 lost writes``) and a trailing unit (``p99 ms``) don't matter."""
-    return _glossary(FOLDER).get(_glossary_key(word))
+    (``3 lost writes``) and a trailing unit (``p99 ms``) don't matter, nor do the nodes or runs that it names."""
+    if line := _glossary(FOLDER).get(_glossary_key(word)):
+        return line
+    for pattern in _TERM_IN_PHRASE:
+        if phrase := re.fullmatch(pattern, word.lower().strip()):
+            return explain(phrase[1])
+    return None
 
 
 def _glossary_key(term: str) -> str:
-    words = re.split(r"[-_\s]+", _COUNT_OR_UNIT.sub("", term.lower().strip()))
+    words = re.split(r"[-_,\s]+", _COUNT_OR_UNIT.sub("", term.lower().strip()))
     return " ".join(word.removesuffix("s") for word in words)
 
 

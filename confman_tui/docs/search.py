@@ -82,7 +82,7 @@ def search(query: str) -> list[ManualSection]:
     ]
     about = [
         *titled,
-        *(one for one in named if not _is_reference(one)),
+        *(one for one in named if _outranks_glossary(one, words, line)),
         *(_linked_sections(line.topic, line.anchor, sections) if line else ()),
         *(section for section in sections if section.topic == _FLAGS_PAGE and _defines_flag(section, words)),
         *named,
@@ -95,6 +95,13 @@ def search(query: str) -> list[ManualSection]:
     if line and ranked and not titled:
         ranked[0] = replace(ranked[0], explanation=str(line))
     return ranked
+
+
+def _outranks_glossary(named: ManualSection, words: str, line: docs.Explanation | None) -> bool:
+    """A plural heading within another page is about something else: "Changes" of members, for the column "change"."""
+    if _is_reference(named):
+        return False
+    return line is None or not named.number or named.topic == line.topic or _plain(named.heading) == _plain(words)
 
 
 def _is_reference(section: ManualSection) -> bool:

@@ -20,7 +20,8 @@ def test_a_balancer_is_recognized_and_a_benchmark_runs_through_it(consul, tmp_pa
     assert (code, sorted(one["role"] for one in health["members"])) == (0, ["follower", "follower", "leader", "proxy"])
     assert (done.returncode, consul.keys("bench-")) == (0, []), done.stderr
     assert "is a load balancer" in done.stderr
-    assert "end state" not in done.stdout
+    (summary,) = tmp_path.glob("**/runs/*/*_summary.json")
+    assert '"end state"' not in summary.read_text(encoding="utf-8")
 
 
 def test_a_leader_that_leaves_is_gone(tmp_path):

@@ -55,7 +55,7 @@ def test_one_damaged_node_leaves_a_majority_and_comes_back_without_its_folder(tm
     run_on = [*HEADLESS_DEMO, "--scenario", "read-1u", "--duration", "0.5", "--wait", "20", "--demo-fsync"]
     ended = run([*run_on, "--demo-data", str(folder)], tmp_path)
     line, finding = [line for line in ended.stderr.splitlines() if "journal is damaged" in line]
-    assert finding.startswith("warning: read-1u: crashes"), "the run's result names it too"
+    assert finding.startswith("warning: read-1u: node-"), "the run's result names it too"
     assert f"{damaged / 'journal'} is damaged at byte" in line
     assert f"remove the folder {damaged}" in line
     assert "exited unexpectedly" in line

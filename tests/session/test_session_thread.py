@@ -171,7 +171,7 @@ def test_a_run_whose_verification_is_stopped_is_inconclusive(home):
     assert session.result.verdict.exit_code == EXIT_INCONCLUSIVE
     summary = json.loads((home / "results" / "small-write-1u_summary.json").read_text())
     assert (summary["verification"]["judged"], summary["verification"]["passed"]) == (False, False)
-    assert "inconclusive: acknowledged writes" in results_only(home / "results")
+    assert "acknowledged writes could not be checked" in results_only(home / "results")
 
 
 @pytest.mark.heavy

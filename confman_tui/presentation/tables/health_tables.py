@@ -18,6 +18,7 @@ from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.core.text.plural import plural_s
 from confman_tui.presentation.tables.table import Table, Tone
 from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, node_display_name, short_seconds, three_digits
+from confman_tui.results.reasons.labels import in_present_words
 from confman_tui.settings.values import format_size
 
 HEALTH_TONES: dict[Health, Tone] = {Health.HEALTHY: "good", Health.DEGRADED: "warn", Health.UNAVAILABLE: "bad"}
@@ -146,7 +147,9 @@ def _member_row_tone(member: MemberHealth, health: ClusterHealth) -> Tone:
 
 def health_findings_table(health: ClusterHealth) -> Table:
     causes = findings_by_cause(health.findings)
-    pairs = [(one.severity, f"{one.text}. {one.advice}", SEVERITY_TONES[one.severity]) for one in causes]
+    pairs = [
+        (one.severity, f"{one.text}. {in_present_words(one.advice)}", SEVERITY_TONES[one.severity]) for one in causes
+    ]
     if health.not_checked:
         pairs.append((Severity.INFO, f"not checked: {'; '.join(health.unknown_labels(_UNKNOWN_SIGNALS))}.", "plain"))
     return Table.of_pairs("", *pairs)
@@ -170,7 +173,7 @@ def findings_history_table(record: HealthRecord) -> Table:
         "Health findings",
         ("first seen", "severity", "finding", "at the end", "times", "total duration"),
         rows,
-        notes=[f"{cause.text}: {cause.advice}" for cause in lasting],
+        notes=[f"{cause.text}: {in_present_words(cause.advice)}" for cause in lasting],
         texts=4,
         tones=[SEVERITY_TONES[sighting.finding.severity] for sighting in seen],
         optional_columns=("times", "first seen", "total duration"),

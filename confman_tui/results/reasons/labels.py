@@ -28,6 +28,7 @@ _PRESENT_BY_OLD_PHRASE = {
     r"(?<=\d )refused(?= writes? present)": "rejected",
     r"(?<=\b503 )not replicated": "outcome unknown",
     r"\b(add it|add them|this program) anew": r"\1 again",
+    r"they are lost for good": "they are permanently lost",
 }
 _LOST_AND_DOUBLED = re.compile(r"\d[\d,]* lost and [\d,]+ doubled updates")
 

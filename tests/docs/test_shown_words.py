@@ -1,0 +1,101 @@
+"""`docs WORD` explains every word that a result shows. The words come from the code, so a new one needs its line."""
+
+import pytest
+
+from confman_tui import docs
+from confman_tui.cluster.elections import DowntimeKind, ElectionCause
+from confman_tui.cluster.health.model import Health, Problem, Role, Severity
+from confman_tui.cluster.states import STATE_TEXT
+from confman_tui.cluster.unobserved import Blindness
+from confman_tui.core.errors import Reason
+from confman_tui.docs.search import search
+from confman_tui.history.example import ExampleKind
+from confman_tui.history.finding import FindingStatus
+from confman_tui.history.write_verdict import Breach
+from confman_tui.load.run_model import CAUSE_TEXT, SAVED_CAUSE_TEXT, Cause
+from confman_tui.presentation.graphs.election_lanes import LaneState
+from confman_tui.presentation.graphs.gap_reasons import GapReason
+from confman_tui.presentation.tables.health_tables import _FAILED_SIGNALS
+from confman_tui.results.capacity import TrialOutcome
+from confman_tui.results.comparison.experiment_answer import AnswerKind
+from confman_tui.results.comparison.experiment_model import Disturbance
+from confman_tui.results.comparison.experiment_text import _SHORT_ANSWERS
+from confman_tui.results.comparison.model import ComparisonVerdict
+from confman_tui.results.elections.phases import ElectionPhaseKind
+from confman_tui.results.hunt.model import ViolationKind
+from confman_tui.results.metrics import METRICS
+from confman_tui.results.model import ThresholdState
+from confman_tui.results.verdict import State, label_of
+from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.settings.workload import OperationKind
+from confman_tui.wording.of_hunts import kind_label
+from tests.support import shown_words
+
+WORDS = {
+    "verdicts": [*State, *Reason, *map(label_of, (*State, *Reason)), *FindingStatus, *ThresholdState, *TrialOutcome],
+    "error causes": [*Cause, *CAUSE_TEXT.values(), *SAVED_CAUSE_TEXT.values()],
+    "nodes": [*Role, *STATE_TEXT.values(), *LaneState],
+    "health": [*Health, *Severity, *Problem, *Blindness, *_FAILED_SIGNALS.values()],
+    "outages": [*DowntimeKind, *ElectionCause, *ElectionPhaseKind, *GapReason, *FaultKind],
+    "violations": [*ViolationKind, *map(kind_label, ViolationKind), *ExampleKind, *Breach],
+    "comparisons": [*ComparisonVerdict, *AnswerKind, *_SHORT_ANSWERS.values(), *Disturbance],
+    "load": [*OperationKind, *(metric.label for metric in METRICS)],
+}
+NOT_TERMS = {
+    "",
+    "#",
+    "−",
+    "all",
+    "at",
+    "in",
+    "note",
+    "nothing is removed",
+    "plain",
+    "seconds",
+    "time",
+    "times",
+    "what",
+    "when",
+}
+"""Everyday words, and texts that only look like headings in the source."""
+
+
+def is_explained(word):
+    """Return whether the word has a glossary line, a heading or a flag of its own, rather than only mentions."""
+    if docs.explain(word):
+        return True
+    found = search(word)
+    return bool(found) and not found[0].excerpt_of
+
+
+@pytest.mark.parametrize("group", WORDS)
+def test_the_glossary_has_each_word(group):
+    assert [word for word in WORDS[group] if word and docs.explain(word) is None] == []
+
+
+@pytest.mark.heavy
+@pytest.mark.parametrize("collect", [shown_words.headings, shown_words.dashboard_columns, shown_words.reasons])
+def test_each_heading_and_reason_in_the_source_is_explained(collect):
+    words = {word for word in collect() if "_" not in word} - NOT_TERMS
+    assert len(words) > 15
+    assert sorted(word for word in words if not is_explained(word)) == []
+
+
+@pytest.mark.parametrize(
+    ("shown", "section"),
+    [
+        ("not replicated", "metrics: Failed requests"),
+        ("503 outcome unknown", "metrics: Failed requests"),
+        ("4 keys differ on node-1", "checks: Durability"),
+        ("failed (1,206 writes lost on all nodes)", "checks: Durability"),
+        ("5 lost and 0 doubled updates", "checks: Compare-and-swap"),
+        ("no request succeeded in 2 of 3 runs", "metrics: Failed requests"),
+        ("NOSPACE alarm", "health: Findings"),
+        ("B is worse than A", "runs: The statistical test"),
+        ("follows a lost leader", "health: A node's state"),
+        ("event-loop lag, load, ms", "metrics: Generator-bound"),
+        ("not judged", "runs: Verdict"),
+    ],
+)
+def test_a_phrase_as_it_is_shown_opens_its_section(shown, section):
+    assert search(shown)[0].title == section
