@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import gc
-import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -25,12 +24,12 @@ def _rare_dataclass_methods_deferred() -> Iterator[None]:
     Python 3.11 and 3.12 compile each method separately, in the private `dataclasses._create_fn`, and no bytecode file
     caches that. Later versions lack that function, and are left alone.
     """
-    if sys.version_info >= (3, 13):
-        yield
-        return
     import dataclasses  # slow to import, and this module comes before the signal handlers
 
-    compile_method = vars(dataclasses)["_create_fn"]
+    compile_method = vars(dataclasses).get("_create_fn")
+    if compile_method is None:
+        yield
+        return
 
     def compile_now_or_later(name: str, *source: Any, **options: Any) -> Any:
         if name not in _RARELY_CALLED_METHODS:
