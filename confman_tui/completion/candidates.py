@@ -14,19 +14,7 @@ from confman_tui import docs
 from confman_tui.completion.user_files import context_names, paths_beside, run_ids
 from confman_tui.settings import scenarios
 from confman_tui.settings.command_line import NON_SETTING_FLAGS, ParsedCommandLine, parse_unfinished
-from confman_tui.settings.command_table import (
-    BENCH,
-    CHECK,
-    COMMANDS,
-    COMPARE,
-    DOCS,
-    REPORT,
-    REPORT_FORMATS,
-    RUNS,
-    RUNS_ACTIONS,
-    SUBCOMMANDS,
-    CommandTraits,
-)
+from confman_tui.settings.command_table import COMMANDS, REPORT_FORMATS, SUBCOMMANDS, CommandTraits
 from confman_tui.settings.help import short_flag_row
 from confman_tui.settings.options import BY_NAME, SETTINGS
 from confman_tui.settings.options.cluster import AUTO
@@ -79,24 +67,23 @@ def _flags(line: ParsedCommandLine) -> dict[str, str]:
     """Return the description of each flag of the command. ``docs`` looks up the flags of all commands."""
     flags = {}
     for flag, setting in _BY_FLAG.items():
-        if line.command == DOCS or _takes(line, setting):
+        if COMMANDS[line.command].searches_manual or _takes(line, setting):
             _, description = short_flag_row(setting, line.command)
             flags[flag] = description.partition("; ")[0]
     return flags | dict.fromkeys(NON_SETTING_FLAGS, "")
 
 
 def _takes(line: ParsedCommandLine, setting: Setting) -> bool:
-    if line.command == RUNS and line.words:
-        actions = [action for action, names in RUNS_ACTIONS.items() if setting.name in names]
-        if actions:
-            return line.words[0] in actions
+    actions = [action for action, names in COMMANDS[line.command].actions.items() if setting.name in names]
+    if actions and line.words:
+        return line.words[0] in actions
     return line.command in setting.commands
 
 
 def _values(line: ParsedCommandLine, setting: Setting, typed: str, lead: str = "") -> list[CompletionItem]:
     """Return the candidates for a flag's value. ``lead`` is what its word has before the value: ``--flag=``."""
     # Without a command, any flag may belong to one that is still to come.
-    if line.command != BENCH and not _takes(line, setting):
+    if line.command in SUBCOMMANDS and not _takes(line, setting):
         return []
     if setting.name == "faults" and typed.startswith("@"):
         return _paths_within_word(typed.removeprefix("@"), lead + "@")
@@ -153,15 +140,17 @@ def _scenario_names(traits: CommandTraits) -> list[str]:
 
 
 def _arguments(line: ParsedCommandLine, typed: str) -> list[CompletionItem]:
-    if line.command == BENCH and not line.words:
+    traits = COMMANDS[line.command]
+    has_command = line.command in SUBCOMMANDS
+    if not has_command and not line.words:
         return _described(_commands_that_take(list(line.flags)), typed)
-    if line.command == BENCH and line.words == (_HELP,):
+    if not has_command and line.words == (_HELP,):
         return _described(dict.fromkeys(docs.topics(), "") | SUBCOMMANDS, typed)
-    if line.command == DOCS and not line.words:
+    if traits.searches_manual and not line.words:
         return _matching(docs.topics(), typed) or _matching(SUBCOMMANDS, typed)
-    if line.command == RUNS and not line.words:
-        return _matching(RUNS_ACTIONS, typed)
-    if COMMANDS[line.command].launches_arguments and len(line.words) < 2:
+    if traits.actions and not line.words:
+        return _matching(traits.actions, typed)
+    if traits.launches_arguments and len(line.words) < 2:
         return [_FILES]
     if _expects_run(line):
         return _runs(line, typed)
@@ -178,25 +167,23 @@ def _commands_that_take(flag_names: Sequence[str]) -> dict[str, str]:
 
 
 def _expects_run(line: ParsedCommandLine) -> bool:
-    if line.command == RUNS:
+    traits = COMMANDS[line.command]
+    if traits.actions:
         return line.words[0] == "rm" or line.words in (("show",), ("label",))
-    if line.command == COMPARE:
-        return len(line.words) < 2
-    if line.command == REPORT:
-        return True
-    return COMMANDS[line.command].reads_saved_runs and not line.words
+    return traits.max_runs is None or len(line.words) < traits.max_runs
 
 
 def _runs(line: ParsedCommandLine, typed: str) -> list[CompletionItem]:
     """Return the matching run IDs, or else a run's folder, or a history file for ``check``."""
+    traits = COMMANDS[line.command]
     lead = ""
     first_side, dots, second_side = typed.rpartition("..")
-    if first_side and "/" not in typed and line.command in (COMPARE, REPORT):
+    if first_side and "/" not in typed and traits.takes_two_sides:
         lead = first_side + dots
         typed = second_side
     unnamed = [run_id for run_id in run_ids(line.flags) if run_id not in line.words]
     if ids := _matching(unnamed, typed, lead):
         return ids
-    if line.command == CHECK:
+    if traits.takes_history_file:
         return [_FILES]
     return [_FOLDERS]

@@ -95,6 +95,16 @@ class CommandTraits:
     cluster_use: ClusterUse = ClusterUse.NONE
     front_end: FrontEnd = FrontEnd.TEXT
 
+    # -- what its arguments are, for completion
+    actions: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    """Its subcommands, as in `RUNS_ACTIONS`."""
+    max_runs: int | None = 0
+    """How many saved runs they may name; None: any number."""
+    takes_two_sides: bool = False
+    """Whether one may be ``A..B``."""
+    takes_history_file: bool = False
+    searches_manual: bool = False
+
     # -- what it runs
     offers_every_run: bool = False
     """Whether its dashboard can start any scenario, drill, sweep, search or fault, so that it takes the flags of all.
@@ -264,6 +274,7 @@ _ROWS = (
         RUNS,
         "list, show, label or remove saved runs",
         arguments="[list | show ID | label ID TEXT | rm ID… | prune --keep N]",
+        actions=RUNS_ACTIONS,
         manual_topic="runs",
         reads_saved_runs=True,
         filters_by_scenario=True,
@@ -273,6 +284,8 @@ _ROWS = (
         COMPARE,
         "compare saved runs, or the runs of two labels",
         arguments="A B | A..B",
+        max_runs=2,
+        takes_two_sides=True,
         manual_topic="runs",
         reads_saved_runs=True,
     ),
@@ -280,6 +293,8 @@ _ROWS = (
         REPORT,
         "write an HTML, Markdown or JUnit report of runs or two labels",
         arguments="ID… | A..B",
+        max_runs=None,
+        takes_two_sides=True,
         manual_topic="runs",
         reads_saved_runs=True,
         formats=REPORT_FORMATS,
@@ -289,6 +304,7 @@ _ROWS = (
         REPLAY,
         "replay a saved run in the dashboard",
         arguments="ID",
+        max_runs=1,
         manual_topic="runs",
         front_end=FrontEnd.DASHBOARD,
         reads_saved_runs=True,
@@ -297,6 +313,7 @@ _ROWS = (
         EXPORT,
         "export a run's terminal recording or operation history",
         arguments="ID",
+        max_runs=1,
         manual_topic="runs",
         reads_saved_runs=True,
         formats=EXPORT_FORMATS,
@@ -306,6 +323,8 @@ _ROWS = (
         CHECK,
         "check a saved run again, or a history file for linearizability",
         arguments="ID | FILE",
+        max_runs=1,
+        takes_history_file=True,
         manual_topic="checks",
         reads_saved_runs=True,
     ),
@@ -313,6 +332,7 @@ _ROWS = (
         DOCS,
         "show the manual, or its section on a command, flag or word",
         arguments="[WORD ...]",
+        searches_manual=True,
         manual_topic="",
         reads_settings=False,
     ),
