@@ -50,7 +50,7 @@ def test_writes_that_were_not_checked_do_not_pass_when_they_are_shown_again(tmp_
     save_result(stopped, result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     save_result(result_samples.result("write-1u"), result_samples.settings_for(tmp_path), result_samples.CLUSTER)
     text = results_only(tmp_path)
-    assert "? acknowledged writes could not be checked" in text
+    assert "? write-10u: acknowledged writes could not be checked" in text
     assert "(80 read back)" in " ".join(text.split())
     assert "stopped after 80 of 12,339 writes" in " ".join(text.split())
     scenarios = json.loads(results_only(tmp_path, as_json=True))["scenarios"]

@@ -34,12 +34,13 @@ def _assigned_values(name, scope):
                     yield node.value
 
 
-def _modules(folder):
-    return (ast.parse(path.read_text(encoding="utf-8")) for path in sorted(folder.rglob("*.py")))
+def _modules(folder, containing=""):
+    sources = (path.read_text(encoding="utf-8") for path in sorted(folder.rglob("*.py")))
+    return (ast.parse(source) for source in sources if containing in source.lower())
 
 
 def dashboard_columns():
-    for module in _modules(PACKAGE / "tui"):
+    for module in _modules(PACKAGE / "tui", containing="column("):
         for node in ast.walk(module):
             match node:
                 case ast.Call(ast.Name(name), [title, *_]) if name.lower().endswith("column"):
@@ -62,7 +63,7 @@ def headings():
 
 def reasons():
     """Yield the short reasons that are not members of `Reason`."""
-    for module in _modules(PACKAGE):
+    for module in _modules(PACKAGE, containing="reason("):
         for node in ast.walk(module):
             match node:
                 case ast.Call(ast.Name("Reason"), [word]):
