@@ -9,7 +9,7 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from math import inf
 from pathlib import Path
-from typing import Any
+from typing import Any, Protocol
 
 from gevent.lock import BoundedSemaphore
 
@@ -39,7 +39,7 @@ from confman_tui.load.transport.reply_text import reply_text
 from confman_tui.load.user_numbers import UserNumbers
 from confman_tui.settings.scenarios import ReadRouting, Routing, Target
 from confman_tui.settings.values import MAX_PAYLOAD, quote_input
-from confman_tui.settings.workload import Workload
+from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import GRPC, HttpRequest, Meaning, ResponseOutcome
 from confman_tui.systems.members import MAX_MEMBERS, NamesResponder
@@ -50,6 +50,22 @@ _MIN_TROUBLE_INTERVAL_S = 0.05
 _OVERHEAD_BYTES_PER_LISTED_KEY = 1024
 _MAX_ERROR_TEXTS = 40
 """The limit on distinct error texts, so that a server that keeps inventing new ones can't fill the memory."""
+
+
+class RequestCounter(Protocol):
+    """Counts a request that has ended. `Recorder.on_request` explains the last four arguments."""
+
+    def __call__(
+        self,
+        kind: OperationKind,
+        took_ms: float,
+        body_bytes: int,
+        failure: RequestFailure | None,
+        node: str,
+        member: str | None,
+        late_us: int | None,
+        redirect_us: int | None,
+    ) -> None: ...
 
 
 class RunContext:
@@ -65,6 +81,8 @@ class RunContext:
         """Holds the current leader and the nodes that requests may go to."""
         self.observer = observer
         self.stock = stock
+        self.count_request: RequestCounter | None = None
+        """Replaces Locust's costly request event in a run without a locustfile, where nobody else can listen to it."""
         self.credentials = Credentials(plan.access, plan.api_key)
         self.make_client: type[ClientPool[RawResponse]] = Http1Client
         if plan.access.protocol == GRPC:

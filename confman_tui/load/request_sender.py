@@ -48,7 +48,6 @@ class Redirect(NamedTuple):
 class UserRequestSender:
     """Sends one user's requests in turn, with redirects and logins. Public attributes describe the latest request."""
 
-    response: LocustResponse
     prepared: PreparedRequest
 
     def __init__(
@@ -73,27 +72,35 @@ class UserRequestSender:
         self.node = ""
         """The node of the last attempt."""
         self.redirect: Redirect | None = None
+        self.body = b""
+        """The body of the last attempt's response; empty without one."""
+        self.member: str | None = None
+        """Behind a load balancer, the name of the member that responded, or empty if that is unknown."""
 
     def send(self, node: str, prepared: PreparedRequest, limit_s: float = inf) -> RequestFailure | None:
         """Send a request, and return its failure or None. ``limit_s`` replaces the usual timeout if it is shorter."""
         self.node = node
         self.prepared = prepared
         self.redirect = None
+        self.member = None
         self._policy = None
         timeout_s = limit_s if limit_s < self._timeout_s else self._timeout_s  # cheaper than min()
         try:
             failure = self._attempt_until_final(prepared, timeout_s)
         except Exception as error:
             failure = failures.failure_from_error(error)
-        finally:
-            response = self._raw_response
-            self.response = LocustResponse(self.node, prepared.request, self._credentials.headers, response)
         if self._policy is not None:
             _keep_only_proven_outcome(self._policy, prepared, failure)
-        self.response.error = failure
         if node in self._context.board.current.balancers:
-            self.response.member = self._context.responder_name(b"" if response is None else response.content)
+            self.member = self._context.responder_name(self.body)
         return failure
+
+    def locust_response(self, failure: RequestFailure | None) -> LocustResponse:
+        """Return the latest response as the listeners of Locust's request event expect it."""
+        response = LocustResponse(self.node, self.prepared.request, self._credentials.headers, self._raw_response)
+        response.error = failure
+        response.member = self.member
+        return response
 
     def _attempt_until_final(self, prepared: PreparedRequest, timeout_s: float) -> RequestFailure | None:
         """Send the request, and again after a redirect or a login. Return the last attempt's failure, or None."""
@@ -104,10 +111,12 @@ class UserRequestSender:
         while True:
             sent_headers = credentials.headers
             self._raw_response = None  # an attempt that raises must not keep the response to the one before
+            self.body = b""
             response = self._client.send_request(self.node, prepared.request, sent_headers, deadline)
             self._raw_response = response
             status = response.status_code
             body = response.content
+            self.body = body
             if response.fields.get(b"content-encoding") not in _UNCOMPRESSED:
                 return RequestFailure(Cause.WRONG_ANSWER, "compressed, which was not asked for")
             if status == 200 and self._status_200_is_success:

@@ -10,7 +10,7 @@ from typing import Any
 
 import gevent
 from locust.env import Environment
-from locust.event import EventHook, Events
+from locust.event import Events
 from locust.runners import STATE_RUNNING
 
 from confman_tui.cluster.polling_mode import late_write_s
@@ -26,10 +26,12 @@ from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.open_files import raise_open_file_limit
-from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
+from confman_tui.load.run_model import LOCUST_ROWS, EngineHealth, RunOutcome, RunPlan, SecondSample
 from confman_tui.load.targets import TargetBoard
+from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.load.transport.node_socket import CONNECTION_TIMEOUT_S
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
+from confman_tui.settings.workload import OperationKind
 
 STOP_GRACE_S = 0.5
 LONGEST_REQUEST_S = CONNECTION_TIMEOUT_S + REQUEST_TIMEOUT_S
@@ -121,7 +123,7 @@ class Run(BaseRun):
         context.attach_context(environment, self._context)
         environment.events.user_error.add_listener(self._fail)
         self._runner = environment.create_local_runner()
-        self._take_over_request_event(environment)
+        self._count_requests_in(environment.stats)
         with tuned_gil_and_gc():
             try:
                 return self._run_with_csv_files(environment, lambda: self._run_users(environment))
@@ -131,32 +133,26 @@ class Run(BaseRun):
                 if self._context.schedule is not None:
                     self._context.schedule.close()
 
-    def _take_over_request_event(self, environment: Any) -> None:
-        """Replace the runner's listener by one that also feeds the recorder. A listener costs less the fewer of the
-        event's keywords it leaves to ``**``, so this one names all that the users send."""
-        stats = environment.stats
+    def _count_requests_in(self, stats: Any) -> None:
+        """Have the users report each request to Locust's statistics and to the recorder."""
 
         def count(
-            request_type: str,
-            name: str,
-            response_time: float,
-            response_length: int,
-            exception: Exception | None,
+            kind: OperationKind,
+            took_ms: float,
+            body_bytes: int,
+            failure: RequestFailure | None,
             node: str,
-            response: Any = None,
-            late_us: int | None = None,
-            redirect_us: int | None = None,
-            start_time: object = None,
-            context: object = None,
-            url: object = None,
+            member: str | None,
+            late_us: int | None,
+            redirect_us: int | None,
         ) -> None:
-            stats.log_request(request_type, name, response_time, response_length)
-            if exception:
-                stats.log_error(request_type, name, exception)
-            self._recorder.on_request(request_type, response_time, exception, late_us, node, redirect_us, response)
+            request_type, name = LOCUST_ROWS[kind]
+            stats.log_request(request_type, name, took_ms, body_bytes)
+            if failure is not None:
+                stats.log_error(request_type, name, failure)
+            self._recorder.on_request(request_type, took_ms, failure, late_us, node, redirect_us, member)
 
-        environment.events.request = EventHook()  # type: ignore[no-untyped-call]
-        environment.events.request.add_listener(count)
+        self._context.count_request = count
 
     def _run_users(self, environment: Any) -> RunOutcome:
         """Start the users and, at the run's end, wait for their requests, take the last sample, and return totals."""

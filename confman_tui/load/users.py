@@ -8,8 +8,9 @@ connections. The back-off ends as soon as the health polls route the user to ano
 writers keep trying the last leader, so that an outage shows as failed requests and not as silence. A throttled user
 keeps its pace.
 
-Each request, even a redirected one, is one Locust event, whose exception is a `RequestFailure`. In Locust's statistics
-a read is a GET and a write a PUT, whatever the system calls them.
+Each request, even a redirected one, counts once. With a locustfile or the ``locust`` command it is one request event,
+whose exception is a `RequestFailure`. In Locust's statistics a read is a GET and a write a PUT, whatever the system
+calls them.
 
 In an open loop (`confman_tui.load.schedule`) a user sends when a request is due, without think time or back-off.
 """
@@ -96,6 +97,7 @@ class ConfmanUser(FastHttpUser):
         """The write request that is in flight, if any."""
         self.begun = 0.0
         """When the current request began, by `time.perf_counter`."""
+        self._begun_unix_time = 0.0
         self.failure: RequestFailure | None = None
         self.due = self.late_s = 0.0
         """Open loop: ``due`` is when the request was due, and ``late_s`` how many seconds later it began."""
@@ -185,17 +187,17 @@ class ConfmanUser(FastHttpUser):
         self.node = node
         self.due = due or 0.0
         self.late_s = late_s or 0.0
-        start_time = time.time()
+        self._begun_unix_time = time.time()
         self.begun = time.perf_counter()
         try:
             failure = self._sender.send(node, prepared, limit_s)
         except BaseException as error:
             # killed: the stock command leaves such requests out of its statistics
             if shared.stopping:
-                self._report_request_end(kind, due, failure_from_error(error), start_time)
+                self._report_request_end(kind, due, failure_from_error(error))
             shared.in_flight.pop(self.number, None)
             raise
-        self._report_request_end(kind, due, failure, start_time)
+        self._report_request_end(kind, due, failure)
         if failure is not None:
             self._handle_failure(failure, route, started)
 
@@ -205,10 +207,14 @@ class ConfmanUser(FastHttpUser):
         shared.limit_error_text(failure)
         if (node := self._wait_for_node(shared.write_route)) is None:
             return
-        request_type, name = LOCUST_ROWS[OperationKind.PUT if shared.plan.write_share else OperationKind.GET]
-        self.client.request_event.fire(
-            request_type=request_type, name=name, response_time=0, response_length=0, exception=failure, node=node
-        )
+        kind = OperationKind.PUT if shared.plan.write_share else OperationKind.GET
+        if shared.count_request is not None:
+            shared.count_request(kind, 0, 0, failure, node, member=None, late_us=None, redirect_us=None)
+        else:
+            request_type, name = LOCUST_ROWS[kind]
+            self.client.request_event.fire(
+                request_type=request_type, name=name, response_time=0, response_length=0, exception=failure, node=node
+            )
         self._back_off(shared.write_route, node)
 
     def _handle_failure(self, failure: RequestFailure, route: Route, started: float) -> None:
@@ -234,9 +240,7 @@ class ConfmanUser(FastHttpUser):
         targets = self.shared.board.current
         return balancer.would_use(targets, self.number, node) if balancer else route(targets, self.number) == node
 
-    def _report_request_end(
-        self, kind: OperationKind, due: float | None, failure: RequestFailure | None, start_time: float
-    ) -> None:
+    def _report_request_end(self, kind: OperationKind, due: float | None, failure: RequestFailure | None) -> None:
         took_s = time.perf_counter() - self.begun
         shared = self.shared
         sender = self._sender
@@ -258,23 +262,34 @@ class ConfmanUser(FastHttpUser):
             shared.observer.ended(write.as_operation(ended, sender.node, failure, due, self.number))
         value_check = shared.value_check
         if value_check is not None and (failure is not None or value_check.samples_successes):
-            value_check.on_response(
-                sender.prepared, sender.response.content, failure, sender.node, ended - took_s, ended
-            )
+            value_check.on_response(sender.prepared, sender.body, failure, sender.node, ended - took_s, ended)
+        late_us = None if due is None else int(self.late_s * 1e6)
+        redirect_us = None if sender.redirect is None else sender.redirect.took_us
+        took_ms = took_s * 1000
+        if shared.count_request is not None:
+            body_bytes = len(sender.body)
+            shared.count_request(kind, took_ms, body_bytes, failure, self.node, sender.member, late_us, redirect_us)
+        else:
+            self._fire_request_event(kind, took_ms, late_us, redirect_us)
+
+    def _fire_request_event(
+        self, kind: OperationKind, took_ms: float, late_us: int | None, redirect_us: int | None
+    ) -> None:
+        sender = self._sender
         request_type, name = LOCUST_ROWS[kind]
         self.client.request_event.fire(
             request_type=request_type,
             name=name,
-            start_time=start_time,
-            response_time=took_s * 1000,
-            response_length=len(sender.response.content or b""),
-            response=sender.response,
+            start_time=self._begun_unix_time,
+            response_time=took_ms,
+            response_length=len(sender.body),
+            response=sender.locust_response(self.failure),
             context=self.context(),
-            exception=failure,
+            exception=self.failure,
             url=self.node + sender.prepared.request.path,
             node=self.node,
-            late_us=None if due is None else int(self.late_s * 1e6),
-            redirect_us=sender.redirect and sender.redirect.took_us,
+            late_us=late_us,
+            redirect_us=redirect_us,
         )
 
     def _wait_until_due(self, schedule: Schedule) -> float:

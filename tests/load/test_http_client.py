@@ -104,6 +104,15 @@ def scripted_connection(client):
         user.submit(client.close).result(DEADLINE_S)
 
 
+@pytest.mark.parametrize("sizes", [3, 20])
+def test_responses_of_alternating_sizes_keep_their_own_headers_and_bodies(client, sizes):
+    with scripted_connection(client) as exchange:
+        for letter in (b"a", b"b"):
+            for size in range(sizes):
+                response = exchange(http(200, letter * size, f"A: {size}")).result(DEADLINE_S)
+                assert (response.content, response.header(b"a")) == (letter * size, str(size))
+
+
 def test_responses_of_one_size_are_told_apart(client):
     chunked = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\n%b\r\n0\r\n\r\n"
     sent = [

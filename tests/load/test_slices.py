@@ -1,7 +1,6 @@
 """The 100 ms slices of a second: when its requests ended, for the graphs."""
 
 from collections import Counter
-from types import SimpleNamespace
 
 import msgspec
 from hypothesis import given
@@ -98,7 +97,7 @@ def test_latencies_that_wait_to_be_counted_reach_their_slice_node_member_and_nam
     recorder = Recorder(T0, lambda: at)
     for number, (wait_ms, method, took_ms, name, late_us, marks) in enumerate(requests, 1):
         at += (wait_ms + 0.001) / 1000
-        recorder.on_request(method, took_ms, None, late_us, name, response=SimpleNamespace(member=name), label=name)
+        recorder.on_request(method, took_ms, None, late_us, name, member=name, label=name)
         expected[name][took_ms * 1000 + (late_us or 0)] += 1
         by_slice[int((at - T0) * 10), method] += 1
         if marks:

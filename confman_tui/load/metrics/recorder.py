@@ -54,7 +54,7 @@ def _waiting_by_node(users: UsersState, at: float) -> dict[str, float]:
 
 
 class Recorder:
-    """Counts the request events of one Locust environment. Used on the thread that runs the users."""
+    """Counts the requests of one Locust environment. Used on the thread that runs the users."""
 
     def __init__(self, started: float, clock: Clock = now) -> None:
         self._second = SecondCounts(started, started)
@@ -88,17 +88,18 @@ class Recorder:
         late_us: int | None = None,
         node: str = "",
         redirect_us: int | None = None,
-        response: Any = None,
+        member: str | None = None,
         label: str | None = None,
         **_: Any,
     ) -> None:
-        """Count one of Locust's request events; ``response_time`` is in ms, or None if unknown. ``late_us`` is how long
+        """Count a request that has ended; ``response_time`` is in ms, or None if unknown. ``late_us`` is how long
         after its due time an open loop's request began, which counts as latency. ``node`` is where the request was sent
-        first, and ``redirect_us`` the time until it was redirected (None: it was not). ``label`` is the request's key
-        in `SecondCounts.named`."""
+        first, and ``redirect_us`` the time until it was redirected (None: it was not). ``member`` responded behind a
+        load balancer. ``label`` is the request's key in `SecondCounts.named`."""
         if (at := self._clock()) >= self._slice_ends:
             self._begin_slice(at)
-        second, group = self._second, (node, request_type, getattr(response, "member", None), label)
+        second = self._second
+        group = (node, request_type, member, label)
         if redirect_us is not None:
             second.redirected += 1
             if exception is None:

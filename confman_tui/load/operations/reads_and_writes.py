@@ -4,7 +4,8 @@ KB, random text takes about 3 µs including its digest, JSON about 10 µs, and a
 from __future__ import annotations
 
 import random
-from binascii import b2a_base64
+import ssl
+import string
 from collections.abc import Callable, Iterable
 from functools import partial
 from itertools import cycle
@@ -29,6 +30,8 @@ _last_key_token = random.SystemRandom().randrange(16**_TOKEN_DIGITS)
 
 _RANDOM = random.Random()
 """A separate random generator, so that seeding the global generator can't make two workers write the same values."""
+_CHARACTER_BY_BYTE = (string.ascii_letters + string.digits + "+/").encode() * 4
+"""The 64 characters of base64, each for four of a byte's 256 values."""
 _AVAILABILITY_ZONE_LETTERS = "abc"
 _MIN_JSON_BYTES = 96
 """Shorter values are random text: JSON of that length would have no room for the part that makes each value unique."""
@@ -197,8 +200,8 @@ def payload_factory(kind: PayloadKind, size_bytes: int) -> PayloadFactory:
 
 
 def _random_text(size: int) -> bytes:
-    count = size * 3 // 4 + 1
-    return b2a_base64(_RANDOM.getrandbits(8 * count).to_bytes(count, "little"), newline=False)[:size]
+    # From a few hundred bytes on, OpenSSL's generator is faster than `random`.
+    return ssl.RAND_bytes(size).translate(_CHARACTER_BY_BYTE)
 
 
 def _config_json(unique_digits: bytes, size: int) -> bytes:

@@ -24,6 +24,7 @@ from confman_tui.systems.interface import HttpRequest
 MAX_HEADER_BYTES = 32 * 1024
 """The size limit of a response's headers, interim responses included. A node normally sends about 300 bytes."""
 _MAX_CACHED_HEADER_SETS = 64
+_MAX_PARSED_HEADS = 8
 
 
 class ResponseTooLarge(HTTPParseError):
@@ -64,8 +65,8 @@ class _HttpConnection(NodeSocket):
         self._status = 0
         """The response's status code; 0 until the headers are complete."""
         self._keep_alive = False
-        self._parsed_head: tuple[bytes, int, RawResponse] | None = None
-        """The previous response's status line and headers, its whole size, and what the parser made of it."""
+        self._parsed_heads: dict[int, tuple[bytes, int, Mapping[bytes, bytes]]] = {}
+        """By the whole size of a recent response: what came before its body, and the status and headers in that."""
         self._default_headers = options.headers
         self._header_lines: dict[tuple[int, int], tuple[bytes, object]] = {}
         """Cached encoded headers, keyed by the ``id()`` of both header mappings. Each value also holds those mappings,
@@ -116,19 +117,21 @@ class _HttpConnection(NodeSocket):
                 data = b""
             if not data:
                 return self._response_at_eof(received_bytes)
-            if not received_bytes and self._parsed_head:
-                # Most responses repeat the previous one's headers, and parsing them is a tenth of a request's CPU time.
-                head, size, previous = self._parsed_head
-                if len(data) == size and data.startswith(head):
+            if not received_bytes and (parsed := self._parsed_heads.get(len(data))):
+                # Most responses repeat a recent one's headers, and parsing them is a tenth of a request's CPU time.
+                head, status, fields = parsed
+                if data.startswith(head):
                     self._keep_alive = True
-                    return RawResponse(previous.status_code, data[len(head) :], previous.fields)
+                    return RawResponse(status, data[len(head) :], fields)
             received_bytes += len(data)
             if received_bytes > MAX_HEADER_BYTES + self._max_body_bytes:
                 raise ResponseTooLarge("a body larger than any key with its value")
             self._parser.feed_data(data)
         head = data[: data.find(b"\r\n\r\n") + 4]
         if self._keep_alive and received_bytes == len(data) == len(head) + len(self._response.content):
-            self._parsed_head = head, len(data), self._response
+            if len(self._parsed_heads) >= _MAX_PARSED_HEADS:
+                self._parsed_heads.clear()
+            self._parsed_heads[len(data)] = head, self._response.status_code, self._response.fields
         return self._response
 
     def _response_at_eof(self, received_bytes: int) -> RawResponse:

@@ -94,7 +94,7 @@ class WorkerRun(Run):
         self._undo.enter_context(tuned_gil_and_gc())
         self._undo.callback(environment.events.user_error.remove_listener, self._fail)
         environment.events.user_error.add_listener(self._fail)
-        self._take_over_request_event(environment)
+        self._count_requests_in(environment.stats)
 
     # -- the observer of the users' writes
 
