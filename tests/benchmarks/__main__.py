@@ -25,6 +25,7 @@ ALL: dict[str, tuple[list[str], list[str]]] = {
     "saving_cost": ([], ["--repeat", "1", "--seconds", "2"]),
     "read_check_cost": ([], ["--rounds", "2"]),
     "booking": ([], ["--writes", "1000000", "--pairs", "3", "--engine-pairs", "2", "--seconds", "2"]),
+    "instructions": ([], ["--quick"]),
     "memory": (["reads", "mixed", "writes"], ["--quick"]),
     "watch_week": ([], ["--days", "0.3"]),
     "screen_output": ([], []),

@@ -1,6 +1,6 @@
 """Ten readers on the JSON gateway of one etcd member: this program against a bare gevent loop, k6 and wrk, in turn.
 
-python -m tests.benchmarks.peers [--repeat 5] [--seconds 5]
+python -m tests.benchmarks.peers [--repeat 5] [--seconds 5] [--quick]
 
 Each side keeps ten connections to the leader of three members, and reads 1 KB values linearizably, chosen at random
 from 100 keys. The bare loop only writes prebuilt requests and reads responses, which is the limit for any client under
@@ -98,7 +98,7 @@ def gevent_loop(url, seconds, folder):
     return sum(user.get() for user in [gevent.spawn(read_until_the_end) for _ in range(USERS)]) / seconds
 
 
-TARGET = 0.9
+TARGET = 0.95
 """Our requests/s relative to the bare gevent loop's."""
 
 
@@ -106,7 +106,11 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--repeat", type=int, default=5)
     parser.add_argument("--seconds", type=int, default=5)
+    parser.add_argument("--quick", action="store_true", help="one round of one second, too noisy to quote")
     given = parser.parse_args()
+    if given.quick:
+        given.repeat = 1
+        given.seconds = 1
     peers = [gevent_loop, *(peer for peer in (k6, wrk) if shutil.which(peer.__name__))]
     rates = {side: [] for side in (ours, *peers)}
     with etcd_members() as cluster:
