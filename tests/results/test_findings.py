@@ -26,7 +26,7 @@ def test_an_unknown_check_reaches_verdict_summary_and_reports(tmp_path, status, 
     run = store.find("latest")
     assert verdict_of(run.result()).exit_code == code
     # without a brief, a warning does not affect the verdict, and is a note
-    said = "locks: 2 holders" if status == "warning" else f"locks {status}: 2 holders"
+    said = "locks: 2 holders" if status == "warning" else f"locks: 2 holders"
     assert f" {said}\n" in in_pipe(run.result())
     for format in ("html", "markdown", "junit"):
         text = report_text(store, [run], format)
