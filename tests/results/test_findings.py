@@ -25,8 +25,7 @@ def test_an_unknown_check_reaches_verdict_summary_and_reports(tmp_path, status, 
     store = RunStore(tmp_path)
     run = store.find("latest")
     assert verdict_of(run.result()).exit_code == code
-    # without a brief, a warning does not affect the verdict, and is a note
-    said = "locks: 2 holders" if status == "warning" else f"locks: 2 holders"
+    said = "locks passed: 2 holders" if status == "passed" else "locks: 2 holders"
     assert f" {said}\n" in in_pipe(run.result())
     for format in ("html", "markdown", "junit"):
         text = report_text(store, [run], format)
