@@ -33,7 +33,7 @@ def restart_all(cluster):
         cluster.restart(url)
 
 
-@pytest.mark.slow
+@pytest.mark.heavy
 def test_all_killed_at_once_again_and_again_during_compaction(tmp_path):
     acknowledged: list[str] = []
     with DemoCluster(ports="auto", election_timeout_ms=FAST, compact_after=40, data_dir=tmp_path) as cluster:

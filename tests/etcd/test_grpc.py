@@ -173,7 +173,6 @@ def test_a_user_is_known_by_certificate_or_by_tokens_that_expire(folder, tmp_pat
     assert (row["protocol"], row["failures"], row["verification"]["lost"]) == ("grpc", 0, 0)
 
 
-@pytest.mark.slow
 def test_auto_keeps_the_gateway_for_the_default_scenarios_only(tmp_path):
     with running(1, {}) as cluster:
         rows = cluster.document("--headless --scenario read-1u,cas-10u --duration 1s", tmp_path)["scenarios"]

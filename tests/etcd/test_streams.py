@@ -95,7 +95,7 @@ def test_a_revoked_lease_fails_the_run_and_its_offline_check(etcd, tmp_path):
     assert all(text in page for text in (f"{int(victim):x}", "Write-to-event latency", "Lease renewal latency"))
 
 
-@pytest.mark.parametrize("ending", [pytest.param(signal.SIGINT, marks=pytest.mark.slow), signal.SIGKILL])
+@pytest.mark.parametrize("ending", [signal.SIGINT, signal.SIGKILL])
 def test_nothing_is_left_after_an_interruption_or_clean(etcd, tmp_path, ending):
     flags = [*workload(tmp_path, more='lease_ttl = "10m"'), "--duration", "60"]
     with running(["--headless", *etcd.flags, *flags], tmp_path) as program:

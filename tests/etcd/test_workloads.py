@@ -37,7 +37,7 @@ def etcd():
         yield cluster
 
 
-@pytest.mark.parametrize("flags", [pytest.param(["--protocol", "http"], marks=pytest.mark.slow), ["--workers", "2"]])
+@pytest.mark.parametrize("flags", [["--protocol", "http"], ["--workers", "2"]])
 def test_every_operation_succeeds_and_no_key_is_left(etcd, tmp_path, flags):
     run_without_failures(tmp_path, OPERATIONS, *etcd.flags, *flags)
     assert "kvs" not in etcd.under(b"bench-")

@@ -54,7 +54,7 @@ def test_no_secret_is_in_pytests_report_even_with_locals(tmp_path):
     assert "hunter2" not in ran.stdout + (tmp_path / "report.xml").read_text()
 
 
-@pytest.mark.parametrize("same_ports", [pytest.param(False, marks=pytest.mark.slow), True])
+@pytest.mark.parametrize("same_ports", [False, True])
 def test_two_demos_at_once_never_share_nodes(tmp_path, same_ports):
     together, ports = threading.Barrier(2), [free_port()] if same_ports else None
 

@@ -93,7 +93,6 @@ def test_sigkill_leaves_no_node(home):
     started.assert_nothing_left(temporary_too=False)
 
 
-@pytest.mark.slow
 def test_leftovers_of_a_killed_run_are_announced_and_removed(node, home):
     """Kill the program in a run and start again on the same cluster: announced; `clean` removes it."""
     # The entry must be one of the nodes.

@@ -127,7 +127,7 @@ def _agree_with_the_timeline(outcome, path):
         assert rows[-1]["not_started"] == str(outcome["not_started"])
 
 
-@pytest.mark.slow
+@pytest.mark.heavy
 def test_another_number_of_users_has_files_and_a_row_of_its_own(tmp_path):
     flags = ["--headless", "--scenario", "read-10u", "--duration", "300ms", "--nodes"]
     with Server() as server:

@@ -162,7 +162,7 @@ def test_with_a_fault_each_sample_measures_its_downtime(tmp_path):
     words = ["ab", "--demo", "--vary", "demo-election-timeout=600-900,900-1200", "--fault", "kill", "--pairs", "3"]
     done = run([*words, "--warmup", "1", "--json"], tmp_path, timeout_s=900.0)
     assert done.returncode == 0, done.stderr
-    metrics = {metric["name"]: metric for metric in json.loads(done.stdout)["comparisons"][0]["metrics"]}
+    metrics = {metric["metric"]: metric for metric in json.loads(done.stdout)["comparisons"][0]["metrics"]}
     downtimes = metrics["without_writes_s"]["old_values"] + metrics["without_writes_s"]["new_values"]
     assert len(downtimes) == 6
     assert min(downtimes) > 0
@@ -175,7 +175,7 @@ def test_a_locustfile_and_a_scenario_in_each_sample(tmp_path):
         "class Health(HttpUser):\n    @task\n    def health(self):\n        self.client.get('/health')\n"
     )
     words = [*DEMO, "-f", "own.py", "--scenario", "read-1u", "--duration", "1", "--pairs", "3", "--json"]
-    done = run(words, tmp_path, timeout_s=290.0)
+    done = run([*words, "--demo-nodes", "1"], tmp_path, timeout_s=290.0)
     assert done.returncode == 0, done.stderr
     compared = json.loads(done.stdout)["comparisons"]
     assert [(one["name"], len(one["metrics"][0]["new_values"])) for one in compared] == [("read-1u", 3), ("own", 3)]

@@ -28,7 +28,7 @@ class Elsewhere(Whole):
         return await super()._answer(node, method, path, body)
 
 
-@pytest.mark.parametrize("workers", ["0", pytest.param("1", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("workers", ["0", "1"])
 def test_reads_that_are_sent_elsewhere_are_failures_and_the_key_stays(workers, tmp_path):
     with HostileServer(honest) as foreign, LyingCluster(_unchanged, Elsewhere(foreign.url)) as cluster:
         arguments = ["--headless", "--json", "--nodes", cluster.nodes, "--scenario", "read-10u", "--duration", "1"]

@@ -24,7 +24,6 @@ def nohup_and_more():
     signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
 
 
-@pytest.mark.slow
 def test_ignored_signals_stay_ignored_and_others_variables_decide_nothing(tmp_path):
     program = StartedProgram(
         [*HEADLESS_DEMO, "--scenario", "write-1u", "--duration", "1"], tmp_path, inherit=nohup_and_more, **FOR_OTHERS

@@ -46,7 +46,7 @@ def run_after(code, folder):
     return done
 
 
-@pytest.mark.parametrize("what", ["all", pytest.param("calls in the kernel", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("what", ["all", "calls in the kernel"])
 @pytest.mark.heavy
 def test_a_run_is_made_without(tmp_path, what):
     """With "all", the functions are missing, so the kernel never gets to refuse a call."""

@@ -35,9 +35,9 @@ def briefly(node):
     [
         (["--threshold", "failures.count<2"], 0),
         (["--threshold", "failures{name:look}.count==0"], 1),
-        pytest.param(["--threshold", "failures.count==0"], 9, marks=pytest.mark.slow),
-        pytest.param(["--threshold", "requests.count>0"], 1, marks=pytest.mark.slow),
-        pytest.param(["--warmup", "2"], 1, marks=pytest.mark.slow),
+        (["--threshold", "failures.count==0"], 9),
+        (["--threshold", "requests.count>0"], 1),
+        (["--warmup", "2"], 1),
     ],
     ids=str,
 )
@@ -109,9 +109,7 @@ def test_overridden_values_are_named_once_and_no_secret_is_shown_or_saved(node, 
     ("text", "expected"),
     [
         (LOOKING.replace('"look")', '"look"); self.environment.runner.quit()'), (0, "marked", True)),
-        pytest.param(
-            LOOKING + "    events.init.add_listener(lambda **_: 1 / 0)", (1, "failed", False), marks=pytest.mark.slow
-        ),
+        (LOOKING + "    events.init.add_listener(lambda **_: 1 / 0)", (1, "failed", False)),
     ],
     ids=["quit in a task", "exception in init"],
 )
@@ -139,7 +137,6 @@ def test_a_shape_runs_to_its_end_or_for_the_duration(shape_s, flags, low_s, node
     assert (tmp_path / "results/small-own_output.log").read_text().splitlines().count("stopping") == 1
 
 
-@pytest.mark.slow
 def test_a_path_may_have_a_comma_and_other_tags_change_the_hash(node, tmp_path):
     (folder := tmp_path / "a,b").mkdir()
     hashes = {run_file(LOOKING, folder, *briefly(node), *flags)[1]["workload"] for flags in ([], ["--", "-E", "any"])}

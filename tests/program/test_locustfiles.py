@@ -415,7 +415,6 @@ def test_a_file_that_deletes_seeded_keys_does_not_fail_the_next_scenario(tmp_pat
     assert (own["writes_ok"], own["stopped_early"], reads["failures"], done.returncode) == (20, True, 0, 0), done.stderr
 
 
-@pytest.mark.slow
 def test_compare_notices_a_changed_import(node, tmp_path):
     write(tmp_path, "import beside\n" + IDLE)
     ids = []

@@ -177,7 +177,7 @@ def test_the_second_ends_the_demo_cluster(tmp_path):
     started.assert_nothing_left()
 
 
-@pytest.mark.parametrize("output", [pytest.param("taken", marks=pytest.mark.slow), "stopped"])
+@pytest.mark.parametrize("output", ["taken", "stopped"])
 def test_the_second_ends_the_screen(output, cluster, tmp_path):
     """Also where the terminal takes no more output."""
     screen = TerminalProgram(["--nodes", cluster.nodes, *HOUR], tmp_path)

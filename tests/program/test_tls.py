@@ -37,7 +37,7 @@ def test_a_run_over_tls(cluster, tmp_path):
     assert "insecure" not in document["cluster"]
 
 
-@pytest.mark.slow
+@pytest.mark.heavy
 def test_a_worker_from_elsewhere_and_the_cleaning_afterwards(cluster, tmp_path):
     """Each is given the CA itself."""
     trusting, given = ["--ca-file", str(cluster.authority.file)], {TOKEN_VARIABLE: TOKEN}
@@ -62,7 +62,7 @@ def test_a_worker_from_elsewhere_and_the_cleaning_afterwards(cluster, tmp_path):
     assert "namespaces removed" in ended.stdout
 
 
-@pytest.mark.slow
+@pytest.mark.heavy
 def test_insecure_is_stated(cluster, tmp_path):
     ended = run([*RUN, *cluster.flags, "--insecure"], tmp_path)
     assert ended.returncode == EXIT_OK, ended.stderr

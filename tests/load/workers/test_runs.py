@@ -315,7 +315,6 @@ def test_a_worker_that_dies_is_reported_at_once_and_the_others_go_on(workers, se
     assert run(workers.engine, replace(plan(seconds=0.2), workers=2)).invalid == ""
 
 
-@pytest.mark.slow
 def test_a_worker_that_is_late_is_reported_and_what_it_did_still_counts(workers, server):
     workers.engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
@@ -502,7 +501,6 @@ def test_a_worker_from_elsewhere_gives_its_times_on_the_masters_clock(bare, serv
         worker.communicate()
 
 
-@pytest.mark.slow
 def test_requests_that_never_end_are_cut_off_and_counted(workers, server, tmp_path):
     server.control(mode="drip")
     workers.engine.set_targets(server.url, (server.url,))
