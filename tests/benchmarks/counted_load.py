@@ -6,6 +6,7 @@ periodic work, and more on a busy machine. Here each request advances the clocks
 
 import gc
 import json
+import logging
 import os
 import random
 import subprocess
@@ -163,6 +164,7 @@ def bare_loop(clock, plan, node, count):
 
 def main():
     job = json.load(sys.stdin)
+    logging.disable(logging.WARNING)  # Locust warns of its CPU use, which it measures on our clock
     clock = RequestClock()
     import_load_with(clock)
     sides = {"program": program, "bare loop": bare_loop}

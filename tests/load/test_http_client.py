@@ -7,6 +7,7 @@ from time import perf_counter
 
 import gevent
 import pytest
+from geventhttpclient.response import HTTPParseError
 
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.run_model import Cause
@@ -19,6 +20,7 @@ from tests.support.load_runs import Book, plan, run, run_until_written
 from tests.support.waiting import DEADLINE_S
 
 READ = HttpRequest("GET", "/api/v1/namespaces/a/config/b")
+CHUNKED_HEAD = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
 
 
 @pytest.fixture
@@ -111,6 +113,22 @@ def test_responses_of_alternating_sizes_keep_their_own_headers_and_bodies(client
             for size in range(sizes):
                 response = exchange(http(200, letter * size, f"A: {size}")).result(DEADLINE_S)
                 assert (response.content, response.header(b"a")) == (letter * size, str(size))
+
+
+def test_one_chunk_and_two_chunks_of_the_same_whole_size_are_told_apart(client):
+    one_chunk = CHUNKED_HEAD + b"7\r\nabcdefg\r\n0\r\n\r\n"
+    two_chunks = CHUNKED_HEAD + b"1\r\na\r\n1\r\nb\r\n0\r\n\r\n"
+    assert len(one_chunk) == len(two_chunks)
+    with scripted_connection(client) as exchange:
+        bodies = [exchange(response).result(DEADLINE_S).content for response in [one_chunk, two_chunks] * 2]
+    assert bodies == [b"abcdefg", b"ab"] * 2
+
+
+def test_a_response_like_the_one_before_but_with_a_damaged_end_is_malformed(client):
+    with scripted_connection(client) as exchange:
+        assert exchange(CHUNKED_HEAD + b"1\r\na\r\n0\r\n\r\n").result(DEADLINE_S).content == b"a"
+        with pytest.raises(HTTPParseError):
+            exchange(CHUNKED_HEAD + b"1\r\na\r\nX\r\n\r\n").result(DEADLINE_S)
 
 
 def test_responses_of_one_size_are_told_apart(client):
