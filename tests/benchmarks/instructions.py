@@ -5,7 +5,8 @@ python -m tests.benchmarks.instructions [PYTHON] [--system confman|etcd] [--prof
 Ten users send 1 KB values to the demo cluster, and to etcd's JSON gateway if etcd is on the PATH. Callgrind (Debian:
 valgrind) counts a short and a long run, so that their difference leaves out start and end. It includes the check of
 each response, statistics, write downtime and the history. It does not include the kernel, polling, or the read-back.
-With PYTHON, each count must be lower than that version's.
+With PYTHON, each count must be lower than that version's. Ours repeat within about 2 %. The bare loop's vary much
+more, because it does not wait for a response that has already arrived.
 """
 
 import argparse
@@ -48,7 +49,7 @@ def with_constant_date(node):
                     data = source.recv(65536)
                     if not data:
                         return
-                    other_end[source].sendall(re.sub(rb"\r\nDate: [^\r]*", CONSTANT_DATE, data))
+                    other_end[source].sendall(re.sub(rb"\r\n[Dd]ate: [^\r]*", CONSTANT_DATE, data))
 
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), DateRelay) as relay:
         relay.socket.listen(100)

@@ -24,8 +24,7 @@ from confman_tui.systems.interface import HttpRequest
 MAX_HEADER_BYTES = 32 * 1024
 """The size limit of a response's headers, interim responses included. A node normally sends about 300 bytes."""
 _MAX_CACHED_HEADER_SETS = 64
-_MAX_FRAMINGS = 16
-_END_OF_CHUNKS = b"\r\n0\r\n\r\n"
+_MAX_PARSED_HEADS = 8
 
 
 class ResponseTooLarge(HTTPParseError):
@@ -51,28 +50,6 @@ class RawResponse(Struct, gc=False):
         ]
 
 
-class _Framing(Struct, gc=False):
-    """The bytes before and after a response's body, and what the parser made of them. They state the body's length, so
-    a response of the same size with the same framing needs no parsing, which saves a sixth of a read's instructions."""
-
-    before: bytes
-    after: bytes
-    status_code: int
-    fields: Mapping[bytes, bytes]
-
-
-def _framing_of(data: bytes, response: RawResponse) -> _Framing | None:
-    """Return the framing of a whole response, if its body is in one piece: plain, or a single chunk."""
-    before = data[: data.find(b"\r\n\r\n") + 4]
-    after = b""
-    if b"transfer-encoding" in response.fields:
-        before += b"%x\r\n" % len(response.content)
-        after = _END_OF_CHUNKS
-    if data != before + response.content + after:
-        return None
-    return _Framing(before, after, response.status_code, response.fields)
-
-
 class _HttpConnection(NodeSocket):
     """An HTTP/1.1 connection to one node. httptools' parser calls the ``on_`` methods."""
 
@@ -88,8 +65,8 @@ class _HttpConnection(NodeSocket):
         self._status = 0
         """The response's status code; 0 until the headers are complete."""
         self._keep_alive = False
-        self._framings: dict[int, _Framing] = {}
-        """Those of recent responses, by the size of the whole response."""
+        self._parsed_heads: dict[int, tuple[bytes, int, Mapping[bytes, bytes]]] = {}
+        """By the whole size of a recent response: what came before its body, and the status and headers in that."""
         self._default_headers = options.headers
         self._header_lines: dict[tuple[int, int], tuple[bytes, object]] = {}
         """Cached encoded headers, keyed by the ``id()`` of both header mappings. Each value also holds those mappings,
@@ -140,19 +117,21 @@ class _HttpConnection(NodeSocket):
                 data = b""
             if not data:
                 return self._response_at_eof(received_bytes)
-            known = self._framings.get(len(data))
-            if known and not received_bytes and data.startswith(known.before) and data.endswith(known.after):
-                self._keep_alive = True
-                body = data[len(known.before) : len(data) - len(known.after)]
-                return RawResponse(known.status_code, body, known.fields)
+            if not received_bytes and (parsed := self._parsed_heads.get(len(data))):
+                # Most responses repeat a recent one's headers, and parsing them is a tenth of a request's CPU time.
+                head, status, fields = parsed
+                if data.startswith(head):
+                    self._keep_alive = True
+                    return RawResponse(status, data[len(head) :], fields)
             received_bytes += len(data)
             if received_bytes > MAX_HEADER_BYTES + self._max_body_bytes:
                 raise ResponseTooLarge("a body larger than any key with its value")
             self._parser.feed_data(data)
-        if self._keep_alive and received_bytes == len(data) and (framing := _framing_of(data, self._response)):
-            if len(self._framings) >= _MAX_FRAMINGS:
-                self._framings.clear()
-            self._framings[len(data)] = framing
+        head = data[: data.find(b"\r\n\r\n") + 4]
+        if self._keep_alive and received_bytes == len(data) == len(head) + len(self._response.content):
+            if len(self._parsed_heads) >= _MAX_PARSED_HEADS:
+                self._parsed_heads.clear()
+            self._parsed_heads[len(data)] = head, self._response.status_code, self._response.fields
         return self._response
 
     def _response_at_eof(self, received_bytes: int) -> RawResponse:
