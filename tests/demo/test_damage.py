@@ -230,7 +230,7 @@ def test_a_crafted_folder_runs_no_code(tmp_path, kind):
     ],
 )
 def test_only_the_stores_commands_pass(wrong):
-    with pytest.raises(ValueError, match="no command of the store"):
+    with pytest.raises(ValueError, match="not a command of the store"):
         log_entries.check(bytes([log_entries.REGULAR]) + log_entries.encode_msgpack(wrong))
 
 
