@@ -30,8 +30,9 @@ def observed_drill(
         started.wait_said("drill started:")
         said = re.search(r"finding: (.+)", started.said())
         assert said is not None
+        urls = re.findall(r"http://[^\s,]+", said[1])
         observer = subprocess.Popen(
-            [sys.executable, *observer_command, "--nodes", said[1].replace(" ", "")],
+            [sys.executable, *observer_command, "--nodes", ",".join(urls)],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             text=True,

@@ -47,7 +47,7 @@ def test_a_report_says_why_a_leader_was_replaced():
     assert "spurious: it answered all 12 polls" in text
 
 
-@pytest.mark.heavy
+@pytest.mark.slow
 def test_ten_thousand_elections_fit():
     many = replace(result(), elections=(election(),) * 10_000)
     text = render_markdown([saved_page(RunData(f"run-{number}", result=many)) for number in range(8)])
