@@ -162,6 +162,23 @@ def test_a_hunt_failed_repeats_and_a_schedule_of_events_of_0_7_0(tmp_path, said)
     assert main(["check", "trial", *where]) == 5
 
 
+def test_explained_elections_and_a_hunt_with_a_keys_history_of_0_8_0(tmp_path, said):
+    where = ("--output-dir", str(shutil.copytree(STORED / "results-9", tmp_path / "results")))
+    listed = json.loads(said("runs", "--json", *where))
+    assert "problems" not in listed
+    assert {run["kind"] for run in listed["runs"]} == {"scenario", "drill", "watch", "hunt", "step"}
+    for run, shown in (
+        ("cas-2u", "node-1 was paused. Waiting for the election timeout took 0.9 s."),
+        ("drill", "1.46 ± 0.08 s"),
+        ("hunt", "key-f7f520000253"),
+    ):
+        assert shown in said("report", run, "--format", "markdown", *where)
+    assert "585 writes lost on all nodes" in said("runs", "show", "hunt", *where)
+    assert "never without a leader" in said("runs", "show", "watch", *where)
+    assert "116 swapped, 32 conflicts" in said("check", "cas-2u", *where)
+    assert main(["check", "trial", *where]) == 5
+
+
 def test_settings_of_0_2_0_may_bind_keys_that_later_versions_use(tmp_path, said):
     file = tmp_path / "config" / "confman-tui" / "config.toml"
     file.parent.mkdir(parents=True)
