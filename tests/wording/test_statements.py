@@ -20,8 +20,8 @@ from confman_tui.wording.base import AdviceContext
 from confman_tui.wording.finding_text import WORDINGS, finding_text, read_statement, statement_text
 from confman_tui.wording.of_messages import ON_ANY_REASON
 
-STORED = Path(__file__).parents[1] / "data/stored/statements-0.7.0.jsonl"
-RELEASED = msgspec.json.Decoder(tuple[SavedStatement, str]).decode_lines(STORED.read_bytes())
+STORED = sorted((Path(__file__).parents[1] / "data/stored").glob("statements-*.jsonl"))
+RELEASED = msgspec.json.Decoder(tuple[SavedStatement, str]).decode_lines(b"".join(map(Path.read_bytes, STORED)))
 REWORDED = {
     "1 lost and 0 doubled updates": "1 lost update",
     "0 lost and 1 doubled updates": "1 doubled update",
