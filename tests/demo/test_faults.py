@@ -286,22 +286,23 @@ def test_five_nodes_bear_the_loss_of_two_but_not_of_three():
         assert ask(leader, "GET", PATH + "with-three").status == 200
 
 
-def test_a_muted_leader_is_replaced_and_follows_because_it_still_receives(cluster):
+def test_a_muted_leader_is_replaced_and_catches_up_once_healed(cluster):
+    """It follows meanwhile only if the election is quick: a leader sends nothing to a long silent node."""
     leader = leader_of(cluster)
     old_term = health(leader).term
     cluster.impair(leader, Impair(mute=True))
 
-    def followed():
-        # asked anew each time: on a busy machine the other two elect more than once
-        named = health(leader).leader
+    def serving_successor():
+        # asked each time: on a busy machine the other two elect more than once
+        named = health(others(cluster, leader)[0]).leader
         return named in others(cluster, leader) and put(named, "without-the-muted").status == 200 and named
 
-    new = wait_for(followed, "the muted node follows another, which takes writes")
+    new = wait_for(serving_successor, "another node leads and takes writes")
     assert health(new).term > old_term
     assert ", with impaired links" in cluster.describe(leader)
     cluster.heal(leader)
     wait_agreed(cluster)
-    assert ask(leader, "GET", PATH + "without-the-muted").status == 200
+    wait_for(lambda: ask(leader, "GET", PATH + "without-the-muted").status == 200, "the healed node has the write")
 
 
 @pytest.mark.slow

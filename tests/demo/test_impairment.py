@@ -21,6 +21,7 @@ def test_nothing_is_wrong_at_first_and_after_healing():
         assert not links.drops_incoming_message(PING)
         sent.clear()
         links.add(Impair(mute=True))
+        assert not links.drops_incoming_message(PING), "a muted node still receives"
         links.add(Impair(deaf=True))
         links.send(sent.append, PING)
         assert sent == []
