@@ -15,6 +15,7 @@ from confman_tui.checks.progress.progress_statements import ProgressAwaited
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core import errors, event_loop, signals
 from confman_tui.core.errors import Reason
+from confman_tui.core.forced_exit import exit_now
 from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.streams import progress_without_blocking, write_result
 from confman_tui.headless_status import run_status as run_status
@@ -116,7 +117,7 @@ def _handling_signals(session: Session, task: SessionTask, printer: Printer) -> 
                 session.tree.add_finding(INTERRUPTION)
                 _print_result(session, task, printer)
         print_what_is_left()
-        os._exit(errors.EXIT_INTERRUPTED)
+        exit_now(errors.EXIT_INTERRUPTED)
 
     with signals.handle_exit_signals(event_loop.threadsafe(stop), leave, print_what_is_left):
         yield
@@ -322,7 +323,7 @@ def _run_until_signal(
 
     def leave(name: str) -> None:
         runner.abandon()
-        os._exit(errors.EXIT_INTERRUPTED)
+        exit_now(errors.EXIT_INTERRUPTED)
 
     with signals.handle_exit_signals(stop, leave):
         with progress_without_blocking():

@@ -20,6 +20,8 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import NoReturn
 
+from confman_tui.core.forced_exit import exit_now
+
 EXIT_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 FORCED_EXIT_DELAY_S = 0.7
 """After the second signal the program ends within this time, even if the graceful shutdown hangs."""
@@ -55,7 +57,7 @@ def install_exit_handlers() -> None:
 
 def _exit_immediately(number: int, frame: FrameType | None) -> None:
     if is_new_request():
-        os._exit(EXIT_INTERRUPTED)
+        exit_now(EXIT_INTERRUPTED)
 
 
 @contextmanager
@@ -96,7 +98,7 @@ def schedule_forced_exit(before_exit: Callable[[], object] = lambda: None) -> No
         try:
             before_exit()
         finally:
-            os._exit(EXIT_INTERRUPTED)
+            exit_now(EXIT_INTERRUPTED)
 
     # Not `threading.Thread`: the handler may have interrupted code that holds a lock which `Thread` needs.
     _thread.start_new_thread(wait_and_end, ())

@@ -3,7 +3,6 @@ experiment runs between two sessions, so that nothing else polls or writes meanw
 
 from __future__ import annotations
 
-import os
 import sys
 from collections.abc import Callable, Sequence
 from contextlib import suppress
@@ -12,6 +11,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from confman_tui.core import errors, signals
+from confman_tui.core.forced_exit import exit_now
 from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.streams import print_last_line
 from confman_tui.history.finding import Finding
@@ -167,7 +167,7 @@ def _finish(outcomes: Sequence[StageOutcome]) -> int:
         print_exit_reasons(verdict, NodeNames(names))
         sys.stderr.flush()
     if any(outcome.is_abandoned for outcome in outcomes):
-        os._exit(verdict.exit_code)
+        exit_now(verdict.exit_code)
     return verdict.exit_code
 
 

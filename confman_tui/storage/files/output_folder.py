@@ -16,6 +16,7 @@ from typing import IO, TextIO
 
 from confman_tui.core.errors import ResultsError as ResultsError
 from confman_tui.core.errors import SkippedFileError as SkippedFileError
+from confman_tui.core.forced_exit import partial_file
 from confman_tui.core.machine.processes import exists
 from confman_tui.core.secret import hide_in_output
 
@@ -132,22 +133,20 @@ def replacing(path: Path) -> Iterator[TextIO]:
             with _TextFile(target.open("wb")) as stream:
                 yield stream
             return
-        with _TextFile(partial.open("wb")) as stream:
-            copy_permissions(target, partial)
-            yield stream
-            stream.flush()
-            os.fsync(stream.fileno())
-        try:
-            partial.replace(target)
-        except OSError as error:
-            if error.errno != errno.EBUSY:
-                raise
-            shutil.copyfile(partial, target)
+        with partial_file(partial) as file:
+            with _TextFile(file) as stream:
+                copy_permissions(target, partial)
+                yield stream
+                stream.flush()
+                os.fsync(stream.fileno())
+            try:
+                partial.replace(target)
+            except OSError as error:
+                if error.errno != errno.EBUSY:
+                    raise
+                shutil.copyfile(partial, target)
     except OSError as error:
         raise ResultsError(f"{path} can't be written: {os_error_text(error)}") from error
-    finally:
-        with contextlib.suppress(OSError):
-            partial.unlink(missing_ok=True)
 
 
 def remove(path: Path) -> None:
@@ -171,16 +170,15 @@ def publish(target_by_source: Mapping[Path, Path]) -> tuple[Path, ...]:
         copy = partial_path_of(target)
         try:
             fsync_file(file)
-            shutil.copyfile(file, copy)
-            fsync_file(copy)
-            copy_permissions(target, copy)
-            copy.replace(target)
+            with file.open("rb") as source, partial_file(copy) as stream:
+                shutil.copyfileobj(source, stream)
+                stream.close()
+                fsync_file(copy)
+                copy_permissions(target, copy)
+                copy.replace(target)
             placed.append(target)
         except FileNotFoundError:
             continue
         except OSError as error:
             raise ResultsError(f"{target} can't be written: {os_error_text(error)}") from error
-        finally:
-            with contextlib.suppress(OSError):
-                copy.unlink()
     return tuple(placed)
