@@ -44,7 +44,7 @@ def asked_nodes(given: str) -> Iterator[str]:
 
 
 def main_thread_cpu_s(pid: int) -> float:
-    thread = psutil.Process(pid).threads()[0]
+    (thread,) = [thread for thread in psutil.Process(pid).threads() if thread.id == pid]
     return thread.user_time + thread.system_time
 
 
