@@ -112,6 +112,7 @@ def test_a_line_that_may_be_copied_is_one(line, tmp_path, monkeypatch):
     Path("shop.py").touch()
     write_manual_files(tmp_path)
     write_program(Path("bin/etcd"), "")
+    monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=":")
     write_program(Path("bin/Release/net10.0/Confman.Api.dll"), "")
     line = line.replace("$NODES", "127.0.0.1:1,127.0.0.1:2,127.0.0.1:3")
     words = shlex.split(line.partition(" > ")[0].removesuffix("&"), comments=True)
