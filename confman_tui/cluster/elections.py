@@ -246,6 +246,12 @@ class Election:
     events: tuple[ElectionEvent, ...] = ()
     """What the nodes were seen to do, in order. No verdict depends on it."""
     context: ElectionContext = NO_CONTEXT
+    restart_away_s: float | None = None
+    """How long the cluster was away, if somebody restarted it meanwhile. The two terms are then not comparable."""
+
+    @property
+    def is_restart(self) -> bool:
+        return self.restart_away_s is not None
 
     @property
     def elected_s(self) -> float | None:
@@ -267,6 +273,8 @@ class Election:
     @property
     def cause_label(self) -> str:
         """The cause for people, to whom a node that only times out is not gone."""
+        if self.is_restart:
+            return "restart"
         if self.cause is not ElectionCause.NODE_GONE:
             return (self.cause or ElectionCause.UNKNOWN).text
         return "leader lost" if self.old_leader_fate == "lost" else f"node {self.old_leader_fate}"

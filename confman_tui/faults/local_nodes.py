@@ -1,9 +1,9 @@
-"""Finds the nodes that run on this machine, and their processes, to measure their CPU (never to signal them)."""
+"""Finds the nodes that run on this machine, and their processes, for their CPU use and age (never to signal them)."""
 
 from __future__ import annotations
 
 import socket
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 
 import psutil
@@ -15,6 +15,8 @@ _FORWARDERS = frozenset(
     {"docker-proxy", "rootlessport", "rootlesskit", "slirp4netns", "pasta", "ssh", "socat", "kubectl"}
 )
 """Proxies that may listen in place of a node: their CPU is not the node's."""
+_MIN_RETRY_S = 0.5
+_MAX_RETRY_S = 60.0
 
 
 def _resolve_host(node: str) -> frozenset[str]:
@@ -60,3 +62,51 @@ def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
             if process.name() not in _FORWARDERS:
                 found[node] = process
     return found
+
+
+class NodeIdentifier:
+    """Tells the processes that are nodes from those that only listen in their place. Not thread-safe."""
+
+    def __init__(self, node_count: int) -> None:
+        self._node_count = node_count
+        self._identified: dict[str, psutil.Process] = {}
+        self._candidates: dict[str, psutil.Process] = {}
+        self._retry_at = 0.0
+        self._retry_s = _MIN_RETRY_S
+
+    def nodes_among(self, processes: Mapping[str, psutil.Process], now: float) -> dict[str, psutil.Process]:
+        """Return the processes that are known to be nodes. The others are examined again, less and less often."""
+        if processes != self._candidates:
+            self._candidates = dict(processes)
+            self._retry_at = now
+            self._retry_s = _MIN_RETRY_S
+        if now >= self._retry_at and any(self._identified.get(node) is not processes[node] for node in processes):
+            self._retry_at = now + self._retry_s
+            self._retry_s = min(2 * self._retry_s, _MAX_RETRY_S)
+            self._identified |= {node: processes[node] for node in _nodes_themselves(processes, self._node_count)}
+        return {node: process for node, process in processes.items() if self._identified.get(node) is process}
+
+
+def _nodes_themselves(processes: Mapping[str, psutil.Process], node_count: int) -> set[str]:
+    """Return the nodes whose listening process is known to be the node, and not a tunnel or proxy of any name.
+
+    Raft members are connected to each other, while tunnels are only connected to what lies behind them. The only node
+    of a cluster has clients, and no connection of its own. Blocks for some ms."""
+    pids = [process.pid for process in processes.values()]
+    connections = {}
+    for node, process in processes.items():
+        with suppress(psutil.Error, OSError):
+            if pids.count(process.pid) == 1:
+                connections[node] = process.net_connections(kind="tcp")
+    own_ports = {
+        node: {connection.laddr.port for connection in found if connection.status == psutil.CONN_LISTEN}
+        for node, found in connections.items()
+    }
+    links = {
+        node: {(connection.laddr.port, connection.raddr.port) for connection in found if connection.raddr}
+        for node, found in connections.items()
+    }
+    if node_count == 1:
+        return {node for node in links if links[node] and all(port in own_ports[node] for port, _ in links[node])}
+    reversed_links = {(remote, local): node for node in links for local, remote in links[node]}
+    return {node for node in links if any(reversed_links.get(link, node) != node for link in links[node])}

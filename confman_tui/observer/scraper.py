@@ -97,7 +97,14 @@ class _NodeScraper:
             self._health_by_member.clear()
         reader = self._health_by_member.setdefault(member_id, HealthReader(self._metrics))
         health = reader.read(body, totals.flushes, ended)
-        return NodeScrape(self.node, ended, activity=activity, health=health, member_id=member_id)
+        return NodeScrape(
+            self.node,
+            ended,
+            activity=activity,
+            health=health,
+            member_id=member_id,
+            process_started_at=totals.process_start,
+        )
 
     async def _fetch_metrics(self) -> bytes:
         if not self._metrics.path:

@@ -21,6 +21,7 @@ from confman_tui.results.model import DrillEnded as DrillEnded
 from confman_tui.results.model import DrillRound as DrillRound
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
 from confman_tui.results.timeline.cluster_events import ClusterChanged as ClusterChanged
+from confman_tui.results.timeline.cluster_events import ClusterRestarted as ClusterRestarted
 from confman_tui.results.timeline.cluster_events import ElectionEventsAdded as ElectionEventsAdded
 from confman_tui.results.timeline.cluster_events import ElectionMeasured as ElectionMeasured
 from confman_tui.results.timeline.cluster_events import FactObserved as FactObserved
@@ -397,6 +398,7 @@ Event = (
     | WindowClosed
     | WindowRevised
     | TimeNotObserved
+    | ClusterRestarted
     | ElectionAdvanced
     | ElectionMeasured
     | ElectionEventsAdded

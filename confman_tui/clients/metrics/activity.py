@@ -119,6 +119,8 @@ class NodeScrape:
     """Advice for the user on enabling metrics, if the node refused the request."""
     member_id: str = ""
     """The ID of the member that served the metrics; empty if the metrics have no ID."""
+    process_started_at: float | None = None
+    """When the node's process started, in epoch seconds on its own clock; None if it does not say."""
 
 
 def sum_of(activities: Iterable[NodeActivity]) -> NodeActivity | None:

@@ -152,15 +152,15 @@ class ElectionMeter:
             self._open_election.on_old_leader_removed(fact.at)
         return ended
 
-    def tick(self, now: float) -> tuple[Election, ...]:
-        """Update the measurement; call after each `WriteStream.drain`."""
+    def tick(self, now: float, *, may_end: bool = True) -> tuple[Election, ...]:
+        """Update the measurement; call after each `WriteStream.drain`. Without ``may_end``, an election stays open."""
         for node, (sent, acknowledged) in self._writes.latest_write_by_node.items():
             self._responses.add_write(node, sent, acknowledged)
         opened = self._open_election
         if opened is None or opened.serving is None:
             return ()
         if opened.ended is None:
-            return self._finish_election(opened, now) if self._is_over(opened, now) else ()
+            return self._finish_election(opened, now) if may_end and self._is_over(opened, now) else ()
         return self._measure_recovery(opened, now)
 
     def unfinished_election(self) -> Election | None:

@@ -40,6 +40,7 @@ class ActivityLog:
 
     def __init__(self) -> None:
         self._readings: defaultdict[tuple[str, _Quantity], list[_Reading]] = defaultdict(list)
+        self._nodes_new_at = 0.0
 
     def add_cpu(self, sample: GeneratorSample) -> None:
         since = sample.at - sample.seconds
@@ -63,8 +64,12 @@ class ActivityLog:
             del readings[: _first_ending_after(readings, since)]
             del readings[_MAX_READINGS // 2 : -_MAX_READINGS // 2]
 
+    def end_usual_values(self, at: float) -> None:
+        """Record that the nodes are new from this time on, so that earlier readings are not usual for them."""
+        self._nodes_new_at = at
+
     def before(self, election: Election) -> OldLeaderActivity | None:
-        if election.fault is not None:
+        if election.fault is not None or election.is_restart:
             return None
         activity = OldLeaderActivity(
             cpu_cores=self._against_usual(election, _Quantity.CPU),
@@ -86,6 +91,8 @@ class ActivityLog:
             return None
         highest = round(max(reading.value for reading in recent), 3)
         earlier = readings[_first_ending_after(readings, since - USUAL_PERIOD_S) : first]
+        if election.origin > self._nodes_new_at:
+            earlier = [reading for reading in earlier if reading.since > self._nodes_new_at]
         if len(earlier) < _MIN_USUAL_READINGS:
             return AgainstUsual(highest)
         return AgainstUsual(highest, round(median(reading.value for reading in earlier), 3))

@@ -19,6 +19,7 @@ from confman_tui.cluster.election_events import (
 )
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import UNREACHABLE_STATES, ClusterView
 from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.results.elections.leader_activity import USUAL_PERIOD_S, ActivityLog
@@ -110,6 +111,9 @@ class ElectionSources:
         for kind, count in counts.items():
             event = ElectionEvent(span.until, scrape.node, kind, EventSource.METRICS, uncertainty_s=length_s)
             self._store([event] * min(count, _MAX_COUNTED_PER_SCRAPE))
+
+    def add_restart(self, restart: ClusterRestart) -> None:
+        self._activity.end_usual_values(restart.down_at)
 
     def add_cpu(self, sample: GeneratorSample) -> None:
         self.revision += 1

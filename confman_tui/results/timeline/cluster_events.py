@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.elections import Election, Fault, WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding
+from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import ClusterView, Fact
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.faults.node_recovery import NodeRecovery
@@ -83,6 +84,13 @@ class TimeNotObserved:
 
 
 @dataclass(frozen=True, slots=True)
+class ClusterRestarted:
+    """Somebody else has restarted all nodes. Emitted again when the restart has settled."""
+
+    restart: ClusterRestart
+
+
+@dataclass(frozen=True, slots=True)
 class FaultCaused:
     """This program caused or ended a fault."""
 
@@ -135,6 +143,7 @@ ClusterEvent = (
     | WindowClosed
     | WindowRevised
     | TimeNotObserved
+    | ClusterRestarted
     | FaultCaused
     | ElectionMeasured
     | ElectionEventsAdded

@@ -87,6 +87,10 @@ class ClusterConnection(MonitoredCluster):
         self.generator_monitor = GeneratorMonitor(
             self.make_cpu_meter(), self.monitor.pop_max_loop_lag_s, report, clock=clock
         )
+        self.generator_monitor.on_node_starts = self.incidents.restarts.detector.record_processes
+        self.incidents.restarts.is_measuring = settings.traits.only_monitors
+        if demo is not None:  # nobody else can start its nodes
+            self.incidents.restarts.is_our_fault = lambda: True
         on_crash = self.incidents.fault_tracker.on_crash
         self.node_monitor = None if demo is None else NodeMonitor(demo, on_crash, report, clock, self.start_child)
         """None unless this program runs the nodes."""
@@ -109,6 +113,11 @@ class ClusterConnection(MonitoredCluster):
         """Whether the nodes of the Confman demo cluster fsync their writes; None for any other cluster."""
         is_demo = self.demo is not None and self._settings.launch_spec is None
         return self._settings.demo_fsync if is_demo and self.system is CONFMAN else None
+
+    @property
+    def nodes_started_at(self) -> float | None:
+        """When the youngest node's process started, in epoch seconds; None if that is known of no node."""
+        return self.incidents.restarts.detector.nodes_started_at
 
     def make_cpu_meter(self) -> CpuMeter:
         demo = self.demo

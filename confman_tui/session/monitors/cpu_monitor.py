@@ -9,14 +9,14 @@ import os
 import time
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import TypeVar
 
 import psutil
 
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
-from confman_tui.faults.local_nodes import local_nodes, processes_of
+from confman_tui.faults.local_nodes import NodeIdentifier, local_nodes, processes_of
 from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
 from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.session.events import GeneratorWatched, Sink
@@ -50,6 +50,8 @@ class CpuReading:
     """CPU use of each node on this machine, in cores."""
     load_wait: float | None = None
     """Share of the time that the load's thread was ready to run but had no core."""
+    node_starts: Mapping[str, float] = field(default_factory=dict)
+    """When each running process started that is known to be a node itself, in epoch seconds."""
 
     @property
     def other_programs(self) -> float | None:
@@ -83,6 +85,7 @@ class CpuMeter:
         self._children: dict[int, psutil.Process] = {}
         self._last_child_search_at = -math.inf
         self._node_processes: dict[str, psutil.Process] = {}
+        self._identifier = NodeIdentifier(len(self._nodes))
         self._children_of_nodes: dict[tuple[str, int], psutil.Process] = {}
         """The processes that launched nodes have started, by node and pid."""
         self._last_node_search_at = -math.inf
@@ -110,13 +113,23 @@ class CpuMeter:
         before, self._cpu_s_by_pid = self._cpu_s_by_pid, spent
         used = {pid: max(0.0, cpu - before[pid]) for pid, cpu in spent.items() if pid in before}
         if seconds <= 0:
-            return CpuReading(0.0, None, None, {})
+            return CpuReading(0.0, None, None, {}, node_starts=self._node_starts(at))
         of_nodes = {node: used[p.pid] / seconds for node, p in self._node_processes.items() if p.pid in used}
         for node, pid in self._children_of_nodes:
             if node in of_nodes:
                 of_nodes[node] += used.get(pid, 0.0) / seconds
         ours = sum(used[pid] for pid in (self._pid, *self._children) if pid in used)
-        return CpuReading(seconds, machine, ours / seconds, of_nodes, wait)
+        return CpuReading(seconds, machine, ours / seconds, of_nodes, wait, self._node_starts(at))
+
+    def _node_starts(self, at: float) -> dict[str, float]:
+        processes = self._node_processes
+        if self._get_demo_pids is None:
+            processes = self._identifier.nodes_among(processes, at)
+        starts = {}
+        for node, process in processes.items():
+            with suppress(psutil.Error):
+                starts[node] = process.create_time()
+        return starts
 
     def _read_run_queue_share(self, seconds: float) -> float | None:
         thread = self._load_thread()
@@ -142,8 +155,9 @@ class CpuMeter:
         return min(1.0, max(0.0, (busy - before[1]) / (whole - before[0])))
 
     def rescan_children(self) -> None:
-        """Search for this program's child processes at the next reading. Thread-safe."""
+        """Search for this program's child processes, and for missing nodes, at the next reading. Thread-safe."""
         self._last_child_search_at = -math.inf
+        self._last_node_search_at = -math.inf
 
     def _find_child_processes(self) -> None:
         with suppress(psutil.Error, OSError):
@@ -211,6 +225,8 @@ class GeneratorMonitor:
     def __init__(self, meter: CpuMeter, loop_lag: Callable[[], float], emit: Sink, *, clock: Clock = now) -> None:
         """``loop_lag`` returns the session loop's max lag since its last call, in seconds."""
         self.latest: GeneratorSample | None = None
+        self.on_node_starts: Callable[[Mapping[str, float], float], None] = lambda starts, at: None
+        """Gets the `CpuReading.node_starts` and the time of each reading."""
         self._meter = meter
         self._loop_lag = loop_lag
         self._emit = emit
@@ -256,6 +272,7 @@ class GeneratorMonitor:
             await sleep_or_until_set(wait if wait >= MIN_READING_INTERVAL_S else wait + PERIOD_S, self._wake)
             self._wake.clear()
             reading = await asyncio.to_thread(self._meter.read)
+            self.on_node_starts(reading.node_starts, self._clock())
             if not self._wake.is_set():
                 self._has_read.set()
             loop_lag, at = self._loop_lag(), self._clock()

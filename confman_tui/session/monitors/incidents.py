@@ -42,6 +42,7 @@ from confman_tui.session.monitors.cluster_monitor import ChangeListener, Monitor
 from confman_tui.session.monitors.election_records import ElectionRecords
 from confman_tui.session.monitors.election_strain import ElectionOverloadExplainer
 from confman_tui.session.monitors.fault_tracker import FaultTracker
+from confman_tui.session.monitors.restart_monitor import RestartMonitor
 from confman_tui.session.monitors.stall_log import StallLog
 from confman_tui.wording.finding_text import statement_text
 
@@ -74,6 +75,8 @@ class IncidentTracker(ChangeListener):
         """The elections, by start time, for which it is not yet known how long they blocked clients."""
         self.elections: list[Election] = []
         self.leader_claims = LeaderClaims()
+        self.restarts = RestartMonitor(emit, clock)
+        self.restarts.is_our_fault = injector.log.has_all_processes_down
         self._recovery_timer = RecoveryTimer(monitor.recorder.stream)
         monitor.listener = self
         monitor.register_listeners.append(self._on_register_operation)
@@ -102,6 +105,7 @@ class IncidentTracker(ChangeListener):
 
     def on_scrape(self, scrape: NodeScrape) -> None:
         self._records.sources.add_scrape(scrape)
+        self.restarts.detector.record_scrape(scrape)
 
     def on_poll(self, poll: Poll) -> None:
         self.fault_tracker.log.record_poll(poll)
@@ -120,6 +124,8 @@ class IncidentTracker(ChangeListener):
     def on_view(self, view: ClusterView) -> None:
         self._records.sources.add_view(view)
         self.fault_tracker.on_view(view)
+        if (restart := self.restarts.on_view(view)) is not None:
+            self._records.sources.add_restart(restart)
         self._election_meter.on_agreement(
             self._monitor.view_machine.agreed_leader, self._monitor.view_machine.agreed_since
         )
@@ -132,13 +138,14 @@ class IncidentTracker(ChangeListener):
     def on_fact(self, fact: Fact) -> None:
         """Pass a single observed change of the cluster, such as a lost leader, to the election measurement."""
         self._report_elections(self._election_meter.on_fact(fact))
-        if (election := self._election_meter.unfinished_election()) is not None:
+        if (election := self._unfinished_election()) is not None:
             self._recovery_timer.on_election(election, finished=False)
-            self._emit(ElectionAdvanced(self._records.of_unfinished(election, self._clock())))
+            if not self.restarts.is_undecided:
+                self._emit(ElectionAdvanced(self._records.of_unfinished(election, self._clock())))
 
     def on_writes(self, drained: WriteActivity) -> None:
         """Advance the election and recovery measurements to the time of ``drained``, the latest batch of writes."""
-        self._report_elections(self._election_meter.tick(drained.at))
+        self._report_elections(self._election_meter.tick(drained.at, may_end=not self.restarts.is_undecided))
         self._revise_elections((*drained.closed, *drained.revised, *drained.disproved))
         if self.stalls.idle and not self._monitor.recording_writes:
             self._report_elections_with_client_stalls(final=True)
@@ -151,7 +158,8 @@ class IncidentTracker(ChangeListener):
 
     def update_election_events(self) -> None:
         """Report the recent elections to which polls, logs or metrics have added something."""
-        for update in self._records.updates(self.elections, self.current_election(), self._clock()):
+        unfinished = None if self.restarts.is_undecided else self.current_election()
+        for update in self._records.updates(self.elections, unfinished, self._clock()):
             if isinstance(update, ElectionEventsAdded):
                 self._replace_election(update.election)
             self._emit(update)
@@ -197,14 +205,20 @@ class IncidentTracker(ChangeListener):
 
     def current_election(self) -> Election | None:
         """Return the election in progress, with the events that were last reported for it."""
-        election = self._election_meter.unfinished_election()
+        election = self._unfinished_election()
         return None if election is None else self._records.with_reported_events(election)
+
+    def _unfinished_election(self) -> Election | None:
+        election = self._election_meter.unfinished_election()
+        return None if election is None else self.restarts.with_restart(election)
 
     def _report_elections(
         self, elections: Sequence[Election], *, overload_added: bool = False, stalled_writes_added: bool = False
     ) -> None:
+        known = overload_added or stalled_writes_added
+        if not known:
+            elections = [self.restarts.with_restart(election) for election in elections]
         for measured in (without_unobserved_steps(one, self._monitor.observation.unobserved) for one in elections):
-            known = overload_added or stalled_writes_added
             if known:
                 measured = with_current_downtime(measured, self._monitor.recorder.stream)
             else:

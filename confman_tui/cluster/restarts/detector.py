@@ -1,0 +1,165 @@
+"""Recognises a restart of the whole cluster, and knows when its nodes started. No I/O.
+
+An *absence* begins when every voter refuses connections. That alone proves nothing, because a closed tunnel looks the
+same. It was a restart once a majority is back with evidence of being new, and no node reports its old start time.
+
+Example: all three nodes are refused from 10 s on. A responds at 18 s in a lower term. B responds at 19 s in its old
+term, and its scrape at 19.5 s has lower counters. That is a restart, and the cluster was away for 8 s. Had no evidence
+come by 24 s, nothing would wait for it any longer, and the time would only count as not observed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+
+from confman_tui.clients.metrics.activity import NodeScrape
+from confman_tui.cluster.restarts.model import MAX_STARTUP_S, ClusterRestart, RestartEvidence
+from confman_tui.cluster.states import HEALTHY_STATES, ClusterView, NodeState, NodeView
+from confman_tui.core.quorum import quorum_of
+
+EVIDENCE_WAIT_S = 5.0
+"""How long after a majority's return others wait for the decision: some scrapes, of which the first may time out."""
+_STRAGGLER_WAIT_S = 2.0
+"""How long a node without evidence holds up the decision, since its first scrape may show that it is the old one."""
+_MAX_STOPPING_S = 15.0
+"""A node that went down earlier than this before the last one did so for a reason of its own."""
+
+
+@dataclass(slots=True)
+class _Absence:
+    before: Mapping[str, NodeView]
+    """Each voter as it was when the last one went down."""
+    stopping_at: float
+    down_at: float
+    back_at: dict[str, float] = field(default_factory=dict)
+    evidence: dict[str, RestartEvidence] = field(default_factory=dict)
+    down_again: set[str] = field(default_factory=set)
+    """The nodes that went down once more, so that a new process says nothing about this absence."""
+
+    @property
+    def majority_back_at(self) -> float | None:
+        times = sorted(self.back_at.values())
+        quorum = quorum_of(len(self.before))
+        return times[quorum - 1] if len(times) >= quorum else None
+
+    def add_evidence(self, node: str, evidence: RestartEvidence) -> None:
+        if node not in self.down_again:
+            self.evidence.setdefault(node, evidence)
+
+    def is_proven_restart(self, now: float) -> bool:
+        has_new_majority = len(self.evidence) >= quorum_of(len(self.before))
+        unproven = [at for node, at in self.back_at.items() if node not in self.evidence]
+        return has_new_majority and all(now - at >= _STRAGGLER_WAIT_S for at in unproven)
+
+
+class RestartDetector:
+    def __init__(self) -> None:
+        self.last_absent_at: float | None = None
+        """When every voter was last seen to refuse connections, for whatever reason."""
+        self._absence: _Absence | None = None
+        self._unsettled: ClusterRestart | None = None
+        self._started_at: dict[str, float] = {}
+        self._local_processes: Mapping[str, float] = {}
+        self._process_ended_at: dict[str, float] = {}
+
+    @property
+    def nodes_started_at(self) -> float | None:
+        """When the youngest node started, as far as known."""
+        return max(self._started_at.values(), default=None)
+
+    def is_undecided(self, now: float) -> bool:
+        """Return whether the nodes are away, or have only just returned and may still turn out to be new."""
+        if self._absence is None:
+            return False
+        back_at = self._absence.majority_back_at
+        return back_at is None or now - back_at < EVIDENCE_WAIT_S
+
+    def record_processes(self, started_at: Mapping[str, float], now: float) -> None:
+        """Record the start time of each running process on this machine that is known to be a node itself."""
+        for node, earlier in self._local_processes.items():
+            if started_at.get(node) != earlier:
+                self._process_ended_at[node] = now
+        self._local_processes = started_at
+        self._started_at.update(started_at)
+
+    def record_scrape(self, scrape: NodeScrape) -> None:
+        span = scrape.activity
+        if scrape.process_started_at is not None:
+            self._started_at[scrape.node] = scrape.process_started_at
+        elif span is not None and span.restarts and self._started_at.get(scrape.node, 0.0) < span.since:
+            self._started_at[scrape.node] = span.until
+        absence = self._absence
+        if absence is None or span is None or scrape.node not in absence.back_at or span.since > absence.down_at:
+            return
+        if span.restarts:
+            absence.add_evidence(scrape.node, RestartEvidence.METRICS)
+        elif scrape.process_started_at is not None:
+            self._absence = None
+
+    def record_view(self, view: ClusterView, *, is_our_fault: bool) -> ClusterRestart | None:
+        """Return a restart when it is recognised, and again when it has settled. ``is_our_fault``: whether this program
+        accounts for nodes that are all down, as after its own power cut."""
+        voters = _polled_voters(view)
+        is_absent = bool(voters) and all(node.state is NodeState.REFUSED for node in voters)
+        if is_absent:
+            self.last_absent_at = view.at
+        if is_our_fault:
+            self._absence = None
+        elif is_absent and (self._absence is None or self._absence.back_at):
+            self._begin_absence(voters)
+        if self._unsettled is not None:
+            return self._settle(self._unsettled, view, is_absent=is_absent)
+        return None if self._absence is None else self._decide(self._absence, voters, view.at)
+
+    def _begin_absence(self, voters: list[NodeView]) -> None:
+        times = [node.since or 0.0 for node in voters]
+        down_at = max(times)
+        earlier = self._absence
+        if earlier is not None and earlier.majority_back_at is None:  # the cluster was never back
+            self._absence = _Absence(earlier.before, earlier.stopping_at, earlier.down_at)
+        elif any(node.last_answer is not None for node in voters):
+            stopping_at = min(at for at in times if down_at - at <= _MAX_STOPPING_S)
+            self._absence = _Absence({node.node: node for node in voters}, stopping_at, down_at)
+
+    def _decide(self, absence: _Absence, voters: list[NodeView], now: float) -> ClusterRestart | None:
+        for node in voters:
+            if node.is_evidence and node.node in absence.before:
+                absence.back_at.setdefault(node.node, now)
+                if evidence := self._evidence_of(absence.before[node.node], node):
+                    absence.add_evidence(node.node, evidence)
+            elif node.state is NodeState.REFUSED and node.node in absence.back_at:
+                absence.down_again.add(node.node)
+        if not absence.is_proven_restart(now):
+            if now - (absence.majority_back_at or now) > MAX_STARTUP_S:
+                self._absence = None
+            return None
+        for url, back_at in absence.back_at.items():
+            if self._started_at.get(url, 0.0) < (absence.before[url].last_answer or 0.0):
+                self._started_at[url] = back_at
+        kinds = tuple(kind for kind in RestartEvidence if kind in absence.evidence.values())
+        self._absence = None
+        self._unsettled = ClusterRestart(absence.stopping_at, absence.down_at, min(absence.back_at.values()), kinds)
+        return self._unsettled
+
+    def _evidence_of(self, before: NodeView, now: NodeView) -> RestartEvidence | None:
+        if before.last_answer is None:
+            return None
+        if self._process_ended_at.get(now.node, 0.0) > before.last_answer:
+            return RestartEvidence.PROCESS
+        if before.term is not None and now.term is not None and now.term < before.term:
+            return RestartEvidence.TERM
+        return None
+
+    def _settle(self, restart: ClusterRestart, view: ClusterView, *, is_absent: bool) -> ClusterRestart | None:
+        is_healthy = view.leader is not None and all(node.state in HEALTHY_STATES for node in view.present)
+        if not (is_healthy or is_absent or view.at - restart.back_at >= MAX_STARTUP_S):
+            return None
+        self._unsettled = None
+        return replace(restart, settled_at=view.at)
+
+
+def _polled_voters(view: ClusterView) -> list[NodeView]:
+    """Return the voters; none if any has no endpoint, since nothing can then be said of the whole cluster."""
+    endpoints = {member.endpoint for member in view.membership.voters}
+    return [] if None in endpoints else [node for node in view.nodes if node.node in endpoints]
