@@ -188,8 +188,10 @@ class Section:
     """Whether the TUI's details show this wide section although a brief page leaves it out."""
     in_html: bool = True
     """False if the HTML report has pictures in its place."""
-    key_row: int | None = None
-    """The index of the row of ``brief`` events that stays, however long the page is: it explains an election."""
+    is_lead_brief: bool = True
+    """Whether a brief page has the ``lead``, even without a table."""
+    min_rows: int = 0
+    """How many of the ``brief`` events stay, however long the page is: one, if it explains an election."""
 
     @classmethod
     def main(cls, table: Table, brief: Table | None = None, *, may_be_cut: bool = False) -> Section:
@@ -309,11 +311,11 @@ class ResultPage:
             notes=tuple(_with_brief_evidence(note, details_in) for note in self.notes),
             passed_checks=(),
             other_violations=tuple(other.brief(details_in) for other in self.other_violations),
-            events=Section(replace(self.events.brief, rest_in=details_in), key_row=self.events.key_row),
+            events=Section(replace(self.events.brief, rest_in=details_in), min_rows=self.events.min_rows),
             sections=tuple(
                 replace(section, table=replace(table, rest_in=details_in))
                 for section in self.sections
-                if (table := section.brief_table(with_tiles=with_tiles)) or section.lead
+                if (table := section.brief_table(with_tiles=with_tiles)) or (section.lead and section.is_lead_brief)
             ),
             caveats=(),
             footer=(*footer, f"details: {details_in}") if footer and details_in else footer,
@@ -328,12 +330,8 @@ class ResultPage:
                 return replace(section, table=table, spare_notes=section.spare_notes - 1)
             return replace(section, table=section.table.first(len(section.table.rows) - 1, details_in))
 
-        events = self.events
-        last = len(events.table.rows) - 1
-        if last >= 0 and events.key_row != last:
-            return replace(self, events=shorter(events))
-        if last > 0:
-            return replace(self, events=replace(events, table=events.table.without_row(last - 1), key_row=last - 1))
+        if len(self.events.table.rows) > self.events.min_rows:
+            return replace(self, events=shorter(self.events))
         cut = next((one for one in self.sections if one.may_be_cut and len(one.table.rows) > 1), None)
         sections = tuple(shorter(one) if one is cut else one for one in self.sections)
         return None if cut is None else replace(self, sections=sections)

@@ -58,7 +58,8 @@ def test_a_long_session_fits_a_terminal():
     text = summary(*[run(500)] * 6, result(), drill(), search(TrialOutcome.SUSTAINED), findings=(between,))
     assert len(text.splitlines()) < MAX_LINES
     assert max(map(len, text.splitlines())) <= TERMINAL.width
-    assert text.startswith("▲ passed with warnings (stale reads) · 9 runs\n")
+    assert text.startswith("▲ passed with warnings (stale reads) · 9 runs, 2 elections in them\n")
+    assert re.findall(r"· (#\d), [\d.]+ s: node-\d elected in term", text) == ["#7", "#8"]
     assert "\n· between runs: kill node-2 → node-1, term 4, write downtime 1.00 ± 0.05 s\n" in text
     assert "#7 write-10u 88.0 110 12 1.62 ± 0.02 s 0" in unwrapped(text)
     assert "\nfailed requests: 16 refused, 8 no leader\n" in text

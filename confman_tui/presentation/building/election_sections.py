@@ -7,18 +7,21 @@ from dataclasses import replace
 
 from confman_tui.cluster.elections import Election
 from confman_tui.presentation.graphs.of_election import election_picture
-from confman_tui.presentation.page import ElectionGallery, Section, Table
+from confman_tui.presentation.page import ElectionGallery, Remark, Section, Table
 from confman_tui.presentation.tables.drill_table import brief_rounds_table, rounds_table
 from confman_tui.presentation.tables.election_text import elections_table, start_time_text
 from confman_tui.results.elections.explanation_text import explanation_text
+from confman_tui.results.formatting import counted
 from confman_tui.results.model import DrillRound
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.timeline.run_timeline import election_text
+from confman_tui.results.timeline.incidents import election_cost_s
+from confman_tui.results.timeline.run_timeline import election_cause_text, election_outcome_text, election_text
 
 MAX_PICTURES = 100
 MAX_PICTURED_EVENTS = 2000
 """With `MAX_PICTURES`, this keeps a run's elections at about a megabyte of its report."""
 _BRIEF_EXPLANATIONS = 3
+_BRIEF_LEADER_CHANGES = 5
 
 
 def elections_section(elections: Sequence[Election], names: NodeNames) -> Section:
@@ -56,11 +59,20 @@ def election_gallery(elections: Sequence[Election], names: NodeNames) -> Electio
 def elections_as_events(labelled: Sequence[tuple[str, Election]], names: NodeNames) -> Section:
     """Return a line for each (label, election), for a page that has no timeline."""
     rows = [(label, names.resolve(election_text(election, names))) for label, election in labelled]
-    table = Table.of_pairs("What happened", *rows)
-    longest = _longest_first([election for _, election in labelled])[:_BRIEF_EXPLANATIONS]
-    kept = sorted(longest)
-    brief = replace(table, rows=[rows[index] for index in kept], left_out=len(rows) - len(kept))
-    return Section(table, brief, key_row=kept.index(longest[0]) if longest else None)
+    table = replace(Table.of_pairs("What happened", *rows), ranks=_ranks([election for _, election in labelled]))
+    return Section(table, table.first(_BRIEF_EXPLANATIONS), min_rows=1)
+
+
+def leader_change_notes(labelled: Sequence[tuple[str, Election]], names: NodeNames) -> list[Remark]:
+    """Return a short line for each (label, election) of several runs, or for the longest if they are many."""
+    notes = []
+    for index in sorted(_longest_first([election for _, election in labelled])[:_BRIEF_LEADER_CHANGES]):
+        label, election = labelled[index]
+        text = "; ".join(filter(None, (election_outcome_text(election, names), election_cause_text(election, names))))
+        notes.append(Remark("election", "note", f"{label}: {names.resolve(text)}"))
+    if left_out := len(labelled) - len(notes):
+        notes.append(Remark("election", "note", f"and {counted(left_out, 'shorter election')}"))
+    return notes
 
 
 def rounds_section(rounds: Sequence[DrillRound], names: NodeNames, *, explained: bool) -> Section:
@@ -78,10 +90,10 @@ def rounds_section(rounds: Sequence[DrillRound], names: NodeNames, *, explained:
 
 
 def _longest_first(elections: Sequence[Election]) -> list[int]:
-    """Return the indexes of the elections. One without a winner never ended, and so comes first."""
+    """Return the indexes of the elections."""
+    return sorted(range(len(elections)), key=lambda index: election_cost_s(elections[index]), reverse=True)
 
-    def length(index: int) -> tuple[bool, float]:
-        election = elections[index]
-        return election.new_leader is None, election.without_writes_s or election.elected_s or 0.0
 
-    return sorted(range(len(elections)), key=length, reverse=True)
+def _ranks(elections: Sequence[Election]) -> list[int]:
+    rank_by_index = {index: rank for rank, index in enumerate(_longest_first(elections))}
+    return [rank_by_index[index] for index in range(len(elections))]

@@ -28,6 +28,7 @@ from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult, Ser
 from confman_tui.results.series_text import insignificant_change_lines, step_value_text
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_verifications
+from confman_tui.results.timeline.importance import KEY_KINDS, importance_ranks
 from confman_tui.results.timeline.incidents import incidents_of, time_in_run_text
 from confman_tui.results.timeline.run_timeline import Incident, IncidentKind
 from confman_tui.results.tree import runs_in
@@ -35,9 +36,6 @@ from confman_tui.results.verdict import reasons_of_part, verdict_of
 from confman_tui.settings.tiers import DEFAULT_TIER
 
 _BRIEF_EVENTS, _BRIEF_THRESHOLDS = 8, 4
-_KEY_INCIDENTS = (IncidentKind.FAULT, IncidentKind.ELECTION, IncidentKind.OUTAGE, IncidentKind.VIOLATION)
-"""What a brief page keeps of the events, if not all of them fit."""
-_EVENTS_BEFORE_VIOLATION = 3
 
 
 def names_of(results: Iterable[ScenarioResult]) -> NodeNames:
@@ -249,24 +247,16 @@ def _shared_fields(
 
 
 def events_section(events: Sequence[tuple[str, Incident]], names: NodeNames) -> Section:
-    """Tabulate (time label, incident) pairs. A brief page has a few of them, faults, elections and downtime first:
-    those around the first violation, or else the earliest, and at least one election."""
-
-    def table(some: Sequence[tuple[str, Incident]]) -> Table:
-        return Table.of_pairs(
-            "What happened",
-            *((at, one.text if one.kind is IncidentKind.OTHER else names.resolve(one.text)) for at, one in some),
-        )
-
-    key = [pair for pair in events if pair[1].kind in _KEY_INCIDENTS]
-    violation = next((place for place, pair in enumerate(key) if pair[1].kind is IncidentKind.VIOLATION), 0)
-    first = max(0, min(violation - _EVENTS_BEFORE_VIOLATION, len(key) - _BRIEF_EVENTS))
-    kept = events if len(events) <= _BRIEF_EVENTS else (key or events)[first : first + _BRIEF_EVENTS]
-    elections = [pair for pair in events if pair[1].kind is IncidentKind.ELECTION]
-    if elections and not any(pair in elections for pair in kept):
-        kept = [pair for pair in events if pair in kept or pair is elections[0]]
-    key_row = next((place for place, pair in enumerate(kept) if pair in elections), None)
-    return Section(table(events), replace(table(kept), left_out=len(events) - len(kept)), key_row=key_row)
+    """Tabulate (time label, incident) pairs. A brief page has the most important ones, and at least one election."""
+    incidents = [incident for _, incident in events]
+    rows = [(at, one.text if one.kind is IncidentKind.OTHER else names.resolve(one.text)) for at, one in events]
+    table = Table("What happened", (), rows, texts=2, ranks=importance_ranks(incidents))
+    brief = table
+    if len(events) > _BRIEF_EVENTS:
+        key_count = sum(incident.kind in KEY_KINDS for incident in incidents)
+        brief = table.first(min(key_count or _BRIEF_EVENTS, _BRIEF_EVENTS))
+    has_election = any(incident.kind is IncidentKind.ELECTION for incident in incidents)
+    return Section(table, brief, min_rows=1 if has_election else 0)
 
 
 def _thresholds_section(thresholds: Sequence[tuple[str, ThresholdOutcome]]) -> Section:

@@ -1,4 +1,4 @@
-"""Builds the summary of a dashboard session: the verdict, what went wrong, and one row for each run."""
+"""Builds a dashboard session's summary: the verdict, what went wrong, a row for each run, and the leader changes."""
 
 from __future__ import annotations
 
@@ -6,8 +6,10 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from confman_tui.cluster.elections import Election
 from confman_tui.history.finding import Finding
 from confman_tui.load.run_model import CAUSE_TEXT, Cause
+from confman_tui.presentation.building.election_sections import leader_change_notes
 from confman_tui.presentation.building.headline import badge_of, subject_of, was_stopped
 from confman_tui.presentation.building.remarks import (
     RemarkContext,
@@ -26,7 +28,8 @@ from confman_tui.results.number import NOT_MEASURED
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import median_of, repetitions_of
 from confman_tui.results.timeline import between_runs
-from confman_tui.results.tree import AnyResult
+from confman_tui.results.timeline.incidents import time_in_run_text
+from confman_tui.results.tree import AnyResult, runs_in
 from confman_tui.results.verdict import reasons_of
 from confman_tui.wording.finding_text import read_statement, statement_text
 from confman_tui.wording.of_cluster import short_election_text
@@ -40,24 +43,39 @@ def session_page(command: CommandResult) -> ResultPage:
     pages = [_page_of(part) for part in command.results]
     remarks: list[Remark] = []
     rows = []
+    leader_changes: list[tuple[str, Election]] = []
     for number, (part, page) in enumerate(zip(command.results, pages, strict=True), 1):
         remarks += of_run(f"#{number}", page.warnings)
         if isinstance(part, ScenarioResult):
             remarks += of_run(f"#{number}", changed_load_remarks(part))
         rows.append((f"{page.head.badge.glyph} #{number} {_name_of(part, page)}", *_cells_of(part)))
-    remarks = [*_with_common_warnings_alike(remarks), *_remarks_outside_runs(command, names)]
+        for run in [part] if isinstance(part, ScenarioResult) else runs_in(part):  # the former has all its repeats
+            for election in run.elections:
+                if not election.stalled:
+                    leader_changes.append((f"#{number}, {time_in_run_text(run, election.origin)}", election))
+    remarks = [*_with_common_warnings_alike(remarks), *leader_change_notes(leader_changes, names)]
+    remarks += _remarks_outside_runs(command, names)
     tones = [page.head.badge.tone for page in pages]
     table = Table("", _HEADING, rows, [_causes_text(command.runs)], tones=tones, optional_columns=("failed",))
     verdict = command.verdict
+    subject = ", ".join(filter(None, (counted(len(rows), "run"), _leader_changes_text(command, len(leader_changes)))))
     return ResultPage(
         "session",
-        Headline(badge_of(verdict), subject_of(verdict, counted(len(rows), "run"))),
+        Headline(badge_of(verdict), subject_of(verdict, subject)),
         **remark_fields(map(_shortened, remarks)),
         repeat_commands=tuple(dict.fromkeys(line for page in pages for line in page.repeat_commands)),
         sections=(Section.main(table),),
         brief_caveats=tuple(dict.fromkeys(caveat for page in pages for caveat in page.brief_caveats)),
         footer=tuple(dict.fromkeys(phrase for page in pages for phrase in page.footer)),
     )
+
+
+def _leader_changes_text(command: CommandResult, count: int) -> str:
+    """Count the elections of the runs. That there was none is said only if the cluster was observed throughout."""
+    if count:
+        return f"{counted(count, 'election')} in them"
+    is_observed = command.runs and not any(run.unobserved for run in command.runs)
+    return "no leader change in them" if is_observed else ""
 
 
 def _page_of(part: AnyResult) -> ResultPage:

@@ -83,13 +83,15 @@ def _with_margins(table: Table, rounds: Sequence[DrillRound]) -> Table:
 
 
 def brief_rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
-    """Tabulate what clients saw in the first rounds, with the median and max of all, and why a round does not count."""
+    """Tabulate what clients saw in the worst rounds, with the median and max of all, and why a round does not count."""
     whole = rounds_table(rounds, name_of)
     places = [place for place, title in enumerate(whole.heading) if title in _BRIEF_COLUMNS]
-    kept = [*whole.rows[: min(len(rounds), _BRIEF_ROUNDS)], *(row for row in whole.rows if row[0] in _BRIEF_TOTALS)]
+    worst_first = sorted(range(len(rounds)), key=lambda index: _severity(rounds[index]), reverse=True)
+    shown = sorted(worst_first[:_BRIEF_ROUNDS])
+    totals = [row for row in whole.rows if row[0] in _BRIEF_TOTALS]
+    kept = [*(whole.rows[index] for index in shown), *totals]
     heading, *rows = ([row[place] for place in places] for row in (whole.heading, *kept))
     heading = [_TILE_NAMES.get(title, title) for title in heading]
-    left_out = max(0, len(rounds) - _BRIEF_ROUNDS)
     return replace(
         whole,
         title="Rounds, in seconds",
@@ -97,9 +99,14 @@ def brief_rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Tabl
         rows=rows,
         notes=[note for round_ in rounds for note in _round_problems(round_, name_of)],
         texts=sum(place < whole.texts for place in places),
-        tones=whole.tones[: len(rounds) - left_out],
-        left_out=left_out,
+        tones=[whole.tones[index] for index in shown],
+        ranks=[*map(worst_first.index, shown), *[0] * len(totals)],
+        left_out=len(rounds) - len(shown),
     )
+
+
+def _severity(round_: DrillRound) -> tuple[bool, bool, float]:
+    return bool(round_.no_return), not round_.judged, round_metrics(round_)["without_writes_s"] or 0.0
 
 
 def _election_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:

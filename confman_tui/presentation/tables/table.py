@@ -40,6 +40,8 @@ class Table:
     """Where what was cut can be read."""
     long_columns: Sequence[str] = ()
     """Titles of the columns of text that must not be dropped, but may be too long for any row."""
+    ranks: Sequence[int] = ()
+    """If rows must go, those with the highest rank go first. Empty: the last ones do."""
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "title", one_line(self.title))
@@ -59,13 +61,17 @@ class Table:
     def first(self, limit: int, rest_in: str = "") -> Table:
         """Return a copy with at most ``limit`` rows, and notes beyond a few, which says how many it leaves out."""
         cut = max(0, len(self.rows) - limit) + max(0, len(self.notes) - max(limit, _MIN_NOTES))
-        kept = replace(self, rows=self.rows[:limit], notes=self.notes[: max(limit, _MIN_NOTES)])
+        ranks = self.ranks or range(len(self.rows))
+        staying = set(sorted(range(len(self.rows)), key=ranks.__getitem__)[:limit])
+        stays = [index in staying for index in range(len(self.rows))]
+        kept = replace(
+            self,
+            rows=list(compress(self.rows, stays)),
+            tones=list(compress(self.tones, stays)),
+            ranks=list(compress(self.ranks, stays)),
+            notes=self.notes[: max(limit, _MIN_NOTES)],
+        )
         return replace(kept, left_out=self.left_out + cut, rest_in=rest_in) if cut else self
-
-    def without_row(self, index: int) -> Table:
-        rows = [*self.rows[:index], *self.rows[index + 1 :]]
-        tones = [*self.tones[:index], *self.tones[index + 1 :]]
-        return replace(self, rows=rows, tones=tones, left_out=self.left_out + 1)
 
     def without_column(self, title: str) -> Table:
         kept = [name != title for name in self.heading]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from math import inf
 
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.cluster.states import Fact
@@ -143,7 +144,8 @@ def cluster_incidents(
     for event in downtime_events(outages):
         cause = "" if event[0].cause in election_causes else event[0].cause
         text = _downtime_event_text(event, cause, name_of)
-        yield Incident(_start_after_its_fault(event[0], faults), IncidentKind.OUTAGE, text)
+        cost_s = max(outage.seconds for outage in event)
+        yield Incident(_start_after_its_fault(event[0], faults), IncidentKind.OUTAGE, text, cost_s)
     for recovery in recoveries:
         yield Incident(recovery.at + (recovery.total_s or 0.0), IncidentKind.RECOVERY, recovery_text(recovery, name_of))
 
@@ -164,6 +166,13 @@ def _start_after_its_fault(outage: Outage, listed_faults: Sequence[Fault]) -> fl
     return outage.start
 
 
+def election_cost_s(election: Election) -> float:
+    """Return the longer of the election and its write downtime. One without a winner never ended."""
+    if election.new_leader is None:
+        return inf
+    return max(election.without_writes_s or 0.0, election.elected_s or 0.0)
+
+
 def _election_incidents(election: Election, name_of: NodeNamer) -> Iterator[Incident]:
     if election.lost_s is not None:
         text = f"{name_of(election.old_leader)} is no longer the leader"
@@ -171,7 +180,7 @@ def _election_incidents(election: Election, name_of: NodeNamer) -> Iterator[Inci
     text = election_text(election, name_of)
     if election.fault is not None and not election.events:
         text = election_outcome_text(election, name_of)  # the fault has a line of its own
-    yield Incident(shown_elected_at(election), IncidentKind.ELECTION, text)
+    yield Incident(shown_elected_at(election), IncidentKind.ELECTION, text, election_cost_s(election))
     if election.stuck_writes:
         resumed_at = election.origin + (election.first_write_s or 0.0)
         yield Incident(resumed_at, IncidentKind.OTHER, stalled_writes_text(election, name_of))

@@ -306,6 +306,8 @@ class Incident:
     at: float
     kind: IncidentKind
     text: str
+    cost_s: float = 0.0
+    """How long an election or write downtime lasted, by which a summary chooses the worst."""
 
 
 def unobserved_text(interval: Unobserved, name_of: NodeNamer = node_display_name) -> str:
