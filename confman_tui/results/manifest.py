@@ -13,7 +13,7 @@ from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.verdict import Verdict, verdict_of
 from confman_tui.settings.scenarios import shown_run_name
 
-SCHEMA_VERSION = 6
+SCHEMA_VERSION = 7
 """Version of ``run.json``, to be raised by one with every addition."""
 
 RunKind = Literal["scenario", "step", "series", "drill", "sweep", "watch", "experiment", "hunt"]
@@ -69,6 +69,8 @@ class ClusterInfo(msgspec.Struct, frozen=True, kw_only=True):
     """The variables of ``--launch-env`` as ``NAME=VALUE``, with credentials hidden."""
     file_system: str = ""
     """The type of file system that held the demo or launched nodes' data, such as ``ext4``."""
+    nodes_started: float | None = None
+    """When the youngest node's process was started; None if unknown."""
 
     @property
     def name(self) -> str:
@@ -178,6 +180,10 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     repeats: int = 1
     group: str = ""
     """The ID of the first repeat, which all repeats of a scenario share; empty if the scenario ran once."""
+    suite: str = ""
+    """The ID that scenarios share if they were started together, as the default ones are; else empty."""
+    suite_entries_before: int | None = None
+    """Keys in the cluster before the suite's first run."""
     writer_pid: int | None = None
     writer_started: float | None = None
     """The start time of the writing process, to detect a reused PID."""

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from itertools import pairwise
 from statistics import fmean
+from typing import Literal
 
 from confman_tui.checks.client_stall import ClientStall, worst_stall
 from confman_tui.checks.reads.analysis import ReadsVerdict
@@ -141,6 +142,8 @@ class Comparison:
     changes: tuple[Change, ...]
     comparable: bool | None = None
     """Whether ``compare`` accepts the two runs. None if saved by 0.7.0 or earlier."""
+    new_nodes: Literal["old", "new"] | None = None
+    """Which of the two runs began on newly started nodes, if the other is not known to have done so too."""
 
 
 class Unit(StrEnum):

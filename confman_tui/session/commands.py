@@ -26,8 +26,8 @@ class SessionCommands(Protocol):
         """Start the demo cluster if requested, find the cluster and seed it. Events go to ``sink``."""
 
     def run_scenarios(self, names: Sequence[str]) -> None:
-        """Run these scenarios in turn. While the session is busy, they are queued (`RunDeferred`). A single
-        writing scenario starts from the seeded data."""
+        """Run these scenarios in turn. While the session is busy, they are queued (`RunDeferred`). Several
+        are a suite. That, or a single writing scenario, starts from the seeded data."""
 
     def stop(self) -> None:
         """Stop the current activity and drop the queued scenarios. If scenarios were waiting for seeding to end, they

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from pathlib import Path
 
 import msgspec
 
 from confman_tui.results.comparison.comparability import same_settings
 from confman_tui.results.comparison.compare import are_comparable
 from confman_tui.results.comparison.disturbances import can_be_baseline
+from confman_tui.results.comparison.new_nodes import side_on_new_nodes
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import Comparison, Measure, ScenarioResult
 from confman_tui.results.statistics.noise import difference
@@ -33,35 +35,41 @@ class PreviousRun:
         except ResultsError:
             return
 
-    def _completed_manifest(self, result: ScenarioResult) -> Manifest | None:
-        """Return the run's saved settings with its measured duration; None if it was disturbed or not saved."""
-        if not (result.run_id and can_be_baseline(result)):
-            return None
-        try:
-            return msgspec.structs.replace(
-                read_manifest(self._runs_folder / result.run_id), duration_s=result.duration_s
-            )
-        except ResultsError:
-            return None
-
     def with_comparison(self, result: ScenarioResult) -> ScenarioResult:
         """Attach the comparison to the result if both runs were completed undisturbed, with the same settings."""
         saved = self._result
-        if saved is None:
+        if saved is None or not (can_be_baseline(saved) and can_be_baseline(result)):
             return result
-        old, new = self._completed_manifest(saved), self._completed_manifest(result)
-        if old is None or new is None or not same_settings(old, new):
-            return result
-        found = (difference(values_of(saved, name), values_of(result, name), name) for name in _COMPARED_METRICS)
-        changes = tuple(filter(None, found))
-        if not changes:
-            return result
-        comparison = Comparison(
-            kept_at=saved.outcome.ended,
-            runs_before=len(repetitions_of(saved)),
-            runs_after=len(repetitions_of(result)),
-            entries_before=saved.entries_before,
-            changes=changes,
-            comparable=are_comparable((old, saved), (new, result)),
-        )
-        return replace(result, comparison=comparison)
+        old = manifest_of(saved, self._runs_folder)
+        new = manifest_of(result, self._runs_folder)
+        return result if old is None or new is None else compared_with((old, saved), (new, result))
+
+
+def manifest_of(result: ScenarioResult, runs_folder: Path) -> Manifest | None:
+    """Return the run's saved settings with its measured duration; None if it was not saved."""
+    if not result.run_id:
+        return None
+    try:
+        return msgspec.structs.replace(read_manifest(runs_folder / result.run_id), duration_s=result.duration_s)
+    except ResultsError:
+        return None
+
+
+def compared_with(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, ScenarioResult]) -> ScenarioResult:
+    """Return the new result, with its change from the old one if their settings are the same."""
+    old_manifest, saved = old
+    new_manifest, result = new
+    found = (difference(values_of(saved, name), values_of(result, name), name) for name in _COMPARED_METRICS)
+    changes = tuple(filter(None, found))
+    if not (changes and same_settings(old_manifest, new_manifest)):
+        return result
+    comparison = Comparison(
+        kept_at=saved.outcome.ended,
+        runs_before=len(repetitions_of(saved)),
+        runs_after=len(repetitions_of(result)),
+        entries_before=saved.entries_before,
+        changes=changes,
+        comparable=are_comparable(old, new),
+        new_nodes=side_on_new_nodes([old_manifest], [new_manifest]),
+    )
+    return replace(result, comparison=comparison)

@@ -9,32 +9,20 @@ import pytest
 from confman_tui.cluster.elections import BY_USER, FaultKind
 from confman_tui.results.comparison.comparability import shown_comparison
 from confman_tui.results.comparison.compare import compare_runs
-from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded
-from confman_tui.session.running.activities import Activity, ActivityRunner
+from confman_tui.session.events import Phase, PhaseChanged
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.lying_servers import SEEDED, Whole
 from tests.support.simulation.cluster import SimulatedCluster
-from tests.support.simulation.session import open_session, run_command
+from tests.support.simulation.session import open_session, request_scenarios, run_command
 
 pytestmark = pytest.mark.usefixtures("simulation")
 WRITE = ("write-10u",)
 
 
-async def request(session, recorded, *requests, queued=False):
-    """Request each tuple of scenarios as a key does, and return the results."""
-    known = len(recorded.of(ScenarioEnded))
-    runner = ActivityRunner(session, recorded, Activity("waiting", lambda session: asyncio.sleep(0)))
-    for names in requests:
-        await recorded.until(lambda: queued or not runner.busy)
-        runner.run_or_queue_scenarios(names)
-    await recorded.until(lambda: len(recorded.of(ScenarioEnded)) == known + sum(map(len, requests)) and not runner.busy)
-    return [event.result for event in recorded.of(ScenarioEnded)[known:]]
-
-
 @pytest.mark.parametrize(("flags", "is_fresh"), [("", True), ("--no-cleanup", False)])
 async def test_a_change_is_shown_only_if_compare_accepts_the_runs(flags, is_fresh):
     async with Whole() as cluster, open_session(f"--duration 2 {flags}", cluster, interactive=True) as opened:
-        first, second = await request(*opened, WRITE, WRITE)
+        first, second = await request_scenarios(*opened, WRITE, WRITE)
     store = RunStore(Path("results"))
     comparison = compare_runs([store.find(first.run_id)], [store.find(second.run_id)], anyway=True)
     assert (second.entries_before == SEEDED) == is_fresh
@@ -47,13 +35,15 @@ async def test_a_change_is_shown_only_if_compare_accepts_the_runs(flags, is_fres
 @pytest.mark.parametrize("queued", [False, True])
 async def test_only_a_writing_scenario_of_its_own_key_resets_the_data(queued):
     async with Whole() as cluster, open_session("--duration 1", cluster, interactive=True) as opened:
-        results = await request(*opened, ("write-1u", "write-10u"), ("read-1u",), ("mixed-10u",), queued=queued)
+        results = await request_scenarios(
+            *opened, ("write-1u", "write-10u"), ("read-1u",), ("mixed-10u",), queued=queued
+        )
     assert [result.entries_before == SEEDED for result in results] == [True, False, False, True]
 
 
 async def test_nothing_is_reset_if_nothing_was_written():
     async with Whole() as cluster, open_session("--duration 1", cluster, interactive=True) as (session, recorded):
-        await request(session, recorded, ("read-1u",), WRITE)
+        await request_scenarios(session, recorded, ("read-1u",), WRITE)
         assert Phase.CLEANING not in [event.phase for event in recorded.of(PhaseChanged)]
 
 
@@ -63,7 +53,7 @@ async def test_the_first_run_does_not_start_with_what_an_earlier_session_left_in
         for node in cluster.nodes:
             node.entries["theirs", "key-1"] = "kept"
         async with open_session("--duration 1", cluster, interactive=True) as opened:
-            (result,) = await request(*opened, WRITE)
+            (result,) = await request_scenarios(*opened, WRITE)
     assert result.entries_before == SEEDED
     assert cluster.nodes[0].entries["theirs", "key-1"] == "kept"
 
@@ -72,7 +62,7 @@ async def test_the_first_run_does_not_start_with_what_an_earlier_session_left_in
 async def test_the_reset_does_not_hide_a_seeded_key_that_a_fault_between_the_runs_lost(lost):
     async with SimulatedCluster() as cluster, open_session("--duration 3", cluster, interactive=True) as opened:
         session, _ = opened
-        await request(*opened, WRITE)
+        await request_scenarios(*opened, WRITE)
         faults = session.cluster.incidents.fault_tracker
         faults.inject(FaultKind.KILL, cluster.leader, BY_USER)
         await asyncio.sleep(3)
@@ -80,6 +70,6 @@ async def test_the_reset_does_not_hide_a_seeded_key_that_a_fault_between_the_run
         await asyncio.sleep(3)
         for place in session.cluster.dataset.keys[:lost]:
             cluster.servers.lose(*place, 0, 1, 2)
-        (result,) = await request(*opened, WRITE)
+        (result,) = await request_scenarios(*opened, WRITE)
     assert result.entries_before == SEEDED - lost
     assert result.verification.lost_seeded == lost

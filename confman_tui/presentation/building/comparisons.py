@@ -16,6 +16,7 @@ from confman_tui.presentation.building.headline import TONE_BY_STATE
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
 from confman_tui.presentation.page import NO_TABLE, Badge, Headline, Remark, ResultPage, Section, Table, TestCase, Tone
+from confman_tui.presentation.tables.comparison_overview import TONES, overview_table
 from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.comparability import DifferenceKind, differ_in_key_count, differing_properties
@@ -24,6 +25,7 @@ from confman_tui.results.comparison.experiment_answer import UNDECIDED, is_in_an
 from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.comparison.experiment_text import LEGEND, doubt_text, pairs_text, verdict_text
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
+from confman_tui.results.comparison.new_nodes import new_nodes_text
 from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.verdict import State, VerdictReason, label_of, verdict_from_reasons
@@ -36,12 +38,6 @@ _DIFFERENCE_KIND_LABELS = {
     DifferenceKind.LOAD: "load or measurement",
     DifferenceKind.MINOR: "minor",
 }
-_TONES: dict[str, Tone] = {
-    ComparisonVerdict.BETTER: "good",
-    ComparisonVerdict.WORSE: "bad",
-    words.MIXED_ANSWER: "bad",
-    ComparisonVerdict.NO_DIFFERENCE: "plain",
-}
 _GLYPHS: dict[Tone, str] = {"good": "✓", "bad": "✗", "warn": "▲", "plain": "="}
 
 
@@ -51,24 +47,41 @@ def comparison_page(
     """Build the page of the comparisons; ``problems`` say which runs were left out. ``reset_key`` is the
     dashboard's key that resets the data, if it has one."""
     warnings = _comparison_warnings(comparisons, problems, reset_key)
-    tone = _TONES.get(words.overall_verdict(comparisons), "warn")
-    if warnings and tone != "bad":
+    tone = TONES.get(words.overall_verdict(comparisons), "warn")
+    notes = _new_nodes_notes(comparisons)
+    if (warnings or notes) and tone != "bad":
         tone = "warn"
     badge = Badge(_GLYPHS[tone], words.overall_answer(comparisons, problems), tone)
-    sections = []
+    several = len(comparisons) > 1
+    sections = [Section.main(overview_table(comparisons))] if several else []
     differed = NO_TABLE
     for comparison in comparisons:
         if (table := _differing_settings_table(comparison)) != differed:
             differed = table
             sections.append(Section(table, place="wide"))
         sections.append(_metrics_section(comparison, words.side_lines(comparison)))
+        if several:
+            sections[-1] = _below_overview(sections[-1], comparison)
     legend = Table("", (), (), words.legend_lines(comparisons))
     return ResultPage(
         _comparison_title(comparisons),
         _headline(badge, words.main_change_texts(comparisons)),
-        **remark_fields(warnings),
+        **remark_fields([*warnings, *notes]),
         sections=(*sections, Section(_runs_table(comparisons), place="wide"), Section.main(legend)),
     )
+
+
+def _below_overview(section: Section, comparison: RunComparison) -> Section:
+    """Leave the notes to the overview. A brief page keeps the metrics only if they show a change."""
+    table = replace(section.table, notes=())
+    is_changed = comparison.is_worse or comparison.metrics_with_verdict(ComparisonVerdict.BETTER)
+    return replace(section, table=table, brief=table if is_changed else NO_TABLE, is_lead_brief=bool(is_changed))
+
+
+def _new_nodes_notes(comparisons: Sequence[RunComparison]) -> list[Remark]:
+    """Return one note at most: the first scenario's nodes are the youngest."""
+    texts = (new_nodes_text(comparison.old.manifests, comparison.new.manifests) for comparison in comparisons[:1])
+    return [Remark("new nodes", "note", text) for text in texts if text]
 
 
 def _headline(badge: Badge, clauses: Sequence[str]) -> Headline:
@@ -91,7 +104,7 @@ def _comparison_warnings(comparisons: Sequence[RunComparison], problems: Sequenc
         for comparison in comparisons
         if comparison.not_comparable
     ]
-    doubts += [(ON_UNLIKE_RUNS, "", text) for text in problems]
+    doubts += [(replace(ON_UNLIKE_RUNS, text=""), "", text) for text in problems]  # each has its own remedy
     return [
         Remark(advice.label, "warning", text, advice.text, where=where if len(comparisons) > 1 else "")
         for advice, where, text in doubts
@@ -127,7 +140,7 @@ def _metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, wi
         for row in comparison.metrics
     ]
     heading, *cells = (tuple(compress(row, shown)) for row in (titles, *rows))
-    tones = [_TONES.get(row.verdict, "plain") for row in comparison.metrics]
+    tones = [TONES.get(row.verdict, "plain") for row in comparison.metrics]
     table = Table(comparison.name, heading, cells, comparison.notes, 1, tones, ("95 % interval", *titles[1:3]))
     lead = (words.summary_line(comparison, with_changes=False), *about)
     return Section(table, table, "wide", lead, tuple(comparison_graphs(comparison)) if with_graphs else ())

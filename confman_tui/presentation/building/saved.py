@@ -28,8 +28,10 @@ from confman_tui.results.command import CommandResult
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import clock_time, one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
+from confman_tui.results.model import ScenarioResult
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.shown_names import NodeNames, display_names
+from confman_tui.results.suites import SUITE
 from confman_tui.results.timeline.incidents import cluster_incidents, incidents_of, membership_incidents
 from confman_tui.results.timeline.run_timeline import Incident, IncidentKind, fault_text
 from confman_tui.results.verdict import Verdict
@@ -57,6 +59,19 @@ def command_of(runs: Sequence[RunData]) -> CommandResult:
         tuple(data.final_result or data for data in runs),
         tuple(finding for data in runs for finding in data.command_findings),
     )
+
+
+def suite_page(suite_id: str, command: CommandResult) -> ResultPage:
+    """Build the page with a row for each scenario of a saved suite. Its verdict also counts runs without results."""
+    if not command.scenarios:
+        return ResultPage(SUITE, Headline(badge_of(command.verdict)), id=one_line(suite_id, 120))
+    page = replace(scenarios_page(command.scenarios), title=SUITE, id=one_line(suite_id, 120))
+    absent = [part for part in command.parts if not isinstance(part, ScenarioResult)]
+    if not absent:
+        return page
+    remarks = remarks_of(CommandResult(tuple(absent)).verdict.reasons, (), RemarkContext())
+    head = replace(page.head, badge=badge_of(command.verdict))
+    return replace(page, head=head, **remark_fields([*remarks, *page.remarks]))
 
 
 def saved_page(data: RunData) -> ResultPage:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import sys
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from functools import cache
 from pathlib import Path
 
@@ -17,7 +18,6 @@ from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.documents import comparisons_document
 from confman_tui.results.comparison.model import (
     ComparisonVerdict,
-    NotComparableError,
     RunComparison,
 )
 from confman_tui.results.comparison.text import (
@@ -32,10 +32,11 @@ from confman_tui.settings.setting import PROGRAM
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, related_runs_in
 
 SIDE_SEPARATOR = ".."
-_USAGE = f"{PROGRAM} {COMPARE} takes two runs, or two labels, as A B or A{SIDE_SEPARATOR}B"
+_USAGE = f"{PROGRAM} {COMPARE} takes two runs, suites or labels, as A B or A{SIDE_SEPARATOR}B"
 _UNCHECKED_WARNINGS = {
     ComparisonVerdict.TOO_FEW: "too few runs to check every metric of {}",
     ComparisonVerdict.NOT_SEPARATED: "the changes in {} are not separated from drift, so only a large one would fail",
+    ComparisonVerdict.KEYS_DIFFER: "not checked, because their key counts differ: {}",
 }
 
 _PairKey = tuple[str, str, int | None, int]
@@ -57,7 +58,9 @@ def run_compare(settings: Settings) -> tuple[str, int]:
         text = render_markdown([comparison_page(comparisons, problems)]).rstrip()
     else:
         page = comparison_page(comparisons, problems)
-        text = render_text([page if settings.verbose else page.brief("")], terminal_of(sys.stdout))
+        if not settings.verbose:
+            page = replace(page.brief(""), footer=("all metrics: --verbose",) if len(comparisons) > 1 else ())
+        text = render_text([page], terminal_of(sys.stdout))
     reasons = [ExitReason(EXIT_USAGE, problem) for problem in problems]
     if settings.fail_on == "worse":
         reasons += regression_reasons(comparisons)
@@ -92,15 +95,19 @@ def compare_all(
         # whatever they are: if they differ, the error says in what
         return [compare_runs(*before.values(), *after.values(), anyway=anyway)], []
     comparisons = []
-    problems = []
-    for key in before.keys() & after.keys():
+    refusals = []
+    for key in filter(after.__contains__, before):
         try:
             comparisons.append(compare_runs(before[key], after[key], anyway=anyway))
-        except NotComparableError as error:
-            problems.append(str(error))
+        except UsageError as error:
+            refusals.append(error)
+    if refusals and len(refusals) == len(before) == len(after):
+        raise refusals[0]  # the same difference usually rules out all scenarios
+    problems = list(map(str, refusals))
     for side, runs, others in (("old", before, after), ("new", after, before)):
         if alone := sorted({_key_text(key) for key in runs.keys() - others.keys()}):
-            problems.append(f"only on the {side} side, so not compared: {one_line(', '.join(alone), 400)}")
+            names = one_line(", ".join(alone), 400)
+            problems.append(f"only on the {side} side, so not compared: {names}; run that on both sides")
     if not comparisons:
         raise UsageError("; ".join(problems) or "there is nothing to compare")
     return sorted(comparisons, key=lambda comparison: comparison.old.started), problems
@@ -179,7 +186,7 @@ def _find_by_id_or_label(store: RunStore, text: str, *, label_first: bool = Fals
     if labelled and label_first:
         return labelled
     try:
-        return (store.find(text),)
+        return store.find_all(text)
     except UsageError as error:
         if labelled:
             return labelled

@@ -23,7 +23,7 @@ from confman_tui.presentation.commands.report_files import (
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import REPORT
 from confman_tui.settings.setting import PROGRAM
-from confman_tui.storage.runs.run_store import RunStore
+from confman_tui.storage.runs.run_store import RunStore, StoredRun
 
 _MAX_RUNS_PER_REPORT = 20
 STDOUT_PATH = Path("-")
@@ -45,7 +45,8 @@ def run_report(settings: Settings) -> tuple[str, int]:
         comparisons, problems = compare_all(store, old, new, anyway=settings.anyway)
         text = render_comparison(comparisons, [*problems, *map(str, store.problems)], format)
     else:
-        runs = tuple({run.folder.resolve(): run for run in map(store.find, settings.words)}.values())
+        named = (run for word in settings.words for run in _runs_to_report(store, word))
+        runs = tuple({run.folder.resolve(): run for run in named}.values())
         text = report_text(store, runs, format, anyway=settings.anyway, verbose=settings.verbose)
     lines = [text.rstrip("\n")]
     if settings.output != STDOUT_PATH and (settings.output is not None or format == HTML):
@@ -55,6 +56,12 @@ def run_report(settings: Settings) -> tuple[str, int]:
     if format == MARKDOWN and append_github_summary(text, os.environ) and settings.output is not None:
         lines.append(f"report: appended to {STEP_SUMMARY_VARIABLE}")
     return "\n".join(lines), EXIT_OK
+
+
+def _runs_to_report(store: RunStore, reference: str) -> tuple[StoredRun, ...]:
+    """Return the named run, or each scenario of a suite. The page of a last repeat includes the earlier ones."""
+    suite = store.find_suite(reference)
+    return (store.find(reference),) if suite is None else store.stored(suite.last_repeats.values())
 
 
 def _print_kept_path(path: Path) -> None:

@@ -13,7 +13,7 @@ from confman_tui.core.secret import hide_in_output
 from confman_tui.presentation.building.command_pages import led_by_verdict
 from confman_tui.presentation.building.comparisons import comparison_page, experiment_page
 from confman_tui.presentation.building.hunt_page import hunt_page
-from confman_tui.presentation.building.saved import command_of, saved_page
+from confman_tui.presentation.building.saved import command_of, saved_page, suite_page
 from confman_tui.presentation.commands.compare import compare_all
 from confman_tui.presentation.commands.shared_report import save_shared_report
 from confman_tui.presentation.page import ResultPage
@@ -45,8 +45,17 @@ def report_text(
     settings differ; ``verbose`` adds the diagnostics. Raises ResultsError if a compared run is unreadable."""
     command, pages = _command_and_pages(store, runs)
     if len(runs) > 1 and format != JUNIT:
-        pages = [*filter(None, [comparison_of(store, runs, anyway=anyway)]), *pages]
+        pages = [
+            *filter(None, [comparison_of(store, runs, anyway=anyway) or _overview_of_suite(runs, command)]),
+            *pages,
+        ]
     return render_pages(led_by_verdict(command, pages), format, verbose=verbose)
+
+
+def _overview_of_suite(runs: Sequence[StoredRun], command: CommandResult) -> ResultPage | None:
+    """Return the page with a row for each scenario, if all runs are of one suite."""
+    suite_id, *others = {run.manifest.suite for run in runs}
+    return suite_page(suite_id, command) if suite_id and not others and len(command.scenarios) > 1 else None
 
 
 def _command_and_pages(store: RunStore, runs: Sequence[StoredRun]) -> tuple[CommandResult, list[ResultPage]]:
@@ -133,13 +142,13 @@ def render_comparison(comparisons: Sequence[RunComparison], problems: Sequence[s
 
 
 def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = False) -> ResultPage | None:
-    """Group the runs by label (if labels differ) or else by ``--repeat`` invocation, and compare the first group with
-    each other group; None with only one group. ``anyway`` allows comparing runs whose settings differ."""
+    """Group the runs by label (if labels differ) or else by suite or ``--repeat`` invocation, and compare the first
+    group with each other group; None with only one group. ``anyway`` allows comparing runs whose settings differ."""
     by_label = len({run.manifest.label for run in runs}) > 1
     sides: dict[str, list[StoredRun]] = {}
     for run in runs:
         label = run.manifest.label if by_label else ""
-        sides.setdefault(label or run.manifest.group or run.id, []).append(run)
+        sides.setdefault(label or run.manifest.suite or run.manifest.group or run.id, []).append(run)
     (name, first), *others = sides.items()
     comparisons = []
     problems = []

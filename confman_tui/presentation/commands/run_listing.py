@@ -14,7 +14,7 @@ from confman_tui.presentation.building.command_pages import led_by_verdict
 from confman_tui.presentation.building.comparisons import experiment_page
 from confman_tui.presentation.building.headline import TONE_BY_STATE
 from confman_tui.presentation.building.hunt_page import hunt_page
-from confman_tui.presentation.building.saved import command_of, saved_page
+from confman_tui.presentation.building.saved import command_of, saved_page, suite_page
 from confman_tui.presentation.commands.run_table import RunCells, run_table_lines
 from confman_tui.presentation.page import ResultPage, Section
 from confman_tui.presentation.renderers.plain_text import render_text, section_lines
@@ -22,7 +22,7 @@ from confman_tui.presentation.tables.table import Table
 from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, terminal_of
 from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.formatting import count, iso, milliseconds, one_line, rate, seconds
+from confman_tui.results.formatting import count, counted, iso, milliseconds, one_line, rate, seconds
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.monitoring_text import polling_text
@@ -35,6 +35,7 @@ from confman_tui.results.related_runs import (
     step_noun,
     step_setting_text,
 )
+from confman_tui.results.suites import Suite, suites_among
 from confman_tui.results.verdict import State, label_of
 from confman_tui.settings import Settings
 from confman_tui.settings.options.demo import timing_text
@@ -79,15 +80,25 @@ def list_runs(store: RunStore, settings: Settings) -> str:
 def _run_list_lines(runs: Sequence[Manifest]) -> list[str]:
     folded = collapsed_steps(runs)
     hidden = {step.id for steps in folded.values() for step in steps}
-    rows = [
-        _row_of(run, _origin_cells(run), step_count_text(run, len(folded[run.id])) if run.id in folded else "")
-        for run in runs
-        if run.id not in hidden
-    ]
+    suites = {run.id: suite for suite in suites_among(runs) if len(suite.last_repeats) > 1 for run in suite.runs}
+    rows = []
+    for run in runs:
+        if (suite := suites.get(run.id)) is not None:
+            rows += _suite_rows(suite) if run.id == suite.runs[-1].id else []
+        elif run.id not in hidden:
+            steps = step_count_text(run, len(folded[run.id])) if run.id in folded else ""
+            rows.append(_row_of(run, _origin_cells(run), steps))
     lines = run_table_lines("run", rows)
     if folded:
         lines.append(f"`{PROGRAM} runs show ID` lists the steps or trials of a row")
     return lines
+
+
+def _suite_rows(suite: Suite) -> list[RunCells]:
+    """Return the suite's own row, and those of its runs indented below it."""
+    heading = _row_of(suite.listed_as, _origin_cells(suite.listed_as), counted(len(suite.last_repeats), "scenario"))
+    rows = [_row_of(run, _origin_cells(run)) for run in suite.runs]
+    return [heading, *(replace(row, id=f"  {row.id}") for row in rows)]
 
 
 def steps_list_text(series: Manifest, steps: Sequence[Manifest]) -> str:
@@ -158,6 +169,23 @@ def run_details_text(run: StoredRun, *, verbose: bool = False) -> str:
     return f"{render_text([replace(page, footer=())], terminal)}\n\n{screen.render(origin)}"
 
 
+def page_of_suite(store: RunStore, suite: Suite) -> ResultPage:
+    command = command_of([load_with_earlier_repeats(run) for run in store.stored(suite.last_repeats.values())])
+    return led_by_verdict(command, [suite_page(suite.id, command)])[0]
+
+
+def suite_details_text(store: RunStore, suite: Suite, *, verbose: bool = False) -> str:
+    """Return the summary of the suite's scenarios, and below it the IDs of its runs."""
+    page = page_of_suite(store, suite)
+    page = page if verbose else page.brief("--verbose")
+    runs = run_table_lines("run", [_row_of(run, _origin_cells(run)) for run in suite.runs])
+    return "\n".join([render_text([replace(page, footer=())], terminal_of(sys.stdout)), "", *runs])
+
+
+def suite_details_json(suite: Suite) -> str:
+    return json.dumps({"suite": suite.id, "runs": msgspec.to_builtins(suite.runs)}, indent=2)
+
+
 def _page_of(run: StoredRun, *, verbose: bool) -> ResultPage:
     if run.manifest.kind == EXPERIMENT and (experiment := open_run(run).experiment) is not None:
         result = ExperimentResult(experiment)
@@ -208,7 +236,7 @@ def run_details_table(run: StoredRun) -> Table:
         ("began", iso(manifest.started, "seconds")),
         ("lasted", has_ended and f"{manifest.duration_s:.1f} s"),
         ("repeat", manifest.repeats > 1 and f"{manifest.repeat} of {manifest.repeats}"),
-        ("part of", manifest.parent),
+        ("part of", manifest.parent or manifest.suite),
         ("sample", manifest.sample),
         ("keys", manifest.entries_before is not None and f"{manifest.entries_before:,} at start"),
         ("payload", manifest.payload_bytes and f"{manifest.payload_bytes:,} bytes {manifest.payload_kind or ''}"),

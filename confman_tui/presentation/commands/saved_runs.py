@@ -7,7 +7,14 @@ from collections.abc import Callable, Sequence
 
 from confman_tui.core.errors import EXIT_OK, UsageError
 from confman_tui.core.text.plural import plural_s
-from confman_tui.presentation.commands.run_listing import list_runs, run_details_json, run_details_text, steps_list_text
+from confman_tui.presentation.commands.run_listing import (
+    list_runs,
+    run_details_json,
+    run_details_text,
+    steps_list_text,
+    suite_details_json,
+    suite_details_text,
+)
 from confman_tui.results.formatting import one_line
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import ARGUMENT_USAGE, RUNS, RUNS_ACTIONS
@@ -54,6 +61,11 @@ def _list(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str
 def _show(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
     if len(args) != 1:
         raise UsageError(f"{PROGRAM} {RUNS} show takes ID, and nothing else")
+    if (suite := store.find_suite(args[0])) is not None:
+        text = (
+            suite_details_json(suite) if settings.json else suite_details_text(store, suite, verbose=settings.verbose)
+        )
+        return text, EXIT_OK
     run = store.find(args[0])
     if settings.json:
         return run_details_json(run), EXIT_OK
@@ -69,9 +81,9 @@ def _label(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[st
         text = parse_label(args[1]) if args[1] else ""
     except ValueError as error:
         raise UsageError(f"the label {error}") from None
-    run = store.find(args[0])
-    store.set_label(str(run.folder), text)
-    return (f"{run.id} is labelled: {text}" if text else f"{run.id} has no label"), EXIT_OK
+    labelled = store.find_suite(args[0]) or store.find(args[0])
+    store.set_label(args[0], text)
+    return (f"{labelled.id} is labelled: {text}" if text else f"{labelled.id} has no label"), EXIT_OK
 
 
 def _rm(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:

@@ -40,7 +40,7 @@ def _is_in_summary(section: Section) -> bool:
     """Return whether the whole section is unfolded. Of one that repeats the tiles, only the rest is."""
     if section.in_details:
         return bool(section.below_tiles)
-    return bool(section.brief or section.lead) and section.below_tiles is None
+    return bool(section.brief or (section.lead and section.is_lead_brief)) and section.below_tiles is None
 
 
 def _summary_blocks(page: ResultPage, max_rows: int) -> list[str]:

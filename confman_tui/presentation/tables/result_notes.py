@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from datetime import datetime
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
 from confman_tui.load.metrics.failure_rows import texts_of_cause
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
-from confman_tui.results.comparison.comparability import shown_comparison
+from confman_tui.results.comparison.comparability import differing_key_counts, shown_comparison
 from confman_tui.results.comparison.disturbances import load_changes
 from confman_tui.results.formatting import (
     counted,
@@ -231,14 +232,22 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
     comparison = shown_comparison(result)
     if comparison is None:
         return ""
+    changes = comparison.changes
+    key_counts = differing_key_counts(result)
+    if key_counts is not None:
+        changes = tuple(replace(change, noise=None) for change in changes)
     if short:
-        changes = [change_text(change) for change in comparison.changes if change.noise is not None]
-        return f"against the saved run: {changes[0]}" if changes else ""
+        texts = [change_text(change) for change in changes if change.noise is not None]
+        return f"against the saved run: {texts[0]}" if texts else ""
     when = datetime.fromtimestamp(comparison.kept_at).strftime("%Y-%m-%d %H:%M")
     runs = f"{comparison.runs_before} run{'s' if comparison.runs_before != 1 else ''}"
     line = f"{result.name} against the saved run of {when} ({runs}, {comparison.entries_before:,} keys at start): "
-    line += "; ".join(change_text(change) for change in comparison.changes)
-    if all(change.noise is None for change in comparison.changes):
+    line += "; ".join(map(change_text, changes))
+    if comparison.new_nodes is not None:
+        line += f"; {'that' if comparison.new_nodes == 'old' else 'this'} run began on new nodes"
+    if key_counts is not None:
+        line += f"; no verdict, because this run had {result.entries_before:,} keys at start"
+    elif all(change.noise is None for change in changes):
         remedy = "`confman-tui ab` can" if ran_own_cluster(result) else "--repeat measures the noise"
         line += f"; one run each can't distinguish such a difference from noise: {remedy}"
     return line

@@ -112,13 +112,28 @@ def blocking_differences(
 ) -> tuple[str, ...]:
     """Return the differences that make the runs not comparable, such as ``users: 10 against 50``. A property that is
     unknown on one side counts as equal. The runs within one side must also have the same cluster settings."""
+    return (*setting_differences(old, new), *key_count_differences(old_side, new_side))
+
+
+def setting_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
     reasons = _load_differences(old, new)
     for name, describe in _PROPERTIES[DifferenceKind.CLUSTER].items():
         if any(len(_distinct_values(describe, side)) > 1 for side in (old, new)):
             reasons += _difference_texts({name: describe}, old, new)
-    if differ_in_key_count(old_side, new_side):
-        reasons.append(f"keys at start: {old_side.entries_before:,.0f} against {new_side.entries_before:,.0f}")
-    return tuple(reasons)
+    return reasons
+
+
+def key_count_differences(old: Side, new: Side) -> list[str]:
+    if not differ_in_key_count(old, new):
+        return []
+    return [f"keys at start: {old.entries_before:,.0f} against {new.entries_before:,.0f}"]
+
+
+def began_with_same_keys(runs: Sequence[Manifest]) -> bool:
+    """Return whether all runs are of suites that began with the same number of keys. If their own key counts differ,
+    then that is an effect of the change: slower writes leave fewer keys for the scenarios that follow."""
+    counts = [run.suite_entries_before for run in runs if run.suite_entries_before is not None]
+    return len(counts) == len(runs) and not _pair_if_beyond_tolerance(min(counts), max(counts), _KEY_COUNT_TOLERANCE)
 
 
 def differ_in_key_count(old: Side, new: Side) -> bool:
@@ -130,10 +145,14 @@ def shown_comparison(result: ScenarioResult) -> Comparison | None:
     comparison = result.comparison
     if comparison is None or comparison.comparable is False:
         return None
-    if comparison.comparable:
-        return comparison
-    key_counts = _pair_if_beyond_tolerance(comparison.entries_before, result.entries_before, _KEY_COUNT_TOLERANCE)
-    return comparison if key_counts is None else None
+    return comparison if comparison.comparable or differing_key_counts(result) is None else None
+
+
+def differing_key_counts(result: ScenarioResult) -> tuple[float, float] | None:
+    """Return the (earlier, own) keys at start if they differ so much that the run's change gets no verdict."""
+    if result.comparison is None:
+        return None
+    return _pair_if_beyond_tolerance(result.comparison.entries_before, result.entries_before, _KEY_COUNT_TOLERANCE)
 
 
 def cluster_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> tuple[str, ...]:

@@ -5,13 +5,21 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from statistics import median
 from typing import Protocol
 
 from confman_tui.core.errors import SkippedFileError, UsageError
 from confman_tui.core.text.plural import plural_s
 from confman_tui.load.run_model import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES
-from confman_tui.results.comparison.comparability import blocking_differences, cluster_differences, minor_differences
-from confman_tui.results.comparison.disturbances import had_unplanned_incident, interventions, load_changes
+from confman_tui.results.comparison.comparability import (
+    began_with_same_keys,
+    cluster_differences,
+    differ_in_key_count,
+    key_count_differences,
+    minor_differences,
+    setting_differences,
+)
+from confman_tui.results.comparison.disturbances import faults_by_key, had_unplanned_incident, load_changes
 from confman_tui.results.comparison.drift import compare_samples, independent_samples
 from confman_tui.results.comparison.metrics import (
     ELECTION_METRICS,
@@ -25,6 +33,7 @@ from confman_tui.results.comparison.metrics import (
     round_sample,
 )
 from confman_tui.results.comparison.model import (
+    REPEAT_WITH_SAME_SETTINGS,
     ComparedMetric,
     ComparisonVerdict,
     MetricComparison,
@@ -64,10 +73,11 @@ class _PooledSamples:
     samples: list[Sample] = field(default_factory=list)
     faults: set[str] = field(default_factory=set)
     """The fault kinds that caused the elections; an empty string means no injected fault."""
-    interventions: set[str] = field(default_factory=set)
-    """For each run, what the user did by key, such as ``kill``; ``none`` if nothing."""
+    faults_by_key: set[str] = field(default_factory=set)
+    """For each run, the faults that the user injected by key, such as ``kill``, or ``none``."""
     load_changes: set[str] = field(default_factory=set)
     latency_histograms: list[str] = field(default_factory=list)
+    p99_by_run_us: list[int] = field(default_factory=list)
     lost: int = 0
     """The number of acknowledged writes that were lost or diverged."""
     notes: list[str] = field(default_factory=list)
@@ -81,7 +91,8 @@ class _PooledSamples:
 def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bool = False) -> RunComparison:
     """Compare two non-empty, disjoint sets of runs of one scenario, or of drills, metric by metric. Damaged or
     stopped runs are left out with a note, if their set has usable runs. Raises UsageError for
-    an unusable set, and NotComparableError if the sets' load differs, unless ``anyway`` is set."""
+    an unusable set, and NotComparableError if the sets' load differs, unless ``anyway`` is set. Runs of suites that
+    began with the same data may differ in their key counts, and then get no verdict."""
     _validate_sides(old, new)
     before = _pool_runs(old)
     after = _pool_runs(new)
@@ -89,9 +100,10 @@ def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bo
     old_side = _summarize_side(before, len(old_samples))
     new_side = _summarize_side(after, len(new_samples))
     name = _comparison_name(before, after)
-    reasons = _reasons_not_comparable(before, after)
+    obstacles = _obstacles(before, after, anyway=anyway)
+    reasons = [reason for found in obstacles.values() for reason in found]
     if reasons and not anyway:
-        raise NotComparableError(name, reasons)
+        raise NotComparableError(name, reasons, "; ".join(obstacles))
     metrics = metrics_to_compare([sample.values for sample in (*before.samples, *after.samples)])
     notes = [
         *before.notes,
@@ -108,6 +120,8 @@ def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bo
     if not (_is_drill(before) or before.manifests[0].objective):
         notes += _omitted_percentiles_note(metrics)
     compared = compare_samples(metrics, old_samples, new_samples)
+    if differ_in_key_count(old_side, new_side) and not anyway:
+        compared = tuple(map(_without_verdict, compared))
     notes += _too_few_samples_notes(compared, old_side, new_side)
     changed = tuple(
         difference for difference in cluster_differences(before.manifests, after.manifests) if difference not in reasons
@@ -123,16 +137,31 @@ def are_comparable(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, Sc
     after = _PooledSamples()
     _pool_result(before, *old)
     _pool_result(after, *new)
-    return not _reasons_not_comparable(before, after)
+    return not _obstacles(before, after)
 
 
-def _reasons_not_comparable(before: _PooledSamples, after: _PooledSamples) -> list[str]:
+def _obstacles(before: _PooledSamples, after: _PooledSamples, *, anyway: bool = False) -> dict[str, list[str]]:
+    """Return the reasons why the sides are not comparable, grouped by their remedy. ``anyway`` asks for verdicts, to
+    which key counts are an obstacle even in suites."""
     old_side, new_side = (_summarize_side(side, len(side.samples)) for side in (before, after))
-    return [
-        *blocking_differences(before.manifests, after.manifests, old_side, new_side),
-        *_drill_fault_differences(before, after),
-        *(_intervention_differences(before, after) or _changed_load_reasons(before, after)),
-    ]
+    may_differ_in_keys = began_with_same_keys([*before.manifests, *after.manifests]) and not anyway
+    reasons_by_remedy = {
+        REPEAT_WITH_SAME_SETTINGS: setting_differences(before.manifests, after.manifests),
+        "start both from the seeded data, with --fresh or the dashboard's reset": (
+            [] if may_differ_in_keys else key_count_differences(old_side, new_side)
+        ),
+        "run both drills with the same --fault": _drill_fault_differences(before, after),
+        "repeat the run without a fault, or schedule the same in both with --faults": _key_fault_differences(
+            before, after
+        ),
+        "repeat the run, and set its users or rate before it starts": _changed_load_reasons(before, after),
+    }
+    return {remedy: reasons for remedy, reasons in reasons_by_remedy.items() if reasons}
+
+
+def _without_verdict(compared: MetricComparison) -> MetricComparison:
+    verdict = ComparisonVerdict.KEYS_DIFFER
+    return replace(compared, shift_low=None, shift_high=None, p=None, adjusted_p=None, verdict=verdict)
 
 
 def _failed_runs_note(side_name: str, runs: Sequence[SavedRun]) -> list[str]:
@@ -158,7 +187,8 @@ def _validate_sides(old: Sequence[SavedRun], new: Sequence[SavedRun]) -> None:
     others = [run for run in (*old, *new) if run.manifest.kind != "drill"]
     if drills and others:
         raise UsageError(
-            f"{drills[0].id} is a drill and {others[0].id} a run of a scenario: they have no metrics in common"
+            f"{drills[0].id} is a drill and {others[0].id} a run of a scenario: they have no metrics in common; "
+            "name two drills, or two runs of one scenario"
         )
 
 
@@ -199,7 +229,9 @@ def _pool_result(pooled: _PooledSamples, manifest: Manifest, result: ScenarioRes
     samples = (latest_run_sample(result),) if manifest.group else repetition_samples(result)
     pooled.add(manifest, samples)
     pooled.load_changes |= load_changes(result)
-    pooled.interventions.add(" + ".join(sorted(interventions(result))) or "none")
+    pooled.faults_by_key.add(" + ".join(sorted(faults_by_key(result))) or "none")
+    if result.outcome.p99_us is not None and not result.outcome.stopped_early:
+        pooled.p99_by_run_us.append(result.outcome.p99_us)
     pooled.latency_histograms.append(result.outcome.histogram)
     pooled.faults |= {one.fault.name if one.fault else "" for one in result.elections if not one.stalled}
     pooled.notes += _unreliable_result_notes(manifest.id, result)
@@ -269,6 +301,7 @@ def _summarize_side(pooled: _PooledSamples, sample_count: int) -> Side:
         manifests=tuple(pooled.manifests),
         histograms=tuple(pooled.latency_histograms),
         samples=sample_count,
+        p99_us=median(pooled.p99_by_run_us) if pooled.p99_by_run_us else None,
     )
 
 
@@ -283,11 +316,11 @@ def _drill_fault_differences(before: _PooledSamples, after: _PooledSamples) -> l
     return [f"faults: {_fault_kinds_text(before)} against {_fault_kinds_text(after)}"]
 
 
-def _intervention_differences(before: _PooledSamples, after: _PooledSamples) -> list[str]:
-    if len(before.interventions | after.interventions) <= 1:
+def _key_fault_differences(before: _PooledSamples, after: _PooledSamples) -> list[str]:
+    if len(before.faults_by_key | after.faults_by_key) <= 1:
         return []
-    old, new = (" and ".join(sorted(side.interventions)) for side in (before, after))
-    return [f"done by key during the runs: {old} against {new}"]
+    old, new = (" and ".join(sorted(side.faults_by_key)) for side in (before, after))
+    return [f"faults injected by hand: {old} against {new}"]
 
 
 def _changed_load_reasons(before: _PooledSamples, after: _PooledSamples) -> list[str]:

@@ -10,10 +10,14 @@ _UNDOING_KINDS = (FaultKind.RESTART, FaultKind.RESUME, FaultKind.HEAL)
 
 def interventions(result: ScenarioResult) -> set[str]:
     """Return what the user did by key during the run: each kind of fault, and changes of the load."""
+    return faults_by_key(result) | load_changes(result)
+
+
+def faults_by_key(result: ScenarioResult) -> set[str]:
     faults = [fault for fault in result.faults if not fault.step and not fault.not_done]
     # a node that is only brought back was down when the run began
     kinds = {fault.kind for fault in faults if fault.kind not in _UNDOING_KINDS} or {fault.kind for fault in faults}
-    return {str(kind) for kind in kinds} | load_changes(result)
+    return {str(kind) for kind in kinds}
 
 
 def load_changes(result: ScenarioResult) -> set[str]:
@@ -36,9 +40,14 @@ def had_unplanned_incident(result: ScenarioResult) -> bool:
     return not result.fault_schedule and any(incidents)
 
 
-def can_be_baseline(result: ScenarioResult) -> bool:
-    """Return whether the run's settings alone describe it, so that a run with equal settings measures the same."""
+def ran_as_planned(result: ScenarioResult) -> bool:
+    """Return whether the run measured to its end, with the load and the faults of its settings."""
     outcome = result.outcome
     measured = not (outcome.stopped_early or outcome.invalid) and outcome.requests > outcome.failures
     missed_fault = any(fault.not_done for fault in result.faults)
-    return measured and not (interventions(result) or had_unplanned_incident(result) or missed_fault)
+    return measured and not (interventions(result) or missed_fault)
+
+
+def can_be_baseline(result: ScenarioResult) -> bool:
+    """Return whether the run's settings alone describe it, so that a run with equal settings measures the same."""
+    return ran_as_planned(result) and not had_unplanned_incident(result)

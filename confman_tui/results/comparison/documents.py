@@ -7,6 +7,7 @@ from typing import Any
 
 from confman_tui import __version__
 from confman_tui.results.comparison.model import SMALL_CHANGE, ComparisonVerdict, MetricComparison, RunComparison, Side
+from confman_tui.results.comparison.new_nodes import new_nodes_text
 from confman_tui.results.comparison.text import overall_verdict, summary_line
 from confman_tui.results.formatting import iso, rounded
 
@@ -27,6 +28,7 @@ def comparisons_document(comparisons: Sequence[RunComparison], problems: Sequenc
 
 
 def comparison_document(comparison: RunComparison) -> dict[str, Any]:
+    on_new_nodes = new_nodes_text(comparison.old.manifests, comparison.new.manifests)
     return {
         "name": comparison.name,
         "old": _side_json(comparison.old),
@@ -37,7 +39,7 @@ def comparison_document(comparison: RunComparison) -> dict[str, Any]:
         "worse": [one.metric.name for one in comparison.metrics_with_verdict(ComparisonVerdict.WORSE)],
         "better": [one.metric.name for one in comparison.metrics_with_verdict(ComparisonVerdict.BETTER)],
         "metrics": [_metric_json(one) for one in comparison.metrics],
-        "notes": [*comparison.failures, *comparison.notes],
+        "notes": [*comparison.failures, *filter(None, [on_new_nodes]), *comparison.notes],
     }
 
 

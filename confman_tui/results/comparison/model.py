@@ -10,6 +10,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.results.manifest import Manifest
 
 SMALL_CHANGE = 0.05
+REPEAT_WITH_SAME_SETTINGS = "run both sides with the same settings, on one machine"
 
 
 class ComparisonVerdict(StrEnum):
@@ -21,6 +22,8 @@ class ComparisonVerdict(StrEnum):
     """There are so few runs that no change, however large, could be distinguished from chance."""
     NOT_SEPARATED = "not separated from drift"
     """The sides did not take turns often enough, so the change may be the machine's."""
+    KEYS_DIFFER = "key counts differ"
+    """The runs are of suites whose earlier scenarios left different numbers of keys, which may explain the change."""
 
 
 class ComparisonUnit(StrEnum):
@@ -137,6 +140,8 @@ class Side:
     """The encoded latency histogram of each scenario run."""
     samples: int = 0
     """How many independent samples the runs make."""
+    p99_us: float | None = None
+    """The median of the scenario runs' p99 over all kinds of requests, even if it is not among the compared metrics."""
 
     @property
     def title(self) -> str:
@@ -180,8 +185,9 @@ class RunComparison:
 
 
 class NotComparableError(UsageError):
-    """The runs differ in load or measurement, such as ``users: 10 against 50``."""
+    """The runs differ in load or measurement, such as ``users: 10 against 50``. ``remedy`` says what to do."""
 
-    def __init__(self, name: str, reasons: Sequence[str]) -> None:
-        super().__init__(f"{name}: not comparable: {'; '.join(reasons)} (--anyway compares them anyway)")
+    def __init__(self, name: str, reasons: Sequence[str], remedy: str = REPEAT_WITH_SAME_SETTINGS) -> None:
+        super().__init__(f"{name}: not comparable: {'; '.join(reasons)}; {remedy} (--anyway compares them anyway)")
         self.reasons = tuple(reasons)
+        self.remedy = remedy

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime
+from math import inf, log
 
 from confman_tui.results.comparison.drift import TAIL_DRIFT_FACTOR
 from confman_tui.results.comparison.model import (
@@ -41,7 +42,7 @@ DRIFT_LEGEND = (
     f"more than {DRIFT_FACTOR:g} ({TAIL_DRIFT_FACTOR:g} for tail latency)"
 )
 MIXED_ANSWER = "partly worse, partly better"
-_UNDECIDED = (ComparisonVerdict.NOT_SEPARATED, ComparisonVerdict.TOO_FEW)
+_UNDECIDED = (ComparisonVerdict.NOT_SEPARATED, ComparisonVerdict.TOO_FEW, ComparisonVerdict.KEYS_DIFFER)
 _CHANGED = (ComparisonVerdict.BETTER, ComparisonVerdict.WORSE)
 NOT_COMPARABLE_WARNING = "NOT COMPARABLE, compared anyway"
 
@@ -60,6 +61,10 @@ def change_text(compared: MetricComparison) -> str:
     if change is None:
         return "from 0" if compared.shift else "-"
     return _signed_percent(change) + (" %" if compared.metric.is_relative else " points")
+
+
+def relative_change_text(old: float | None, new: float | None) -> str:
+    return f"{_signed_percent(new / old - 1)} %" if old and new is not None else "-"
 
 
 def interval_text(compared: MetricComparison) -> str:
@@ -104,6 +109,7 @@ def _doubt_texts(comparisons: Sequence[RunComparison], problems: Sequence[str]) 
         "some runs failed": any(comparison.failures for comparison in comparisons),
         "the runs are not comparable": any(comparison.not_comparable for comparison in comparisons),
         "some runs were not compared": bool(problems),
+        "no verdict where key counts differ": 0 < sum(map(has_other_key_counts, comparisons)) < len(comparisons),
     }
     return [text for text, applies in doubts.items() if applies]
 
@@ -112,9 +118,10 @@ def main_change_texts(
     comparisons: Sequence[RunComparison], matters: Callable[[ComparedMetric], bool] = lambda metric: True
 ) -> list[str]:
     """Return the first changes for the worse and for the better, such as ``throughput -81.0 %``; without any, those of
-    the first main metrics. Only a metric that ``matters`` is named."""
+    the first main metrics. Of several scenarios, the largest change comes first. Only a metric that ``matters`` is
+    named."""
     rows = [(comparison, row) for comparison in comparisons for row in comparison.metrics if matters(row.metric)]
-    rows.sort(key=lambda pair: _rank_of(pair[1].metric))
+    rows.sort(key=lambda pair: (_rank_of(pair[1].metric), -_size_of_change(pair[1]) if len(comparisons) > 1 else 0))
 
     def text(comparison: RunComparison, row: MetricComparison) -> str:
         where = f" in {comparison.name}" if len(comparisons) > 1 else ""
@@ -134,10 +141,21 @@ def _rank_of(metric: ComparedMetric) -> int:
     return _HEADLINE_METRICS.index(metric.name) if metric.name in _HEADLINE_METRICS else len(_HEADLINE_METRICS)
 
 
+def _size_of_change(compared: MetricComparison) -> float:
+    """Return a size by which half as much is as large a change as twice as much."""
+    change = compared.change
+    if change is None:
+        return inf if compared.shift else 0.0
+    if not compared.metric.is_relative:
+        return abs(change)
+    return abs(log(1 + change)) if change > -1 else inf
+
+
 def legend_lines(comparisons: Sequence[RunComparison]) -> list[str]:
     """Explain how the verdicts of these comparisons were reached."""
     lines = list(LEGEND) if any(one.is_tested for one in comparisons) else []
-    drifting = any(not one.is_tested and _common_verdict(one) is not ComparisonVerdict.TOO_FEW for one in comparisons)
+    unweighed = (ComparisonVerdict.TOO_FEW, ComparisonVerdict.KEYS_DIFFER)
+    drifting = any(not one.is_tested and _common_verdict(one) not in unweighed for one in comparisons)
     return [*lines, DRIFT_LEGEND] if drifting else lines
 
 
@@ -151,6 +169,14 @@ def is_undecided(comparison: RunComparison) -> bool:
     return _common_verdict(comparison) in _UNDECIDED
 
 
+def has_other_key_counts(comparison: RunComparison) -> bool:
+    return _common_verdict(comparison) is ComparisonVerdict.KEYS_DIFFER
+
+
+def key_counts_text(comparison: RunComparison) -> str:
+    return f"{comparison.old.entries_before:,.0f} → {comparison.new.entries_before:,.0f} keys"
+
+
 def summary_line(comparison: RunComparison, *, with_changes: bool = True) -> str:
     """Name the metrics by their verdict; ``with_changes`` is for where no table has the numbers."""
 
@@ -161,6 +187,8 @@ def summary_line(comparison: RunComparison, *, with_changes: bool = True) -> str
         main = [row for row in comparison.metrics if row.metric.name in _MAIN_METRICS] or comparison.metrics[:3]
         changes = f"{listed(main)}; " if with_changes else ""
         too_few = "too few pairs to say" if comparison.old.sample_kind == "sample" else "too few runs to tell"
+        if common is ComparisonVerdict.KEYS_DIFFER:
+            return f"{comparison.name}: {changes}no verdict, {common} ({key_counts_text(comparison)})"
         return f"{comparison.name}: {changes}{too_few if common is ComparisonVerdict.TOO_FEW else common}"
     parts = []
     for verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER):

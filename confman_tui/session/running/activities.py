@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
@@ -42,9 +42,23 @@ class Activity:
     allowed_in_watch: bool = False
 
 
-def _scenarios_activity(names: tuple[str, ...], fresh: tuple[str, ...]) -> Activity:
-    name = names[0] if len(names) == 1 else "the series"
-    return Activity(name, partial(run_scenarios_in_turn, names=names, fresh=fresh))
+@dataclass(frozen=True, slots=True)
+class _RequestedScenarios:
+    """Scenarios that will run in turn, each once."""
+
+    names: tuple[str, ...] = ()
+    suite: tuple[str, ...] = ()
+    """Those that were requested together. They follow one another, in their own order."""
+
+    def plus(self, names: tuple[str, ...]) -> _RequestedScenarios:
+        if len(names) > 1:
+            return _RequestedScenarios((*(name for name in self.names if name not in names), *names), suite=names)
+        return replace(self, names=tuple(dict.fromkeys((*self.names, *names))))
+
+    def as_activity(self) -> Activity:
+        fresh = [name for name in self.names if name not in self.suite[1:]]
+        title = self.names[0] if len(self.names) == 1 else "the series"
+        return Activity(title, partial(run_scenarios_in_turn, names=self.names, fresh=fresh, suite=self.suite))
 
 
 class ActivityRunner:
@@ -56,9 +70,7 @@ class ActivityRunner:
         self._session = session
         self._sink = sink
         self._task: asyncio.Task[object] | None = None
-        self._queued_scenarios: tuple[str, ...] = ()
-        self._queued_fresh: tuple[str, ...] = ()
-        """The queued scenarios that were requested one by one."""
+        self._queued = _RequestedScenarios()
         self._replacement: Activity | None = None
         """The activity that begins once the present one, which was stopped for it, has ended."""
         self._fault_tasks: set[asyncio.Task[None]] = set()
@@ -90,19 +102,20 @@ class ActivityRunner:
 
     def run_or_queue_scenarios(self, names: tuple[str, ...]) -> None:
         """Run the named scenarios in turn, or queue them (without duplicates) while an activity is in progress.
-        A writing scenario that is requested alone starts from the seeded data, so that its runs can be compared."""
+        A suite, or a writing scenario by itself, starts from the seeded data, so that its runs can be compared."""
         if not self._may_change_cluster():
             return
-        fresh = names if len(names) == 1 else ()
         if not self.busy:
-            self.begin(_scenarios_activity(names, fresh))
+            self.begin(_RequestedScenarios().plus(names).as_activity())
             return
-        if not self._queued_scenarios:
-            self._queued_fresh = ()
-        self._queued_fresh += fresh
-        self._queued_scenarios += tuple(name for name in names if name not in self._queued_scenarios)
+        self._queued = self._queued.plus(names)
         after = "" if self._latest_activity.prepares_data else self._latest_activity.name
-        self._sink(RunDeferred(self._queued_scenarios, self._session.clock(), after))
+        self._sink(RunDeferred(self._queued.names, self._session.clock(), after))
+
+    def _take_queued(self) -> _RequestedScenarios:
+        waiting = self._queued
+        self._queued = _RequestedScenarios()
+        return waiting
 
     def cancel_connect_and_begin(self, activity: Activity) -> None:
         """Start an activity, first stopping the search for a cluster if one is in progress."""
@@ -120,28 +133,26 @@ class ActivityRunner:
             return
         if error is not None:
             self._report_error(error)
-        if not self._queued_scenarios:
+        if not self._queued.names:
             return
         if task.cancelled() or error is not None:
             failed = self._latest_activity
             self._drop_queued_scenarios("the data is not seeded" if failed.prepares_data else f"{failed.name} failed")
         else:
-            waiting, self._queued_scenarios = self._queued_scenarios, ()
-            self.begin(_scenarios_activity(waiting, self._queued_fresh))
+            self.begin(self._take_queued().as_activity())
 
     def stop(self) -> None:
         """Drop the queued scenarios, and stop the current activity unless it is preparing data for them."""
         if not self.busy:
             self._emit_notice("there is nothing to stop")
             return
-        if not (self._queued_scenarios and self._latest_activity.prepares_data):
+        if not (self._queued.names and self._latest_activity.prepares_data):
             self._session.stop()
-        if self._queued_scenarios:
+        if self._queued.names:
             self._drop_queued_scenarios("stopped")
 
     def _drop_queued_scenarios(self, why: str) -> None:
-        waiting, self._queued_scenarios = self._queued_scenarios, ()
-        self._sink(DeferredRunDropped(waiting, self._session.clock(), why))
+        self._sink(DeferredRunDropped(self._take_queued().names, self._session.clock(), why))
 
     def confirm_seeding(self, volume: SeedVolume) -> None:
         """Accept this amount of data to seed, and restart the activity that needed the confirmation."""
@@ -150,7 +161,7 @@ class ActivityRunner:
 
     def quit(self, finish_checks: bool) -> None:
         """Drop what is queued, and stop the current activity because the program ends."""
-        self._queued_scenarios = ()
+        self._queued = _RequestedScenarios()
         self._replacement = None
         if finish_checks:
             self._session.quit()

@@ -41,6 +41,7 @@ from confman_tui.settings.faults.schedule import Schedule, ends_the_run
 from confman_tui.settings.scenarios import DRILL_NAME, ReadRouting, Routing, Scenario, Target, name_with_users
 from confman_tui.settings.workload import WRITE_KINDS, OperationKind
 from confman_tui.storage.previous_run import PreviousRun
+from confman_tui.storage.previous_suite import PreviousSuite
 from confman_tui.workloads.data.space import QuotaSpace
 from confman_tui.workloads.probe import WriteProbe
 from confman_tui.workloads.streams.calls import stream_connections
@@ -155,14 +156,21 @@ def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = Non
 
 
 async def run_scenario(
-    session: Session, scenario: Scenario, step: SeriesStep | None = None, *, fresh: bool = False
+    session: Session,
+    scenario: Scenario,
+    step: SeriesStep | None = None,
+    *,
+    fresh: bool = False,
+    baseline: PreviousSuite | None = None,
 ) -> ScenarioResult | None:
-    """Run a scenario ``--repeat`` times on the same data; None if stopped before any run finished. A series step is not
-    compared with, and does not replace, the previous result. With ``fresh``, a writing scenario starts from the seeded
-    data. Raises ClusterError or UsageError."""
+    """Run a scenario ``--repeat`` times on the same data; None if stopped before any run finished. With ``fresh``, it
+    starts from the seeded data. It is compared with its run in the ``baseline`` or else with its previous result. A
+    series step is not compared with, and does not replace, that result. Raises ClusterError or UsageError."""
     plan = plan_for(session, scenario, step)
     name = scenario.name if plan.rate is not None else name_with_users(scenario.name, plan.users)
-    previous = PreviousRun(effective_settings(session), name) if step is None and not session.is_sample else None
+    previous: PreviousSuite | PreviousRun | None = baseline
+    if previous is None and step is None and not session.is_sample:
+        previous = PreviousRun(effective_settings(session), name)
     done: ScenarioResult | None = None
     for number in range(1, _repeat_count(session, step) + 1):
         run = await _prepare_run(session, scenario, step, number, fresh=fresh)
@@ -203,7 +211,7 @@ async def _prepare_run(
     elif settings.fresh or (settings.repeat > 1 and scenario.write_share > 0):
         # otherwise each writing run would find more entries than the one before
         await session.reset_to_seeded()
-    elif fresh and scenario.write_share > 0:
+    elif fresh:
         await return_to_seeded_keys(session)
     if leader is None or session.stopping():
         return None

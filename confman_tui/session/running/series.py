@@ -3,8 +3,10 @@ an ordinary run on the same data. If the user stops a series, its finished steps
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import replace
+from itertools import groupby
 from typing import Any
 
 from confman_tui.core.errors import ClusterError, UsageError
@@ -21,6 +23,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.command_table import SWEEP
 from confman_tui.settings.scenarios import SWEEP_SCENARIOS, Scenario
 from confman_tui.settings.volume import SeedVolume
+from confman_tui.storage.previous_suite import PreviousSuite
 
 DEFAULT_SWEEP_RUN_S = 5.0
 KEY_COUNT_TOLERANCE, KEY_COUNT_TOLERANCE_SHARE = 5, 0.01
@@ -89,9 +92,10 @@ class SeriesSaver:
 
 
 async def run_scenarios_in_turn(
-    session: Session, names: Sequence[str], fresh: Collection[str] = ()
+    session: Session, names: Sequence[str], fresh: Collection[str] = (), suite: Collection[str] | None = None
 ) -> tuple[ScenarioResult, ...]:
-    """Run scenarios in turn; writing ones that are named in ``fresh`` start from the seeded data.
+    """Run scenarios in turn. ``suite`` names those that were requested together, by default all. Of the scenarios that
+    are named in ``fresh``, a writing one or the first of the suite starts from the seeded data.
     Raises UsageError if a pre-run check fails, ClusterError without leader or seed data."""
     refuse_writes(session.settings.read_only, names)
     session.begin_activity()
@@ -103,17 +107,38 @@ async def run_scenarios_in_turn(
     await preflight(session, plans * session.settings.repeat)
     await session.seed_if_needed()
     done: list[ScenarioResult] = []
-    for name in names:
+    for is_in_suite, group in groupby(names, lambda name: suite is None or name in suite):
+        scenarios = [session.settings.scenario(name) for name in group]
+        if is_in_suite and len(scenarios) > 1 and not session.is_sample:
+            done += await _run_suite(session, scenarios, fresh)
+        else:
+            writing = [scenario.name for scenario in scenarios if scenario.write_share > 0]
+            done += await _run_each(session, scenarios, [name for name in fresh if name in writing])
+    session.report_idle()
+    return tuple(done)
+
+
+async def _run_suite(session: Session, scenarios: Sequence[Scenario], fresh: Collection[str]) -> list[ScenarioResult]:
+    baseline = None
+    if session.interactive:  # headless, `comparison` in JSON is with each scenario's previous result
+        names = [scenario.name for scenario in scenarios]
+        baseline = await asyncio.to_thread(PreviousSuite, session.settings.output_dir, names)
+    with session.saver.saving_as_suite():
+        return await _run_each(session, scenarios, fresh, baseline)
+
+
+async def _run_each(
+    session: Session, scenarios: Sequence[Scenario], fresh: Collection[str], baseline: PreviousSuite | None = None
+) -> list[ScenarioResult]:
+    done = []
+    for scenario in scenarios:
         if session.stopping():
             break
         if _series_kind_and_values(session.settings)[1]:
-            await _run_steps(session, session.settings.scenario(name))
-            continue
-        result = await run_scenario(session, session.settings.scenario(name), fresh=name in fresh)
-        if result is not None:
+            await _run_steps(session, scenario)
+        elif result := await run_scenario(session, scenario, fresh=scenario.name in fresh, baseline=baseline):
             done.append(result)
-    session.report_idle()
-    return tuple(done)
+    return done
 
 
 async def _run_steps(session: Session, scenario: Scenario) -> None:

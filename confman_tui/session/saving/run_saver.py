@@ -1,11 +1,13 @@
 """Saves a session's runs, each in a folder that is created before the run begins; a run goes on if that fails. Each
 repeat (``--repeat``) has its own folder, because comparisons count runs; the manifests' ``group`` field links them. A
-series has a folder too, the ``parent`` in its steps' manifests. A drill and its load share one folder."""
+series has a folder too, the ``parent`` in its steps' manifests. A drill and its load share one folder. A suite has no
+folder: its runs only share its ID."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 from typing import Any, Protocol
 
 import msgspec
@@ -26,6 +28,7 @@ from confman_tui.results.manifest import (
 )
 from confman_tui.results.model import DrillEnded, RunSeries, SeriesKind
 from confman_tui.results.reasons.own_findings import unsaved_file_finding
+from confman_tui.results.suites import suite_id_for
 from confman_tui.results.verdict import Verdict
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.event_log.recording import Recording, StateEvents
@@ -75,6 +78,8 @@ class RunSaver:
         self._watch_folder: RunFolder | None = None
         self._series_folders: dict[str, RunFolder] = {}
         self._first_repeat_series_id = self._first_repeat_run_id = ""
+        self._is_in_suite = False
+        self._first_run_of_suite: Manifest | None = None
 
     async def collect_environment(self) -> None:
         """Collect facts about the machine and the program before the first run; reads some files."""
@@ -119,8 +124,22 @@ class RunSaver:
         if folder is not None and runs > 1 and number == 1:
             self._first_repeat_run_id = folder.id
             self._update_manifest(folder, group=folder.id)
+        if folder is not None and self._is_in_suite and kind == "scenario":
+            first = self._first_run_of_suite or folder.manifest
+            self._first_run_of_suite = first
+            self._update_manifest(folder, suite=suite_id_for(first), suite_entries_before=first.entries_before)
         run.writer.folder = folder
         self._run_recording = self._start_recording(folder)
+
+    @contextmanager
+    def saving_as_suite(self) -> Iterator[None]:
+        """Give the runs that begin within this context the ID of one new suite."""
+        self._is_in_suite = True
+        self._first_run_of_suite = None
+        try:
+            yield
+        finally:
+            self._is_in_suite = False
 
     def _end_run(self) -> None:
         recording, self._run_recording = self._run_recording, None
@@ -289,6 +308,7 @@ def manifest_for(
             launch=settings.launch_name,
             launch_env=settings.redacted_launch_env,
             file_system=cluster.file_system.name,
+            nodes_started=cluster.nodes_started_at,
             system=cluster.system.facts.title,
             server_version=cluster.found.version,
             consistency=settings.consistency or next(iter(cluster.system.facts.consistencies), ""),

@@ -24,6 +24,7 @@ from confman_tui.results.manifest import Manifest, with_verdict_of
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.reasons.excuses import OVERLOAD_CODES
 from confman_tui.results.related_runs import EXPERIMENT, HUNT, PARENT_KINDS, SERIES_KINDS, RelatedRuns, without_copies
+from confman_tui.results.suites import SUITE, Suite, suites_among
 from confman_tui.results.verdict import State
 from confman_tui.storage.files.drill_files import read_drill
 from confman_tui.storage.files.experiment_json import read_experiment
@@ -196,6 +197,18 @@ class RunStore:
         """Find a run by directory, unique part of its ID, or ``latest`` (newest run or series). Raises UsageError."""
         return _run_in_directory(reference) or self._find_among(self.runs(), reference)
 
+    def find_suite(self, reference: str) -> Suite | None:
+        """Find a suite by a unique part of its ID that has the word ``suite``, unless that names a run."""
+        return _suite_among(self.runs(), reference) if SUITE in reference and not os.path.isdir(reference) else None  # noqa: PTH112
+
+    def find_all(self, reference: str) -> tuple[StoredRun, ...]:
+        """Return the runs of a suite, or the one run that `find` returns. Raises UsageError."""
+        suite = self.find_suite(reference)
+        return (self.find(reference),) if suite is None else self.stored(suite.runs)
+
+    def stored(self, manifests: Iterable[Manifest]) -> tuple[StoredRun, ...]:
+        return tuple(map(self._to_stored_run, manifests))
+
     def _find_among(self, runs: Sequence[Manifest], reference: str) -> StoredRun:
         if not runs:
             raise UsageError(
@@ -211,6 +224,8 @@ class RunStore:
                 names = ", ".join(one.id for one in found[:_MAX_CANDIDATES_SHOWN])
                 more = f" and {len(found) - _MAX_CANDIDATES_SHOWN:,} more" if len(found) > _MAX_CANDIDATES_SHOWN else ""
                 raise UsageError(f"'{one_line(reference, 80)}' matches {len(found):,} runs: {names}{more}")
+        if (suite := _suite_among(runs, reference)) is not None:
+            raise UsageError(f"{suite.id} is a suite; name one of its runs, such as {suite.runs[0].id}")
         raise UsageError(
             f"no run in {self.output_dir} has the id '{one_line(reference, 80)}'; `confman-tui runs` lists them"
         )
@@ -238,19 +253,23 @@ class RunStore:
         )
 
     def set_label(self, id: str, text: str) -> None:
-        """Set the run's label, or remove it if ``text`` is empty. Raises UsageError."""
-        run = self.find(id)
-        write_manifest(run.folder, msgspec.structs.replace(read_manifest(run.folder), label=text))
+        """Set the label of a run or of all runs of a suite, or remove it if ``text`` is empty. Raises UsageError."""
+        for run in self.find_all(id):
+            write_manifest(run.folder, msgspec.structs.replace(read_manifest(run.folder), label=text))
 
     def remove(self, ids: Iterable[str]) -> tuple[str, ...]:
         return remove_runs(self.select_for_removal(ids))
 
     def select_for_removal(self, ids: Iterable[str]) -> tuple[StoredRun, ...]:
-        """Return the runs and their steps. Raises UsageError if an ID is unknown, ambiguous or still running."""
+        """Return the runs with their steps, and the runs of suites. Raises UsageError if an ID is unknown, ambiguous
+        or still running."""
         found: dict[str, StoredRun] = {}
         runs = cache(self.runs)
+        named: list[StoredRun] = []
         for text in ids:
-            run = _run_in_directory(text) or self._find_among(runs(), text)
+            suite = self.find_suite(text)
+            named += self.stored(suite.runs) if suite else [_run_in_directory(text) or self._find_among(runs(), text)]
+        for run in named:
             # a directory elsewhere may hold the user's own files
             if run.folder.parent.name != RUNS_FOLDER and run.folder.parent != Path(os.path.realpath(self.folder)):
                 raise UsageError(f"{run.folder} is not removed: only runs in a directory called {RUNS_FOLDER} are")
@@ -272,6 +291,18 @@ class RunStore:
     def prune(self, keep: int) -> tuple[str, ...]:
         """Delete the `prunable` runs and return their IDs. Raises ResultsError at the first failure."""
         return remove_runs([self._to_stored_run(one) for one in self.prunable(keep)])
+
+
+def _suite_among(runs: Sequence[Manifest], reference: str) -> Suite | None:
+    """Raises UsageError if the reference fits several suites."""
+    if SUITE not in reference or any(reference in run.id for run in runs):
+        return None
+    suites = suites_among(runs)
+    found = [suite for suite in suites if suite.id == reference] or [suite for suite in suites if reference in suite.id]
+    if len(found) > 1:
+        names = ", ".join(suite.id for suite in found[:_MAX_CANDIDATES_SHOWN])
+        raise UsageError(f"'{one_line(reference, 80)}' matches {len(found):,} suites; name one, such as {names}")
+    return found[0] if found else None
 
 
 def _run_in_directory(reference: str) -> StoredRun | None:

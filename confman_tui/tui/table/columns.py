@@ -54,14 +54,18 @@ def columns_for(
     with_change: bool = False,
     names: Iterable[str] = (),
     changed_users: Iterable[str] = (),
+    key_counts: Iterable[str] = (),
 ) -> tuple[ScenarioColumn, ...]:
     """Return the columns that fit in ``width`` cells beside the whole ``names``. ``with_change`` adds
-    `CHANGE_COLUMN`. ``changed_users`` are the users of runs that no longer have those in their names."""
-    name_column, users_column, *others = COLUMNS
+    `CHANGE_COLUMN`. ``changed_users`` are the users of runs that no longer have those in their names.
+    ``key_counts`` are texts such as ``902→541``, which stay as long as the changes that they qualify."""
+    name_column, users_column, time_column, keys_column, *others = COLUMNS
+    if widths := [cell_len(text) for text in key_counts]:
+        keys_column = replace(keys_column, width=max(keys_column.width, *widths), rank=CHANGE_COLUMN["req/s"].rank - 1)
     name_width = max([name_column.width, *(cell_len(RUNNING_MARKER + name) for name in names)])
     if widths := [len(text) for text in changed_users]:
         users_column = replace(users_column, width=max(users_column.width, *widths), rank=2)
-    chosen = [replace(name_column, width=name_width), users_column, *others]
+    chosen = [replace(name_column, width=name_width), users_column, time_column, keys_column, *others]
     for wanted, columns in ((open_loop, OPEN_LOOP_COLUMNS), (with_change, CHANGE_COLUMN)):
         for before, column in columns.items() if wanted else ():
             chosen.insert(next(place for place, other in enumerate(chosen, 1) if other.title == before), column)

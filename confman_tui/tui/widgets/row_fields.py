@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from dataclasses import replace
+
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.tables.result_notes import user_range_text
-from confman_tui.results.comparison.comparability import shown_comparison
+from confman_tui.results.comparison.comparability import differing_key_counts, shown_comparison
+from confman_tui.results.formatting import clock_time
 from confman_tui.results.model import Change, ScenarioResult
 from confman_tui.session.events import Phase, ScenarioStarted
 from confman_tui.tui import numbers
@@ -91,7 +95,7 @@ def _running_fields(frame: Frame, row: Row, started: ScenarioStarted) -> dict[st
 def _result_fields(result: ScenarioResult) -> dict[str, str]:
     outcome = result.outcome
     fields = {
-        "keys": numbers.count(result.entries_before),
+        "keys": both_key_counts_text(result) or numbers.count(result.entries_before),
         "failed": numbers.count(outcome.failures),
         "requests": numbers.count(outcome.requests),
         "req/s": numbers.rate(outcome.rps),
@@ -113,11 +117,34 @@ def _result_fields(result: ScenarioResult) -> dict[str, str]:
 
 
 def throughput_change_of(result: ScenarioResult | None) -> Change | None:
-    """Return the change in a run's requests per second, or None if no earlier run is comparable."""
-    comparison = shown_comparison(result) if result is not None else None
-    if comparison is None:
+    """Return the change in a run's requests per second, or None if no earlier run is comparable. If the key counts
+    differ, it has no known noise, and so is never called better or worse."""
+    if result is None or (comparison := shown_comparison(result)) is None:
         return None
-    return next((change for change in comparison.changes if change.measure == "rps"), None)
+    change = next((change for change in comparison.changes if change.measure == "rps"), None)
+    return replace(change, noise=None) if change is not None and differing_key_counts(result) else change
+
+
+def both_key_counts_text(result: ScenarioResult | None) -> str:
+    """Return ``902→541`` if the run's change is shown although its key count differs; else nothing."""
+    if result is None or shown_comparison(result) is None or (counts := differing_key_counts(result)) is None:
+        return ""
+    return "→".join(numbers.count(int(count)) for count in counts)
+
+
+def baseline_text(result: ScenarioResult | None, now: float) -> str:
+    """Say when the run that the change is from has ended; empty without a change."""
+    if result is None or (comparison := shown_comparison(result)) is None:
+        return ""
+    is_today = clock_time(comparison.kept_at, "%F") == clock_time(now, "%F")
+    return f"change since {clock_time(comparison.kept_at, '%H:%M' if is_today else '%m-%d %H:%M')}"
+
+
+def new_nodes_warning(rows: Iterable[Row]) -> str:
+    """Say whether one of the shown changes is between new nodes and older ones."""
+    comparisons = (shown_comparison(row.result) for row in rows if row.result is not None)
+    side = next((comparison.new_nodes for comparison in comparisons if comparison and comparison.new_nodes), None)
+    return "" if side is None else f"{'then' if side == 'old' else 'now'} on new nodes"
 
 
 def format_change(change: Change) -> str:

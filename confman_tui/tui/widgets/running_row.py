@@ -17,7 +17,14 @@ from confman_tui.tui.table.step_lines import cell_parts, progress_parts
 from confman_tui.tui.text import Part, clean, fit_line, wrap_pieces
 from confman_tui.tui.verdict import verdict_style
 from confman_tui.tui.widgets.lines import FrameLines
-from confman_tui.tui.widgets.row_fields import change_style, pace_text, row_fields, shown_users, throughput_change_of
+from confman_tui.tui.widgets.row_fields import (
+    both_key_counts_text,
+    change_style,
+    pace_text,
+    row_fields,
+    shown_users,
+    throughput_change_of,
+)
 from confman_tui.tui.widgets.scenario_menu import other_run_menu_entries
 from confman_tui.tui.widgets.scenario_table import ScenarioTable
 from confman_tui.tui.widgets.verdict_line import is_verdict_of_last_run
@@ -105,7 +112,7 @@ def _head_parts(frame: Frame, row: Row, fields: Mapping[str, str], look: ThemeSt
 
 def _count_parts(row: Row, fields: Mapping[str, str], look: ThemeStyles) -> list[Part]:
     parts = []
-    if keys := fields.get("keys"):
+    if (keys := fields.get("keys")) and not both_key_counts_text(row.result):
         parts.append(Part(f"{keys} keys at start", look.dim, 7))
     if waiting := fields.get("waiting"):
         word = "waiting" if row.status is RowStatus.RUNNING else "never sent"
@@ -124,7 +131,9 @@ def _metric_parts(state: UiState, row: Row, fields: Mapping[str, str], look: The
         pace = pace_text(state, row)
         parts.append(Part(f"({pace})", look.dim, 1, f"({pace.removeprefix('paced by ')})", 3, ("(think time)",)))
     if (change := throughput_change_of(row.result)) is not None:
-        parts.append(Part(fields["change"], change_style(change, look), 1))
+        key_counts = both_key_counts_text(row.result)
+        text = f"{fields['change']} ({key_counts} keys)" if key_counts else fields["change"]
+        parts.append(Part(text, change_style(change, look), 1))
     parts += [
         Part(f"p50 {fields['p50']}", style, 3),
         Part(f"p95 {fields['p95']}", style, 6),

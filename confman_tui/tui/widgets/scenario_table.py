@@ -34,7 +34,16 @@ from confman_tui.tui.table.step_lines import progress_parts, step_line
 from confman_tui.tui.text import GAP, Part, clean, fit_line
 from confman_tui.tui.verdict import verdict_style
 from confman_tui.tui.widgets.lines import FrameLines
-from confman_tui.tui.widgets.row_fields import change_style, pace_text, row_fields, throughput_change_of, users_text
+from confman_tui.tui.widgets.row_fields import (
+    baseline_text,
+    both_key_counts_text,
+    change_style,
+    new_nodes_warning,
+    pace_text,
+    row_fields,
+    throughput_change_of,
+    users_text,
+)
 
 MORE = ""
 """In place of a scenario's name: the entry that opens the list of all scenarios."""
@@ -78,10 +87,13 @@ class ScenarioTable(FrameLines, can_focus=True):
         if self.display:
             self.redraw()
 
-    def _update_hint(self, state: UiState, width: int) -> None:
-        """Put a warning into the lower border, and what limits the selected row's throughput."""
+    def _update_hint(self, frame: Frame, width: int) -> None:
+        """Put a warning into the lower border, what the selected row's change is from, and what limits its speed."""
+        state = frame.state
         row = self._selection.at_cursor(state)
         parts = _warning_parts(state, row) if isinstance(row, Row) else []
+        if isinstance(row, Row) and (baseline := baseline_text(row.result, frame.now)):
+            parts.append(Part(", ".join(filter(None, (baseline, new_nodes_warning(state.shown_rows)))), rank=1))
         if isinstance(row, Row) and row.is_paced_by_think_time:
             parts.append(Part(f"req/s: {pace_text(state, row)}", rank=1, short="req/s: think time"))
         hint = fit_line(width - 2, parts, gap=" · ").plain
@@ -119,7 +131,7 @@ class ScenarioTable(FrameLines, can_focus=True):
         self._key_areas = []
         self._scroll_to_cursor(state, height)
         self._update_title(frame, width)
-        self._update_hint(state, width)
+        self._update_hint(frame, width)
         lines = self._entry_lines(frame, width, look)
         if not lines:
             noun = "scenario" if state.steps is None else state.steps.noun
@@ -172,6 +184,7 @@ class ScenarioTable(FrameLines, can_focus=True):
             with_change=any(throughput_change_of(row.result) is not None for row in state.rows.values()),
             names=(row.name for row in state.shown_rows),
             changed_users=(users_text(row) for row in state.shown_rows if row.changed_users),
+            key_counts=filter(None, (both_key_counts_text(row.result) for row in state.shown_rows)),
         )
         step_columns = () if state.steps is None else step_columns_for(width, state.steps)
         lines = []

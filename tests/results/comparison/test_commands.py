@@ -109,7 +109,7 @@ def test_a_label_with_several_scenarios_is_compared_scenario_by_scenario(tmp_pat
     out, err = capsys.readouterr()
     document = json.loads(out)
     assert {one["name"] for one in document["comparisons"]} == {"write-10u", "read-10u"}
-    assert document["problems"] == ["only on the new side, so not compared: mixed-10u"]
+    assert document["problems"] == ["only on the new side, so not compared: mixed-10u; run that on both sides"]
     assert "mixed-10u" in err
 
 
@@ -133,10 +133,10 @@ def test_a_run_id_includes_its_repeats_and_steps(tmp_path, capsys):
 @pytest.mark.parametrize(
     ("words", "said"),
     [
-        ((), "takes two runs, or two labels"),
-        (("one",), "takes two runs, or two labels"),
-        (("one", "two", "three"), "takes two runs, or two labels"),
-        (("one..",), "takes two runs, or two labels"),
+        ((), "takes two runs, suites or labels"),
+        (("one",), "takes two runs, suites or labels"),
+        (("one", "two", "three"), "takes two runs, suites or labels"),
+        (("one..",), "takes two runs, suites or labels"),
         (("one", "nothing"), "'nothing'; `confman-tui runs` lists them; no run has such a label either"),
         (("one..nothing",), "'nothing'"),
         (("t", "one"), "'t' matches 2 runs: "),

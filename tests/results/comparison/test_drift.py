@@ -111,8 +111,16 @@ def test_a_change_follows_from_its_two_numbers_and_lies_in_its_interval(seed):
 @pytest.mark.parametrize(
     ("changes", "said", "if_on_both_sides"),
     [
-        ({"faults": (RunFault(FaultKind.KILL, NODES[0], 3.0, "you"),)}, "none against kill", ()),
-        ({"rate_changes": (RateChange(2.0, 50.0),)}, "none against rate change", ("rate change during a run",)),
+        (
+            {"faults": (RunFault(FaultKind.KILL, NODES[0], 3.0, "you"),)},
+            "none against kill; repeat the run without a fault",
+            (),
+        ),
+        (
+            {"rate_changes": (RateChange(2.0, 50.0),)},
+            "rate change during a run; repeat the run, and set",
+            ("rate change during a run",),
+        ),
     ],
 )
 def test_a_quiet_run_is_no_baseline_for_one_with_a_key_pressed(tmp_path, changes, said, if_on_both_sides):

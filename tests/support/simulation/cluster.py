@@ -34,6 +34,8 @@ class _Servers(Whole):
             }
             return 200 if is_ready else 503, {"status": "ready" if is_ready else "not_ready", "cluster": cluster}, None
         if method != "GET":
+            if model.write_delay_s:
+                await asyncio.sleep(model.write_delay_s)
             if model.now() < model.writes_hang_until:
                 await asyncio.sleep(model.writes_hang_until - model.now())
             if not is_ready or model.now() < model.writes_fail_until:
@@ -53,6 +55,7 @@ class SimulatedCluster(ClusterModel):
     before_stop = None
     full_disk = None
     writes_hang_until = 0.0
+    write_delay_s = 0.0
 
     def __init__(self, outage_s=1.0, return_s=0.5, rule=None):
         super().__init__(outage_s, return_s)

@@ -1,5 +1,6 @@
 """Sessions and whole commands in a simulation."""
 
+import asyncio
 import io
 import json
 import shlex
@@ -8,7 +9,9 @@ from dataclasses import dataclass
 
 from confman_tui import cli, headless
 from confman_tui.headless_status import run_status_session
+from confman_tui.session.events import ScenarioEnded
 from confman_tui.session.line_printer import WarningsOnlyPrinter
+from confman_tui.session.running.activities import Activity, ActivityRunner
 from confman_tui.session.session import Session
 from confman_tui.session.watch.status_session import StatusSession
 from confman_tui.session.watch.watching import session_for
@@ -55,6 +58,17 @@ async def open_session(line, cluster, *, interactive=False):
         yield session, recorded
     finally:
         await session.close()
+
+
+async def request_scenarios(session, recorded, *requests, queued=False):
+    """Request each tuple of scenarios as a key does, and return the results."""
+    known = len(recorded.of(ScenarioEnded))
+    runner = ActivityRunner(session, recorded, Activity("waiting", lambda session: asyncio.sleep(0)))
+    for names in requests:
+        await recorded.until(lambda: queued or not runner.busy)
+        runner.run_or_queue_scenarios(names)
+    await recorded.until(lambda: len(recorded.of(ScenarioEnded)) == known + sum(map(len, requests)) and not runner.busy)
+    return [event.result for event in recorded.of(ScenarioEnded)[known:]]
 
 
 @dataclass(frozen=True)

@@ -1,0 +1,81 @@
+"""Finds the earlier suite that a suite is compared with. All scenarios get the same one, since each suite may have
+measured another build."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Collection, Iterable
+from pathlib import Path
+
+from confman_tui.results.comparison.comparability import began_with_same_keys, same_settings
+from confman_tui.results.comparison.disturbances import ran_as_planned
+from confman_tui.results.manifest import Manifest
+from confman_tui.results.model import ScenarioResult
+from confman_tui.results.statistics.repeats import repeated
+from confman_tui.results.suites import Suite, suites_among
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.previous_run import compared_with, manifest_of
+from confman_tui.storage.runs.run_store import RunStore, StoredRun
+
+MAX_SUITES_TRIED = 20
+"""Of how many suites with the same settings the results are read."""
+
+
+class PreviousSuite:
+    """Compares each result of a running suite with that of `last_comparable_suite`, which its first result chooses."""
+
+    def __init__(self, output_dir: Path, scenarios: Collection[str]) -> None:
+        """List the saved suites, which takes a second for some thousand runs."""
+        self._store = RunStore(output_dir)
+        self._scenarios = scenarios
+        self._candidates: list[Suite] = []
+        self._chosen: Suite | None = None
+        with contextlib.suppress(ResultsError):
+            self._candidates = suites_among(self._store.runs())
+
+    def with_comparison(self, result: ScenarioResult) -> ScenarioResult:
+        manifest = manifest_of(result, self._store.folder)
+        if manifest is None:
+            return result
+        if self._candidates:
+            self._chosen = last_comparable_suite(self._store, self._candidates, manifest, self._scenarios)
+            self._candidates = []
+        before = None if self._chosen is None else _usable_result(self._store, self._chosen, result.catalogue_name)
+        if before is None or not ran_as_planned(result):
+            return result
+        return compared_with(before, (manifest, result))
+
+
+def last_comparable_suite(
+    store: RunStore, suites: Iterable[Suite], first_run: Manifest, scenarios: Collection[str]
+) -> Suite | None:
+    """Of the ``suites``, newest first, return the latest that began before ``first_run`` and as it did: with the same
+    scenario, settings and seeded data. One that lacks some of the ``scenarios``, because it was stopped or disturbed
+    by key, is chosen only if none has more of them."""
+    alike = [suite for suite in suites if suite.started < first_run.started and _began_like(suite, first_run)]
+    best = None
+    most_usable = 0
+    for suite in alike[:MAX_SUITES_TRIED]:
+        usable = sum(_usable_result(store, suite, name) is not None for name in scenarios)
+        if usable > most_usable:
+            best = suite
+            most_usable = usable
+        if usable == len(scenarios):
+            break
+    return best
+
+
+def _began_like(suite: Suite, first_run: Manifest) -> bool:
+    own_first = suite.runs[0]
+    return began_with_same_keys([own_first, first_run]) and same_settings(own_first, first_run)
+
+
+def _usable_result(store: RunStore, suite: Suite, scenario: str) -> tuple[Manifest, ScenarioResult] | None:
+    """Return the scenario's result with all its repeats, unless it is missing, damaged or was disturbed by the user."""
+    repeats = [run for run in suite.runs if run.of_scenario == scenario]
+    try:
+        results = [StoredRun(run, store.folder / run.id).result() for run in repeats]
+    except ResultsError:
+        return None
+    usable = [result for result in results if result is not None and ran_as_planned(result)]
+    return (repeats[-1], repeated(usable)) if usable and len(usable) == len(repeats) else None

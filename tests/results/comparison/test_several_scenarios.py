@@ -1,0 +1,118 @@
+"""What a comparison of several scenarios begins with, and what it says of new nodes."""
+
+import re
+from dataclasses import replace
+
+import pytest
+
+from confman_tui.presentation.building.comparisons import comparison_page
+from confman_tui.presentation.renderers.plain_text import render_text
+from confman_tui.presentation.tables.terminal import Terminal
+from confman_tui.results.comparison.compare import compare_runs
+from confman_tui.results.comparison.documents import comparisons_document
+from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError
+from confman_tui.results.comparison.new_nodes import new_nodes_text, side_on_new_nodes
+from confman_tui.results.manifest import ClusterInfo
+from tests.support.compared_runs import in_turn, keep, manifest, result_of_seed
+from tests.support.result_samples import START
+
+NAMES = ("write-1u", "write-10u", "read-1u", "read-10u", "mixed-10u")
+
+
+def brief_text(comparisons):
+    return render_text([comparison_page(comparisons).brief("")], Terminal(80))
+
+
+def compared(folder, name, slower, turns=1, old=None, new=None, anyway=False):
+    """Compare a scenario's runs; ``old`` and ``new`` are (keys at the suite's start, keys at the run's)."""
+    sides = []
+    for side, first_seed, factor, keys in (("old", 0, 1.0, old), ("new", 10, slower, new)):
+        suite_keys, run_keys = keys or (None, 1000)
+        fields = {"scenario": name, "of_scenario": name, "label": side, "suite_entries_before": suite_keys}
+        results = {
+            seed: result_of_seed(seed, slower=factor, entries_before=run_keys)
+            for seed in range(first_seed, first_seed + turns)
+        }
+        sides.append(
+            [
+                keep(folder, f"{name}-{seed}", result, started=in_turn(seed), **fields)
+                for seed, result in results.items()
+            ]
+        )
+    return compare_runs(*sides, anyway=anyway)
+
+
+def test_the_first_line_names_the_largest_change_and_one_table_follows(tmp_path):
+    slower = dict(zip(NAMES, (1.2, 1.0, 1.0, 1.7, 1.0), strict=True))
+    text = brief_text([compared(tmp_path, name, factor) for name, factor in slower.items()])
+    headline, table = text.split("\n\n")
+    assert re.search(r"too few runs to say · throughput -4\d\.\d % in read-10u", headline)
+    heading, *rows = table.splitlines()[:6]
+    assert heading.split() == ["scenario", "req/s", "change", "p99", "ms", "change", "failed", "%", "change"]
+    assert [row.split()[0] for row in rows] == list(NAMES)
+    assert re.fullmatch(r"read-10u +[\d.]+ → [\d.]+ +-4\d\.\d % +\d+ → \d+ +\+\d+\.\d % +0 → 0 +0", rows[3])
+    assert text.count("can't be distinguished") == 1
+    assert len(text.splitlines()) < 16
+
+
+def test_only_a_scenario_with_a_verdict_has_all_its_metrics(tmp_path):
+    text = brief_text([compared(tmp_path, "write-1u", 1.0, turns=5), compared(tmp_path, "read-1u", 2.0, turns=5)])
+    assert re.search(r"(?m)^read-1u .* worse$", text)
+    assert "\nread-1u: worse: throughput" in text
+    assert "\nwrite-1u:" not in text
+
+
+def test_no_number_of_runs_gives_a_verdict_where_key_counts_differ(tmp_path):
+    comparison = compared(tmp_path, "read-1u", 0.5, turns=5, old=(100, 900), new=(100, 540))
+    assert {metric.verdict for metric in comparison.metrics} == {ComparisonVerdict.KEYS_DIFFER}
+    assert comparison.metric("rps").change == pytest.approx(1.0, abs=0.1)
+    assert "no verdict, key counts differ (900 → 540 keys)" in brief_text([comparison])
+    assert comparisons_document([comparison])["comparisons"][0]["better"] == []
+
+
+def test_anyway_still_gives_that_verdict_with_its_warning(tmp_path):
+    comparison = compared(tmp_path, "read-1u", 2.0, turns=5, old=(100, 900), new=(100, 540), anyway=True)
+    assert comparison.is_worse
+    assert comparison.not_comparable == ("keys at start: 900 against 540",)
+
+
+@pytest.mark.parametrize("suite_keys", [None, 500])
+def test_a_single_run_or_a_suite_on_other_data_is_refused(tmp_path, suite_keys):
+    with pytest.raises(NotComparableError, match="900 against 540; start both from the seeded data"):
+        compared(tmp_path, "read-1u", 1.0, old=(100, 900), new=(suite_keys, 540))
+
+
+def run_on_nodes(started_s, nodes_started_s, **changes):
+    nodes_started = None if nodes_started_s is None else START + nodes_started_s
+    return manifest("run", started=START + started_s, cluster=ClusterInfo(nodes_started=nodes_started), **changes)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "side"),
+    [
+        pytest.param((0, -500), (300, 290), "new", id="restarted in between"),
+        pytest.param((0, -10), (300, -10), "old", id="the first suite after a start"),
+        pytest.param((0, -10), (30, -10), "old", id="the first suite has warmed the nodes"),
+        pytest.param((0, None), (300, 290), "new", id="one age is unknown"),
+        pytest.param((0, -10), (300, 290), None, id="both are new"),
+        pytest.param((0, -500), (300, 200), None, id="neither is new"),
+        pytest.param((0, None), (300, None), None, id="no age is known"),
+    ],
+)
+def test_which_side_began_on_new_nodes(old, new, side):
+    sides = [run_on_nodes(*old)], [run_on_nodes(*new)]
+    assert side_on_new_nodes(*sides) == side
+    text = new_nodes_text(*sides)
+    assert (f"the {side} side began on new nodes, 10 s after their start" in text) == (side is not None)
+    assert text.startswith("only") == (side is not None and old[1] is not None)
+
+
+def test_a_minute_of_warm_up_makes_nodes_old():
+    assert side_on_new_nodes([run_on_nodes(0, -500)], [run_on_nodes(300, 290, warmup_s=60.0)]) is None
+
+
+def test_new_nodes_are_said_once_and_in_json(tmp_path):
+    comparisons = [compared(tmp_path, name, 1.0) for name in NAMES[:2]]
+    comparisons = [replace(one, new=replace(one.new, manifests=(run_on_nodes(300, 290),))) for one in comparisons]
+    assert brief_text(comparisons).count("began on new nodes") == 1
+    assert "began on new nodes" in comparisons_document(comparisons)["comparisons"][0]["notes"][0]
