@@ -68,6 +68,10 @@ MAX_STEADY_REDRAW_GAP_S = 1.2
 """Longest time between redraws under steady load, when the TUI draws once per sample so as not to delay requests."""
 TIMELINE_TICKS, SECOND_TICKS, IDLE_TICKS = 2, 4, 8
 """Ticks between redraws: of the timeline while it changes, of all panes (one second), and of charts while idle."""
+ACTIONS_THAT_TAKE_LETTERS = frozenset(
+    ("overrides", "capacity", "sweep", "drill", "experiment", "hunt", "fault", "history", "search", "palette", "theme")
+)
+"""If one of these is refused, what was typed ahead for its dialog must not become the dashboard's keys."""
 
 ActionsByCommand = dict[tuple[str, tuple[object, ...]], Action]
 """Actions by Textual's parsed action string: (action name, parameters)."""
@@ -98,7 +102,7 @@ class ConfmanApp(
     QuitActions,
     inherit_bindings=False,
 ):
-    """The dashboard app for a session. `run` returns the exit code; ``crash`` holds an unexpected exception."""
+    """The dashboard app for a session. `run` returns the exit code; ``crash`` holds its first bug."""
 
     COMMANDS: ClassVar[set[type[Provider] | Callable[[], type[Provider]]]] = {CommandPaletteProvider}
     BINDINGS: ClassVar[list[BindingType]] = bindings(DASHBOARD_KEYS)
@@ -183,7 +187,8 @@ class ConfmanApp(
             urgent = updates.apply(self.state, event, at) or urgent
             sampled = sampled or isinstance(event, SampleRecorded)
             self.window_fitter.apply(event, self.state)
-            self.announce(with_shown_name(event, self.state))
+            with self.containing_bugs():
+                self.announce(with_shown_name(event, self.state))
         if self.session_ended:
             self.close_app()
         elif urgent:
@@ -307,6 +312,8 @@ class ConfmanApp(
         reason = self.why_unavailable(entry.id)
         if reason is not None:
             self.toast(reason, "warning")
+            if entry.id in ACTIONS_THAT_TAKE_LETTERS:
+                self.drop_typed_ahead()
         return True
 
     def action_details(self) -> None:

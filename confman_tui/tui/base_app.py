@@ -20,6 +20,7 @@ from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election.screen import ElectionScreen
+from confman_tui.tui.guards.app import GuardedApp
 from confman_tui.tui.keys.availability import KeyContext
 from confman_tui.tui.keys.hints import KeyHint, available_key_hints
 from confman_tui.tui.keys.keymap import check_keymap, leaving_keys_to
@@ -33,7 +34,7 @@ from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState, initial_state
 from confman_tui.tui.terminal import capabilities
 from confman_tui.tui.text import clean
-from confman_tui.tui.textual_hacks import CrashRecordingApp, write_only_changes
+from confman_tui.tui.textual_hacks import write_only_changes
 from confman_tui.tui.time_series.store import History
 from confman_tui.tui.widgets.search_field import SearchField
 
@@ -55,7 +56,7 @@ class Panes(Flag):
     ALL = TEXT | LANES | GRAPHS
 
 
-class BaseApp(CrashRecordingApp):
+class BaseApp(GuardedApp):
     """Holds the UI state, the chart history and the dashboard showing both. Raises `UsageError` for a bad keymap."""
 
     TITLE = "confman-tui"
@@ -69,6 +70,7 @@ class BaseApp(CrashRecordingApp):
         super().__init__()
         self.session = session
         self.options = options
+        self.traceback_folder = options.output_dir
         if options.locustfiles:
             self.KEY_TABLE = with_locustfiles(options.locustfiles, options.keymap)
         self.state = self.initial_state()

@@ -4,11 +4,12 @@ experiment runs between two sessions, so that nothing else polls or writes meanw
 from __future__ import annotations
 
 import sys
+import threading
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeGuard
 
 from confman_tui.core import errors, signals
 from confman_tui.core.forced_exit import exit_now
@@ -20,7 +21,8 @@ from confman_tui.presentation.building.headline import badge_of
 from confman_tui.results.command import CommandResult
 from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.session.events import Level, NoticeGiven, Phase
+from confman_tui.results.verdict import Verdict
+from confman_tui.session.events import Event, Level, NoticeGiven, Phase
 from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, themes
 from confman_tui.settings.command_table import CAPACITY_TRIAL_S, FrontEnd
 from confman_tui.tui.app import ConfmanApp
@@ -127,7 +129,7 @@ class _Stages:
 
     def _drop_session_without_result(self, app: ConfmanApp, session: SessionThread) -> None:
         has_no_result = self.outcomes[-1].badge is None and not app.state.cluster_found
-        if has_no_result or session.discard_empty_watch():
+        if (has_no_result or session.discard_empty_watch()) and app.crash is None:
             self.outcomes.pop()
 
     def _run_stage(self, app: ConfmanApp, run: Callable[[], StageOutcome]) -> bool:
@@ -233,9 +235,15 @@ def _run_session(
         badge_of(verdict) if has_answer else None,
         print_result,
         NodeNames(app.state.chosen_names),
-        ends_program=app.quit_without_waiting or verdict.exit_code in (errors.EXIT_INTERRUPTED, errors.EXIT_CRASH),
+        ends_program=app.quit_without_waiting or app.has_failed or _ends_program(verdict, app),
         is_abandoned=not has_ended,
     )
+
+
+def _ends_program(verdict: Verdict, app: ConfmanApp) -> bool:
+    """Return whether the session was interrupted or has crashed. After a bug in a dialog, the next stage follows."""
+    reasons = [reason for reason in verdict.failures if reason.finding not in app.bug_findings()]
+    return any(reason.code in (errors.EXIT_INTERRUPTED, errors.EXIT_CRASH) for reason in reasons)
 
 
 def _show_until_closed(app: ConfmanApp, lazy_session: LazySession, earlier: Sequence[StageOutcome]) -> bool:
@@ -273,11 +281,18 @@ def _show_until_closed(app: ConfmanApp, lazy_session: LazySession, earlier: Sequ
         finally:
             tui_closed = True
             session = lazy_session.get()
+            if app.has_failed and not app.quit_without_waiting:
+                session.join(threading.TIMEOUT_MAX)  # its checks and its cleanup have their own time limits
+                app.shutdown_problems += [event for event in app.mailbox.drain() if _is_problem(event)]
             session.quit()
             ended = session.join(SHORT_JOIN_TIMEOUT_S if app.quit_without_waiting else SESSION_JOIN_TIMEOUT_S)
             if not ended:
                 session.abandon(DEMO_SHUTDOWN_TIMEOUT_S)
     return ended
+
+
+def _is_problem(event: Event) -> TypeGuard[NoticeGiven]:
+    return isinstance(event, NoticeGiven) and event.level is not Level.INFO
 
 
 def _print_impaired_nodes(session: SessionThread) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-import traceback
+from contextlib import suppress
 
 from confman_tui.core.streams import try_print
 from confman_tui.presentation.page import ResultPage
@@ -15,19 +15,13 @@ from confman_tui.tui.text import clean
 from confman_tui.wording.verdicts import exit_code_lines
 
 
-def _printable_line_with_indent(line: str) -> str:
-    return line[: len(line) - len(line.lstrip())] + clean(line, 400)
-
-
 def run_and_report(app: ConfmanApp) -> None:
-    """Run the app, and print its traceback if it crashes."""
+    """Run the app. If it fails, end its session as ``q`` does, and say so."""
     app.run()
-    if app.crash is not None:
-        app.session.quit()
-        reason = clean(f"{type(app.crash).__name__}: {app.crash}", 400)
-        for line in traceback.format_exception(app.crash):
-            sys.stderr.write("".join(f"{_printable_line_with_indent(part)}\n" for part in line.splitlines()))
-        sys.stderr.write(f"confman-tui: internal error in the dashboard: {reason}\n")
+    if app.has_failed:
+        app.session.quit(finish_checks=not app.state.are_checks_stopped)
+        with suppress(OSError):  # the terminal has closed
+            sys.stderr.write("confman-tui: the dashboard has failed; stopping, checking and cleaning up\n")
 
 
 def print_summary(app: ConfmanApp, result: CommandResult, watch_page: ResultPage | None = None) -> None:

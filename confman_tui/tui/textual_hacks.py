@@ -8,17 +8,20 @@ import codecs
 import io
 import sys
 import time
+import traceback
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import cache, cached_property, lru_cache, partial, wraps
-from typing import Any, TextIO, cast
+from typing import Any, ClassVar, TextIO, cast
 
-from rich.console import COLOR_SYSTEMS, Console
+from rich.console import COLOR_SYSTEMS, Console, RenderableType
 from rich.segment import Segment
 from rich.style import Style
 from textual.app import App, ScreenStackError
+from textual.await_complete import AwaitComplete
 from textual.color import BLACK, Color
 from textual.content import Content
 from textual.css.query import NoMatches
+from textual.dom import DOMNode, NoScreen
 from textual.driver import Driver
 from textual.drivers import linux_driver
 from textual.drivers.linux_driver import LinuxDriver
@@ -26,6 +29,7 @@ from textual.filter import LineFilter
 from textual.geometry import Region
 from textual.markup import parse_style
 from textual.message import Message
+from textual.message_pump import MessagePump
 from textual.screen import Screen, ScreenResultType
 from textual.strip import Strip
 from textual.style import Style as VisualStyle
@@ -38,9 +42,14 @@ from confman_tui.tui.terminal.escape_codes import SegmentWriter
 PRIVATE_NAMES = (
     *(f"textual._xterm_parser:{name}" for name in ("BRACKETED_PASTE_START", "BRACKETED_PASTE_END")),
     *(f"textual._xterm_parser:XTermParser.{name}" for name in ("feed", "tick")),
-    *(f"textual.app:App.{name}" for name in ("_exit", "_handle_exception", "_return_code", "_fatal_error")),
-    "textual.app:App._close_messages_no_wait",
-    "textual.screen:Screen._compositor",
+    *(f"textual.app:App.{name}" for name in ("_exit", "_handle_exception", "_return_code", "_exception")),
+    *(f"textual.app:App.{name}" for name in ("_exception_event", "_notifications", "_display", "_batch_count")),
+    *(
+        f"textual.message_pump:MessagePump.{name}"
+        for name in ("_close_messages_no_wait", "_dispatch_message", "_is_mounted", "_message_queue")
+    ),
+    "textual._queue:Queue.ready_event",
+    *(f"textual.screen:Screen.{name}" for name in ("_compositor", "_layout_required", "_callbacks")),
     *(f"textual.drivers.linux_driver:{name}" for name in ("XTermParser", "getincrementaldecoder")),
     *(
         f"textual.drivers.linux_driver:LinuxDriver.{name}"
@@ -63,7 +72,7 @@ _PARTIAL_UPDATE_NAMES = {
     Widget: ("_get_style", "_set_dirty", "_dirty_regions", "_exchange_repaint_regions", "_repaint_required"),
     Screen: ("_compositor_refresh", "_dirty_widgets"),
 }
-SHUTDOWN_ERRORS = (MountError, NoMatches, ScreenStackError)
+SHUTDOWN_ERRORS = (MountError, NoMatches, NoScreen, ScreenStackError)
 """What Textual raises for widgets that are mounted or queried while the app is closing."""
 
 
@@ -74,28 +83,122 @@ def _partial_updates_possible() -> bool:
 
 
 class CrashRecordingApp(App[int]):
-    """Stores an unexpected exception in ``crash`` and exits with `EXIT_CRASH`, because Textual's traceback shows all
-    variables, and so perhaps an API key. Unnecessary with a public hook for exceptions that end the app.
-    `SHUTDOWN_ERRORS` of a closing app are ignored: Textual 8.2 raises them even for its own toasts and dialogs."""
+    """Passes an unexpected exception to `handle_bug`, because Textual would end the app, and its traceback shows all
+    variables, and so perhaps an API key. Also notes when a screen was first drawn. Unnecessary with public hooks."""
 
     crash: BaseException | None = None
+    """The first unexpected exception, even if the app went on."""
+    has_failed = False
+    """Whether an exception has ended the app."""
+    drawn_screen: Screen[Any] | None = None
+    drawn_at = 0.0
+    """The `message_time` just before `drawn_screen` was first written to the terminal, since it came to the top."""
 
     def get_driver_class(self) -> type[Driver]:
         return HangupSafeDriver
 
-    def _handle_exception(self, error: Exception) -> None:
-        if self._exit and isinstance(error, SHUTDOWN_ERRORS):
-            return
-        if self.crash is None:
-            self.crash = error
-        super()._handle_exception(error)
-        self._return_code = EXIT_CRASH
+    def handle_bug(self, error: Exception) -> None:
+        self.record_crash(error)
+        self.fail()
 
-    def _fatal_error(self) -> None:
+    def is_shutdown_error(self, error: Exception) -> bool:
+        """Return whether this is what Textual 8.2 raises in a closing app, even for its own toasts and dialogs."""
+        return (self._exit or not self.is_running) and isinstance(error, SHUTDOWN_ERRORS)
+
+    def record_crash(self, error: Exception) -> None:
+        self.crash = error
+        self._exception = error  # `run_test` raises it
+
+    def fail(self) -> None:
+        """End the app with `EXIT_CRASH`."""
+        self.has_failed = True
+        self._return_code = EXIT_CRASH
+        self._exception_event.set()
         self._close_messages_no_wait()
 
+    def shown_toasts(self) -> list[str]:
+        return [toast.message for toast in self._notifications]
 
-class ScreenUnderDialogs(Screen[ScreenResultType]):
+    def _handle_exception(self, error: Exception) -> None:
+        self.handle_bug(error)
+
+    async def _dispatch_message(self, message: Message) -> None:
+        """Keep taking messages after an exception that the app survives."""
+        try:
+            await super()._dispatch_message(message)
+        except Exception as error:
+            self.handle_bug(error)
+            if self.has_failed:
+                raise
+
+    def _display(self, screen: Screen[Any], renderable: RenderableType | None) -> None:
+        if screen is not self.drawn_screen and screen.is_mounted and renderable is not None and not self._batch_count:
+            self.drawn_screen = screen
+            self.drawn_at = message_time()
+        super()._display(screen, renderable)
+
+
+def message_time() -> float:
+    """Return the present on the clock of `Message.time`."""
+    return Message().time
+
+
+def is_at_rest(app: App[Any], *, after_refresh: bool) -> bool:
+    """Return whether the app and all widgets of its top screen wait for a message, and the screen is laid out. With
+    ``after_refresh``, the callbacks of `call_after_refresh` have run too. Textual 8.2 has no public way to tell."""
+    screen = app.screen
+    if screen._layout_required or (after_refresh and screen._callbacks) or not _waits_for_messages(app):
+        return False
+    return all(map(_waits_for_messages, screen.walk_children(Widget, with_self=True)))
+
+
+def _waits_for_messages(node: MessagePump) -> bool:
+    if not node.is_running:
+        return node._is_mounted
+    queue: Any = node._message_queue
+    return queue.empty() and bool(queue.ready_event._waiters)
+
+
+def broken_widgets(error: Exception) -> list[Widget]:
+    """Return the traceback's widgets from the innermost up to the first that is on a screen, and the widget whose
+    handler was aborted: in Textual 8.2 that one takes no more messages."""
+    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
+    owners = [(frame.f_code.co_name, frame.f_locals.get("self")) for frame in frames]
+    widgets = [(function, owner) for function, owner in owners if isinstance(owner, Widget)]
+    broken = [widget for function, widget in widgets if function == "_dispatch_message"]
+    for _, widget in reversed(widgets):
+        broken.append(widget)
+        if screen_of(widget) is not None:
+            break
+    return broken
+
+
+def screen_of(node: DOMNode) -> Screen[Any] | None:
+    """Return the screen that a widget is on, if any; also for a widget whose ``__init__`` has failed."""
+    try:
+        return node.screen
+    except (NoScreen, RuntimeError):
+        return None
+
+
+class ClosableScreen(Screen[ScreenResultType]):
+    """A screen that closes only itself, and in order. In Textual 8.2, `dismiss` closes whichever screen is on top, and
+    a screen that fails while it is mounted keeps its widgets and timers for good."""
+
+    IGNORES_EARLY_INPUT: ClassVar[bool] = False
+    """Whether keys and clicks that arrived before the screen was drawn are dropped."""
+
+    def dismiss(self, result: ScreenResultType | None = None) -> AwaitComplete:
+        return super().dismiss(result) if self.is_active else AwaitComplete()
+
+    async def _dispatch_message(self, message: Message) -> None:
+        try:
+            await super()._dispatch_message(message)
+        except Exception as error:
+            self.app._handle_exception(error)
+
+
+class ScreenUnderDialogs(ClosableScreen[ScreenResultType]):
     """A screen that keeps updating below a dialog, and rewrites only what changed. Works around two bugs of Textual
     8.2. (1) `Screen._compositor_refresh` sets ``_repaint_required`` on a background screen, so each change repaints the
     whole screen. (2) `Screen._on_timer_update` empties the dialog's ``_dirty_widgets`` when it adds the screen, so
@@ -316,7 +419,7 @@ class PasteTimeoutParser(XTermParser):
         self._input_tail = self._input_tail[-len(BRACKETED_PASTE_END) :] + data
         if (place := max(map(self._input_tail.rfind, (BRACKETED_PASTE_START, BRACKETED_PASTE_END)))) >= 0:
             self._pasting = self._input_tail.startswith(BRACKETED_PASTE_START, place)
-        return super().feed(data)
+        return list(super().feed(data))  # so that all keys of one read are older than the effect of the first
 
     def tick(self) -> Iterable[Message]:
         yield from super().tick()

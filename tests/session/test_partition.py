@@ -4,6 +4,7 @@ import asyncio
 
 import pytest
 
+import tests.support.settling  # noqa: F401 - makes every pilot wait until its app is at rest
 from confman_tui.cli import make_demo
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.session.events import Phase

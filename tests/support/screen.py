@@ -17,6 +17,7 @@ from confman_tui.tui.charts.rendering.drawing import draw
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.start_options import UiOptions
+from confman_tui.tui.textual_hacks import PasteTimeoutParser
 from tests.support import screen_story
 from tests.support.fake_session import FakeSession
 
@@ -75,6 +76,12 @@ class ScreenUnderTest:
         await self.pilot.press(*keys)
         await self.pilot.pause()
 
+    async def send(self, text: str) -> None:
+        """Send keys and mouse codes in one packet, and let their effects happen."""
+        await self.pilot.pause()
+        send_at_once(self.app, text)
+        await self.pilot.pause()
+
     async def click_on(self, text: str) -> None:
         """Click on the lowest place of the screen that shows this text."""
         spots = [(line.index(text), row) for row, line in enumerate(self.lines()) if text in line]
@@ -107,6 +114,12 @@ class ScreenUnderTest:
     def asked(self, command: str) -> list[tuple[object, ...]]:
         """The calls of one command to the session."""
         return [call for call in self.session.calls if call[0] == command]
+
+
+def send_at_once(app, text: str) -> None:
+    """Give the app these keys and mouse codes as its driver does when they come in one read."""
+    for message in PasteTimeoutParser().feed(text) if text else ():
+        app._driver.process_message(message)
 
 
 def draw_in_process(renderer) -> None:

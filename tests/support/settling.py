@@ -55,6 +55,7 @@ async def settled(app: App[Any]) -> None:
         due = [screen for screen in app.screen_stack if unpainted(screen, left.get(screen, set()))]
         # a pending drawing or a new size, for which a timer of some milliseconds runs
         waits = getattr(app, "_draw_scheduled", False) or app._resize_event is not None
+        waits = waits or getattr(app, "has_queued_input", False)
         if not due and not waits:
             return
         assert time.monotonic() < end, f"not at rest after {DEADLINE_S} s"
@@ -66,6 +67,11 @@ async def settled(app: App[Any]) -> None:
         await nothing_ready()
 
 
+async def _settle_active_app(min_sleep: float = 0.0) -> None:
+    """Between the pilot's keys: each is pressed by someone who has seen the effect of the one before."""
+    await settled(textual.app.active_app.get())
+
+
 async def _pause(self: Pilot[Any], delay: float | None = None) -> None:
     """In the place of `Pilot.pause`."""
     if delay is not None:
@@ -73,6 +79,16 @@ async def _pause(self: Pilot[Any], delay: float | None = None) -> None:
     await settled(self.app)
 
 
-textual.app.wait_for_idle = nothing_ready  # type: ignore[attr-defined]
+_textuals_press = Pilot.press
+
+
+async def _press(self: Pilot[Any], *keys: str) -> None:
+    """In the place of `Pilot.press`: a confirmation ignores keys that are pressed before it is drawn."""
+    await settled(self.app)
+    await _textuals_press(self, *keys)
+
+
+textual.app.wait_for_idle = _settle_active_app  # type: ignore[attr-defined]
 textual.pilot.wait_for_idle = nothing_ready  # type: ignore[attr-defined]
+Pilot.press = _press  # type: ignore[method-assign]
 Pilot.pause = _pause  # type: ignore[method-assign]

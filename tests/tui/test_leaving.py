@@ -214,7 +214,7 @@ def test_a_defect_of_a_widget_is_reported_and_gives_70(tmp_path, monkeypatch, ca
     app = make_app(tmp_path, session, TestClock())
 
     def broken(self, frame):
-        raise ZeroDivisionError("a [red]defect[/red] \x1b[2J")
+        raise ZeroDivisionError
 
     monkeypatch.setattr(Header, "show", broken)
     run = app.run
@@ -223,8 +223,8 @@ def test_a_defect_of_a_widget_is_reported_and_gives_70(tmp_path, monkeypatch, ca
     assert exit_code_of(app) == EXIT_CRASH
     assert isinstance(app.crash, ZeroDivisionError)
     assert ("quit",) in session.calls
-    said = capsys.readouterr().err
-    assert "confman-tui: internal error in the dashboard: ZeroDivisionError: a [red]defect[/red] ␛[2J" in said
+    assert session.finishes_checks
+    assert "confman-tui: the dashboard has failed" in capsys.readouterr().err
 
 
 def test_remaining_data_is_reported_after_the_end(tmp_path, monkeypatch, capsys):

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from functools import partial
 from typing import cast
 
 from textual.command import CommandPalette, DiscoveryHit, Hit, Hits, Provider
 from textual.content import Content
 from textual.markup import escape
+from textual.theme import ThemeProvider
 
 from confman_tui.results.model import DrillRound, ScenarioResult
 from confman_tui.settings import Settings
@@ -25,6 +27,7 @@ from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.forms import OverridesDialog
 from confman_tui.tui.screens.help import HelpDialog, first_steps_of
 from confman_tui.tui.screens.members import MembersDialog
+from confman_tui.tui.screens.palette import Palette
 from confman_tui.tui.screens.rounds import RoundsDialog
 from confman_tui.tui.screens.series_curves import SeriesDialog
 from confman_tui.tui.state.rows import Row, row_of_result
@@ -118,6 +121,7 @@ class DialogActions(BaseApp):
         """Replace the help dialog by the manual; refused while this process generates load, to save CPU."""
         if self.state.loads_in_process and not self.state.is_replay:
             self.toast("Not during a run: it would slow the load. Use confman-tui docs in another terminal.", "warning")
+            self.drop_typed_ahead()
             return
         from confman_tui.tui.screens.manual import ManualScreen  # slow to import
 
@@ -125,7 +129,10 @@ class DialogActions(BaseApp):
 
     def action_command_palette(self) -> None:
         if not isinstance(self.screen, CommandPalette):
-            self.push_screen(CommandPalette(placeholder="What do you want to do?", id="--command-palette"))
+            self.push_screen(Palette(placeholder="What do you want to do?", id="--command-palette"))
+
+    def action_change_theme(self) -> None:
+        self.push_screen(Palette(providers=[ThemeProvider], placeholder="Search for themes…"))
 
 
 class CommandPaletteProvider(Provider):
@@ -144,12 +151,18 @@ class CommandPaletteProvider(Provider):
         return Content.styled(action.help, f"not bold {ThemeStyles(self.app.current_theme.dark).disabled}")
 
     async def discover(self) -> Hits:
-        for action, obstacle in self._actions_and_obstacles():
-            shown = self._greyed_out(action) if obstacle else action.help
-            run = partial(self.app.run_action, action.command)
-            yield DiscoveryHit(shown, run, text=action.help, help=self._help_text(action, obstacle))
+        with cast(BaseApp, self.app).containing_bugs(self.app.screen):  # Textual would only log them
+            for action, obstacle in self._actions_and_obstacles():
+                shown = self._greyed_out(action) if obstacle else action.help
+                run = partial(self.app.run_action, action.command)
+                yield DiscoveryHit(shown, run, text=action.help, help=self._help_text(action, obstacle))
 
     async def search(self, query: str) -> Hits:
+        with cast(BaseApp, self.app).containing_bugs(self.app.screen):
+            for hit in self._hits(query):
+                yield hit
+
+    def _hits(self, query: str) -> Iterator[Hit]:
         """Yield the actions that the query's words name or, if there are none, those that have its letters."""
         matcher = self.matcher(query)
         actions = self._actions_and_obstacles()

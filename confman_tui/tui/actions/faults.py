@@ -133,4 +133,4 @@ class FaultActions(BaseApp):
             else:
                 inject()
 
-        self.run_worker(work(), group="fault", exclusive=True, exit_on_error=False)
+        self.run_worker(work(), group="fault", exclusive=True)

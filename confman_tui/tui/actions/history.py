@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from textual.app import App, SuspendNotSupported
 
 from confman_tui.core.child_process.start import child_environment
-from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
+from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import why_history_unavailable
 from confman_tui.tui.run_details.session_dialogs import ComparisonRequested, ReportRequested
@@ -82,7 +82,7 @@ class HistoryActions(BaseApp):
             if error_text:
                 self.toast(error_text, "error")
 
-        self.run_worker(work(), group="replay", exclusive=True, exit_on_error=False)
+        self.run_worker(work(), group="replay", exclusive=True)
 
 
 def replay_command(run_id: str, output_dir: Path) -> list[str]:
@@ -100,6 +100,8 @@ async def run_replay_process(app: App[int], argv: Sequence[str]) -> str:
         return "This terminal can't be given to a replay; `confman-tui replay` shows it."
     except OSError as error:
         return f"The replay can't be started: {error.strerror or error}"
+    if code == EXIT_CRASH:
+        return "The replay has failed: this is a bug in confman-tui; its traceback is in the results folder"
     return "" if code in (EXIT_OK, EXIT_INTERRUPTED) else f"The replay ended with exit code {code}"
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from typing import TYPE_CHECKING
 
-from confman_tui.core.errors import EXIT_CRASH, EXIT_NO_CLUSTER, Reason
+from confman_tui.core.errors import EXIT_NO_CLUSTER, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.advice import command_line
 from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
@@ -173,10 +173,8 @@ class QuitActions(BaseApp):
         self.exit()
 
     def findings(self) -> list[Finding]:
-        """Return what only the TUI knows of the command: that it crashed, got a signal, or found no cluster."""
-        findings = []
-        if self.crash is not None:
-            findings.append(Finding.of_reason(EXIT_CRASH, Reason.ABORTED, f"{type(self.crash).__name__}: {self.crash}"))
+        """Return what only the TUI knows of the command: that it had a bug, got a signal, or found no cluster."""
+        findings = self.bug_findings()
         if self.signal_exit_code is not None:
             findings.append(INTERRUPTION)
         if self.state.misses_cluster and self.needs_cluster and self.next_settings is None:

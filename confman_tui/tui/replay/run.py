@@ -14,7 +14,6 @@ from confman_tui.settings.command_table import WATCH
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.keys.table import binding_ids
 from confman_tui.tui.replay.app import ReplayApp
-from confman_tui.tui.run_app import run_and_report
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
 
@@ -58,8 +57,9 @@ def run_replay(resolved: ResolvedSettings) -> int:
         app.request_quit(EXIT_INTERRUPTED)
 
     with signals.handle_exit_signals(leave, leave):
-        run_and_report(app)
+        app.run()
     if app.crash is not None:
+        app.print_bug()
         return EXIT_CRASH
     if app.recording.skipped_events_text:
         sys.stderr.write(f"confman-tui: {clean(app.recording.skipped_events_text, 400)}\n")

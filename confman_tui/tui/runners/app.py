@@ -175,6 +175,7 @@ class RunnerApp(AppWithRunner):
     def _close_views_of_the_cluster(self) -> None:
         while len(self.screen_stack) > 1 and not isinstance(self.screen_stack[1], _OUTLIVE_A_CLUSTER):
             self.pop_screen()
+            self.drop_typed_ahead()
 
     def on_runner_ended(self) -> None:
         self.close_app()

@@ -14,6 +14,7 @@ from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.results.command import CommandResult
 from confman_tui.results.reasons.own_findings import INTERRUPTION
+from confman_tui.results.verdict import verdict_of_reasons
 from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.event_printer import Printer
 from confman_tui.session.experiment.plan import ExperimentPlan
@@ -46,7 +47,7 @@ def make_runner_app(plan: HuntPlan | ExperimentPlan, make_demo: MakeDemo, theme:
 
 
 def run_to_end(app: RunnerApp, on_forced_exit: Callable[[], None]) -> StageOutcome:
-    """Show the app until its runner has ended or the user leaves at once. Raises an unexpected error of either."""
+    """Show the app until its runner has ended or the user leaves at once. Raises the runner's unexpected error."""
     runner = app.follower.runner
     restore = terminal_restorer()
 
@@ -62,19 +63,23 @@ def run_to_end(app: RunnerApp, on_forced_exit: Callable[[], None]) -> StageOutco
         try:
             app.run()
         finally:
-            runner.stop(interrupted=True)  # it has ended already, unless the app has failed or was left at once
+            # it has ended already, unless the app has failed or was left at once
+            runner.stop(interrupted=app.was_interrupted or not app.has_failed)
             if app.quit_without_waiting:
                 runner.abandon()
             else:
                 app.runner_thread.join(threading.TIMEOUT_MAX)
-        error = app.crash or app.runner_thread.error
+        error = app.runner_thread.error
         if error is None:
             outcome = _outcome_of(app)
         elif isinstance(error, errors.ConfmanTuiError):
             outcome = _outcome_of_error(app.follower, error)
         else:
             raise error
-    return replace(outcome, ends_program=app.ends_program or app.quit_without_waiting)
+    if bugs := app.bug_findings():
+        reasons = (*outcome.verdict.reasons, *CommandResult((), tuple(bugs)).verdict.reasons)
+        outcome = replace(outcome, verdict=verdict_of_reasons(reasons))
+    return replace(outcome, ends_program=app.ends_program or app.quit_without_waiting or app.has_failed)
 
 
 def _outcome_of(app: RunnerApp) -> StageOutcome:

@@ -109,7 +109,7 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         # (Textual also calls the handlers of the base classes)
         self.query_one(Box).border_title = Content(dialog_title(self.saved_run.stored.manifest))
         self._show_problems()
-        self.run_worker(self._load_graphs(), group="course", exclusive=True, exit_on_error=False)
+        self.run_worker(self._load_graphs(), group="course", exclusive=True)
 
     def on_resize(self, event: Resize) -> None:
         self.call_after_refresh(self._draw_graphs)

@@ -153,7 +153,7 @@ class RunTable(DataTable[Text]):
         if place < self.row_count:
             self.move_cursor(row=place)
         elif load_to_cursor:
-            self.run_worker(self._load_and_move_to(place), group="place", exclusive=True, exit_on_error=False)
+            self.run_worker(self._load_and_move_to(place), group="place", exclusive=True)
 
     def _header_text(self, column: RunColumn, width: int) -> Text:
         title = column.title

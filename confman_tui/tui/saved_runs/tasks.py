@@ -63,11 +63,10 @@ class SavedRunTasks:
                 self.show_toast(str(error), "warning")
             except UsageError as error:
                 self.show_toast(str(error), "error")
-            except Exception as error:
-                # only this piece of work fails: the screen and any run continue
-                self.show_toast(f"That failed: {type(error).__name__}: {error}", "error")
+            except OSError as error:
+                self.show_toast(f"That failed: {error}", "error")
 
-        self.screen.run_worker(guarded(), group=f"runs {worker_group}", exclusive=True, exit_on_error=False)
+        self.screen.run_worker(guarded(), group=f"runs {worker_group}", exclusive=True)
 
     def may_read_or_warn(self) -> bool:
         reason = self.why_reading_is_blocked()

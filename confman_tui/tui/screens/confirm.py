@@ -17,6 +17,7 @@ from confman_tui.tui.text import clean
 class ConfirmDialog(Dialog[bool]):
     """Prompts for confirmation before something harmful. With ``q_is_yes``, q and ^C confirm too."""
 
+    IGNORES_EARLY_INPUT = True
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("y", "answer(True)", "Yes", show=False),
         Binding("n", "answer(False)", "No", show=False),

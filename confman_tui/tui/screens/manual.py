@@ -15,11 +15,12 @@ from textual.widgets import Footer, MarkdownViewer, Static
 
 from confman_tui import docs
 from confman_tui.core import signals
-from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK
+from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK
 from confman_tui.docs.search import ManualSection
+from confman_tui.tui.guards.app import GuardedApp
 from confman_tui.tui.screens.choice import ChoiceDialog
 from confman_tui.tui.screens.manual_search import SearchDialog
-from confman_tui.tui.textual_hacks import CrashRecordingApp, ScreenUnderDialogs
+from confman_tui.tui.textual_hacks import ScreenUnderDialogs
 
 MIN_WIDTH_FOR_CONTENTS = 140
 """In a terminal at least this wide, the table of contents is shown when the manual opens."""
@@ -157,7 +158,7 @@ class ManualScreen(ScreenUnderDialogs[None], ModalScreen[None]):
             self.app.exit(EXIT_OK)
 
 
-class ManualApp(CrashRecordingApp):
+class ManualApp(GuardedApp):
     """The manual without a dashboard."""
 
     CSS_PATH = Path(__file__).parents[1] / "styles" / "dialogs.tcss"
@@ -177,7 +178,7 @@ class ManualApp(CrashRecordingApp):
         self.copy_to_clipboard(text)
 
     def run_until_exit(self) -> int:
-        """Run the app and return its exit code; re-raise an unexpected exception."""
+        """Run the app and return its exit code."""
 
         def leave(signal_name: str) -> None:
             self.exit(EXIT_INTERRUPTED)
@@ -185,5 +186,6 @@ class ManualApp(CrashRecordingApp):
         with signals.handle_exit_signals(leave, leave):
             code = self.run()
         if self.crash is not None:
-            raise self.crash
+            self.print_bug()
+            return EXIT_CRASH
         return code or EXIT_OK
