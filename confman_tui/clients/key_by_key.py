@@ -65,6 +65,12 @@ class KeyByKeyClient(ClusterClient):
             )
         return keys
 
+    def forget_written_keys(self, namespaces: Iterable[str]) -> None:
+        """Stop counting and deleting the keys of namespaces that are known to be empty."""
+        self._written_keys.flush()
+        for namespace in namespaces:
+            self._written_keys.by_namespace.pop(namespace, None)
+
     async def _list_keys(self, node: str, namespace: str) -> list[str]:
         keys = await self.listed_keys(node, namespace)
         self._written_keys.flush()

@@ -17,6 +17,8 @@ from confman_tui.systems.vitals import Vitals
 
 OTHER_CLUSTER = "belongs to a different cluster"
 """The `Poll.detail` of a node that belongs to a different cluster."""
+NO_NODE_RESPONDS = "no node responds"
+"""All that can be said while `ClusterView.is_away`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -281,6 +283,12 @@ class ClusterView:
         return Blindness.REFUSED if any(view.state in REFUSAL_STATES for view in self.nodes) else Blindness.UNREACHABLE
 
     @property
+    def is_away(self) -> bool:
+        """Whether all nodes refuse connections, after some had responded. They have stopped, or a tunnel has closed."""
+        all_refuse = all(node.state is NodeState.REFUSED for node in self.present)
+        return all_refuse and not self.is_powered_off and any(node.last_answer for node in self.present)
+
+    @property
     def member_lacks_leader(self) -> bool:
         """Whether no leader is known, and a member says so. One that follows a leader we can't reach does not."""
         says_so = any(one.is_evidence and one.state in _LEADERLESS_STATES for one in self.nodes)
@@ -325,7 +333,7 @@ class ClusterView:
         if self.leader_is_hidden:
             return "the leader is unknown, because the nodes refuse the polls"
         if self.blindness is Blindness.UNREACHABLE:
-            return "the cluster is unreachable from here"
+            return NO_NODE_RESPONDS if self.is_away else "the cluster is unreachable from here"
         return (
             "no node leads"
             if self.unconfigured_leader is None

@@ -24,7 +24,7 @@ class Blindness(StrEnum):
     def text(self) -> str:
         return {
             Blindness.NOT_POLLED: "this program was suspended or stalled",
-            Blindness.UNREACHABLE: "the cluster was unreachable from here",
+            Blindness.UNREACHABLE: "no node responded",
             Blindness.REFUSED: "the polls were throttled or denied",
         }[self]
 

@@ -8,11 +8,27 @@ from collections.abc import Mapping
 from copy import copy
 
 from confman_tui.cluster.elections import Election, ElectionCause
-from confman_tui.cluster.health.record import HealthRecord
+from confman_tui.cluster.health.model import Problem
+from confman_tui.cluster.health.record import HealthRecord, SeenFinding
+from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, Fact, NodeState
 from confman_tui.cluster.unobserved import Blindness, Unobserved, UnobservedTime
 
 MAX_MEMBER_CHANGES = 1000
+MAX_RESTARTS = 1000
+PROBLEMS_OF_A_RESTART = frozenset(
+    {
+        Problem.UNREACHABLE,
+        Problem.NO_QUORUM,
+        Problem.NO_LEADER,
+        Problem.NOT_SERVING,
+        Problem.NOT_OBSERVED,
+        Problem.MEMBER_DOWN,
+        Problem.MEMBER_NOT_READY,
+        Problem.LINK_DOWN,
+    }
+)
+"""What any cluster shows while its nodes stop and start."""
 
 
 class WatchSummary:
@@ -28,6 +44,7 @@ class WatchSummary:
         self.last_spurious_evidence = ""
         """The text that says why the latest spurious election was classified as spurious."""
         self.member_changes: tuple[Fact, ...] = ()
+        self.restarts: tuple[ClusterRestart, ...] = ()
         self.health = HealthRecord()
         self.unobserved = UnobservedTime()
         self._past_leaderless_s = 0.0
@@ -47,7 +64,7 @@ class WatchSummary:
         clone.health, clone.unobserved = self.health.copy(), self.unobserved.copy()
         return clone
 
-    def add(self, update: ClusterView | Fact | Election | Unobserved) -> None:
+    def add(self, update: ClusterView | Fact | Election | Unobserved | ClusterRestart) -> None:
         match update:
             case ClusterView():
                 self._track_leader(update)
@@ -56,6 +73,10 @@ class WatchSummary:
                 self.unobserved.add(update)
                 if update.cause is Blindness.NOT_POLLED and update.end is not None:
                     self.health.skip_to(update.end)
+            case ClusterRestart(settled_at=None):
+                self.restarts = (*self.restarts, update)[-MAX_RESTARTS:]
+            case ClusterRestart() if self.restarts and self.restarts[-1].down_at == update.down_at:
+                self.restarts = (*self.restarts[:-1], update)
             case Fact(kind) if kind.changes_membership:
                 self.member_changes = (*self.member_changes, update)[-MAX_MEMBER_CHANGES:]
             case Election() if not update.stalled:
@@ -64,6 +85,20 @@ class WatchSummary:
                 self.last_spurious_evidence = (
                     update.evidence if update.cause is ElectionCause.SPURIOUS else self.last_spurious_evidence
                 )
+
+    def restart_covering(self, *times: float) -> ClusterRestart | None:
+        return next((restart for restart in reversed(self.restarts) if restart.covers(*times)), None)
+
+    @property
+    def findings_besides_restarts(self) -> list[SeenFinding]:
+        """The health findings that were seen, without those that came and went with a restart."""
+        return [
+            seen
+            for seen in self.health.seen
+            if seen.active
+            or seen.finding.kind not in PROBLEMS_OF_A_RESTART
+            or self.restart_covering(seen.first_at, seen.last_at) is None
+        ]
 
     def relabel(self, election: Election) -> None:
         """Take the label of a known election's cause, which depends on its events."""

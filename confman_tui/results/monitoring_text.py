@@ -32,7 +32,7 @@ def monitoring_headline_text(summary: WatchSummary, now: float) -> str:
     when = since_text(summary.started_at, now) if summary.started_at is not None else "so far"
     if changes := len(summary.member_changes):
         leaderless += f", {changes} membership change{plural_s(changes)}"
-    missing = [seen.finding for seen in summary.health.seen if seen.finding.kind is Problem.MEMBER_DOWN]
+    missing = [seen.finding for seen in summary.findings_besides_restarts if seen.finding.kind is Problem.MEMBER_DOWN]
     were_down = ""
     for state, timed_out in (("down", False), ("unresponsive", True)):
         if names := [finding.subject for finding in missing if finding.timed_out is timed_out]:

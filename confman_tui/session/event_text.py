@@ -12,6 +12,7 @@ from confman_tui.checks.reads.finding import format_stale_read, reads_finding
 from confman_tui.cluster.downtime.part_lists import parts_text_with_advice
 from confman_tui.cluster.elections import Election, ElectionCause, WriteWindow
 from confman_tui.cluster.health.model import HealthFinding, Problem, Role, Severity
+from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.errors import Reason
 from confman_tui.faults.node_recovery import NodeRecovery
@@ -47,6 +48,7 @@ from confman_tui.results.timeline.run_timeline import (
 from confman_tui.results.verdict import State, verdict_of
 from confman_tui.session.events import (
     CheckEnded,
+    ClusterRestarted,
     ConfirmationNeeded,
     DeferredRunDropped,
     DrillEnded,
@@ -109,6 +111,8 @@ def _election_line(
     match event:
         case ElectionMeasured(downtime_revised=True):
             return None  # the downtime has a line of its own
+        case ElectionMeasured(election) if election.is_restart:
+            return None  # so has the restart
         case ElectionMeasured(election, stall_ended=True):
             level = Level.WARNING if election.stalled_users else Level.INFO
             return EventLine(now, "…", str(worst_stall([election])), Topic.CLUSTER, level)
@@ -144,6 +148,9 @@ def log_line_of(
             return _revised_downtime_line(event, now)
         case TimeNotObserved(gap):
             return EventLine(gap.end or gap.start, "▲", unobserved_text(gap, node_name), Topic.CLUSTER, Level.WARNING)
+        case ClusterRestarted(restart) if restart.settled_at is None:
+            level = Level.INFO if restart.is_between_runs else Level.WARNING
+            return EventLine(restart.back_at, "↻", restart_text(restart.away_s), Topic.CLUSTER, level)
         case ElectionMeasured():
             return _election_line(event, node_name, logged_election_starts, now)
         case ElectionEventsAdded(election, changes_explanation=True) if not election.stalled:

@@ -15,6 +15,7 @@ from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.tree import AnyResult, runs_in, with_run
 from confman_tui.session.events import (
     ClusterChanged,
+    ClusterRestarted,
     ElectionEventsAdded,
     ElectionMeasured,
     Event,
@@ -27,7 +28,7 @@ from confman_tui.session.events import (
 )
 
 _Result = TypeVar("_Result", bound=AnyResult)
-_INCIDENTS = (ElectionMeasured, ElectionEventsAdded, ReturnMeasured, WindowClosed, WindowRevised)
+_INCIDENTS = (ClusterRestarted, ElectionMeasured, ElectionEventsAdded, ReturnMeasured, WindowClosed, WindowRevised)
 
 
 class ResultTree:

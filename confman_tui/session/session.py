@@ -31,8 +31,18 @@ from confman_tui.session.cluster_access.data_hashes import compare_and_describe,
 from confman_tui.session.cluster_access.demo_start import MakeDemo, chosen_node_names, start_and_identify_demo
 from confman_tui.session.cluster_access.identify import find_cluster
 from confman_tui.session.cluster_access.one_cluster import refuse_inconsistent_members
-from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
+from confman_tui.session.events import (
+    ClusterRestarted,
+    Event,
+    Level,
+    NoticeGiven,
+    Phase,
+    PhaseChanged,
+    ProgressMade,
+    Sink,
+)
 from confman_tui.session.final_checks import FinalChecks
+from confman_tui.session.restart_check import RestartCheck
 from confman_tui.session.result_tree import ResultTree
 from confman_tui.session.saving.late_writes import LateWriteCheck
 from confman_tui.session.saving.run_recorder import ScenarioRun
@@ -100,6 +110,10 @@ class Session:
         self.final_checks = FinalChecks(clock)
         self.late_check: LateWriteCheck | None = None
         """Re-reads rejected writes to find any that were applied later; None before connecting."""
+        self.restart_check: RestartCheck | None = None
+        """Reads our keys back after a restart of the cluster; None before connecting."""
+        self.restart_settled = asyncio.Event()
+        """Set when the nodes have started after a restart; whoever waits for it clears it."""
         self.saver = RunSaver(self)
         self.uses_local_cluster = False
         """Whether the latest cluster was a demo or launched one; the dashboard can start one without ``--demo``."""
@@ -126,6 +140,8 @@ class Session:
         if isinstance(event, ProgressMade | PhaseChanged):
             self._shutdown_deadline.note_progress()
             self.final_checks.note_progress()
+        if isinstance(event, ClusterRestarted) and event.restart.settled_at is not None:
+            self.restart_settled.set()
         self._record_for_result(event)
         if self.run is not None:
             self.run.record_event(event)
@@ -189,6 +205,7 @@ class Session:
         """Set the current run, to which stop requests, rate changes, faults and elections apply."""
         self.run = run
         self.cluster.incidents.availability = run.availability if run is not None else None
+        self.cluster.incidents.restarts.is_measuring = run is not None
         if run is not None and self.final_checks.stop_cause is None:
             self.stop_verifying.clear()
 
@@ -332,8 +349,7 @@ class Session:
         cluster = self.connection = self._connection_class(
             settings, found, processes, self.engine, self.emit, self.stop_requested, self.clock, self.exiting
         )
-        self.late_check = LateWriteCheck(cluster, self)
-        cluster.dataset.before_removing = self.late_check.check_before_removal
+        self._add_checks_between_runs(cluster)
         try:
             await cluster.start()
         except UnknownSystemError:
@@ -344,6 +360,27 @@ class Session:
         if not self.interactive and not settings.traits.only_monitors:
             await self.require_consistent_members()
         return cluster
+
+    def _add_checks_between_runs(self, cluster: ClusterConnection) -> None:
+        late_check = self.late_check = LateWriteCheck(cluster, self)
+        restart_check = self.restart_check = RestartCheck(cluster, self)
+
+        async def before_removing() -> None:
+            await restart_check.run_if_due()
+            await late_check.check_before_removal()
+
+        cluster.dataset.before_removing = before_removing
+        cluster.dataset.is_read_back_due = lambda: self.run is None and restart_check.is_due
+        cluster.dataset.last_absent_at = lambda: cluster.incidents.restarts.detector.last_absent_at
+
+    @property
+    def is_restart_unchecked(self) -> bool:
+        """Whether the cluster was restarted, or is away, and our keys have not been read back since."""
+        return self.restart_check is not None and self.restart_check.is_due
+
+    async def check_after_restart(self) -> bool:
+        """Read our keys back if a restart calls for it; see `RestartCheck.run_if_due`."""
+        return self.restart_check is not None and await self.restart_check.run_if_due()
 
     async def require_consistent_members(self) -> None:
         """Raise UsageError if the members contradict each other, for example in their data hashes. Call it before
@@ -382,6 +419,7 @@ class Session:
     async def seed(self) -> None:
         """Write the data set's keys; if stopped, it counts as unseeded. May raise UnconfirmedVolumeError."""
         self.check_volume(payload_steps=())
+        await self.check_after_restart()
         await self.require_consistent_members()
         dataset = self.cluster.dataset
         if self.settings.read_only:
@@ -396,6 +434,7 @@ class Session:
 
     async def seed_if_needed(self) -> None:
         """Seed the data if it is missing. Run all safety checks first: this is the first write to a user's cluster."""
+        await self.check_after_restart()
         if not self.cluster.dataset.seeded and not self.interrupted:
             await self.seed()
 
@@ -452,7 +491,8 @@ class Session:
     @property
     def is_finishing_checks(self) -> bool:
         """Whether the user has quit, and a check is still being completed or saved. Thread-safe."""
-        is_checking = self.run is not None or (self.late_check is not None and self.late_check.is_running)
+        checks = (self.late_check, self.restart_check)
+        is_checking = self.run is not None or any(check is not None and check.is_running for check in checks)
         return is_checking and self.final_checks.are_advancing
 
     async def close(self, *, within_s: float = CLEANUP_TIMEOUT_S) -> None:
@@ -466,6 +506,8 @@ class Session:
         try:
             if self.connection is not None:
                 self.connection.incidents.injector.resume_all()
+                if self.restart_check is not None:
+                    await self.restart_check.run_at_shutdown()
                 with contextlib.suppress(StoppedError):
                     await unless_stopped(self.check_late_writes(), self.final_checks.stopped)
                 self.final_checks.end()

@@ -29,6 +29,7 @@ from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.events import Event, Phase, PhaseChanged, Sink
 from confman_tui.session.running import changes
 from confman_tui.session.running.activities import Activity, ActivityRunner
+from confman_tui.session.running.after_restart import follow_restarts
 from confman_tui.session.running.capacity_search import run_capacity_search
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_sweep
@@ -160,6 +161,7 @@ class SessionThread:
         if command is not None:
             first = Activity(self._settings.command, partial(self._run_command, command))
         activities = self._activities = ActivityRunner(session, session.emit, first)
+        following = asyncio.create_task(follow_restarts(session, activities), name="restarts")
         ready_for_commands.set()
         if self._quit_requested.is_set():
             self._quit_on_loop(activities, finish_checks=False)
@@ -171,6 +173,7 @@ class SessionThread:
         except Exception as error:
             self._crash = self._crash or error
         finally:
+            following.cancel()
             session.abandon()
             self._sink(PhaseChanged(Phase.CLOSED, now()))
 

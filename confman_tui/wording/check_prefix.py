@@ -22,6 +22,7 @@ _SELF_EXPLANATORY = frozenset(
         "plug-in",
         "rate limit",
         "recovery",
+        "restart",
         "values",
     }
 )

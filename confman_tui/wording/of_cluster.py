@@ -5,6 +5,8 @@ from __future__ import annotations
 from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.end_state import NodeDown, NodeNotServing, NodeOutOfService
 from confman_tui.checks.observed import ClusterNotObserved
+from confman_tui.checks.restarts import ClusterWasRestarted, KeysLostInRestart, KeysUncheckedAfterRestart
+from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.core.errors import Reason
 from confman_tui.faults.control import CrashPhase
 from confman_tui.faults.statements import WritesDidNotResume
@@ -17,8 +19,9 @@ from confman_tui.results.timeline.between_runs import (
     MoreIncidents,
     OutageBetweenRuns,
     RecoveryBetweenRuns,
+    RestartBetweenRuns,
 )
-from confman_tui.wording.base import Advice, NoteWording, Wording, in_brackets, nodes_text
+from confman_tui.wording.base import Advice, NoteWording, Wording, in_brackets, look_at, nodes_text
 
 _CRASH_BY_PHASE = {
     CrashPhase.START: "crashed while the cluster started",
@@ -73,6 +76,39 @@ class ClusterNotObservedWording(Wording[ClusterNotObserved]):
 
     def sentence(self, found: ClusterNotObserved, names: NodeNames) -> str:
         return f"{found.seconds:.1f} s of {found.total_s:.1f} s were not observed: {found.why}"
+
+
+class ClusterWasRestartedWording(Wording[ClusterWasRestarted]):
+    advice = Advice("cluster restarted", "if that was not planned, read the nodes' logs")
+
+    def sentence(self, found: ClusterWasRestarted, names: NodeNames) -> str:
+        return restart_text(found.away_s, found.times)
+
+
+class KeysLostInRestartWording(Wording[KeysLostInRestart]):
+    advice = Advice("keys lost in restart", look_at("what it saves before it stops, and loads when it starts"))
+
+    def sentence(self, found: KeysLostInRestart, names: NodeNames) -> str:
+        parts = []
+        if found.lost:
+            parts.append(f"{counted(found.lost, 'key')} lost")
+        if found.diverged:
+            parts.append(f"{counted(found.diverged, 'key')} wrong on {name_list(map(names, found.nodes))}")
+        return f"{name_list(parts)}, of {found.of:,} read back after the restart, such as {found.subject}"
+
+
+class KeysUncheckedAfterRestartWording(Wording[KeysUncheckedAfterRestart]):
+    advice = Advice("keys unchecked after restart", "start all nodes, and let the check finish")
+
+    def sentence(self, found: KeysUncheckedAfterRestart, names: NodeNames) -> str:
+        return f"our keys could not be read back after the restart{in_brackets(found.why)}"
+
+
+class RestartBetweenRunsWording(NoteWording[RestartBetweenRuns]):
+    label = "between runs"
+
+    def sentence(self, found: RestartBetweenRuns, names: NodeNames) -> str:
+        return restart_text(found.away_s)
 
 
 class ElectionBetweenRunsWording(NoteWording[ElectionBetweenRuns]):

@@ -11,13 +11,17 @@ def roles_after(*serving):
     return roles
 
 
+def leaders_of_terms(roles):
+    return [term_and_leader for _, _, term_and_leader in roles.term_leaders.between(0, 9)]
+
+
 def test_a_transfer_first_reported_with_the_old_term_is_one_change():
     roles = roles_after(("a", 2), ("b", 2), ("b", 3))
     assert roles.leader_changes(0, 9) == (LeadershipStart(1.0, "b", 3),)
-    assert roles.leader_of == {2: "a", 3: "b"}
+    assert leaders_of_terms(roles) == [(2, "a"), (3, "b")]
 
 
 def test_a_leader_that_wins_again_is_another_change():
     roles = roles_after(("a", 2), ("b", 3), ("b", 4), ("b", 4))
     assert roles.leader_changes(0, 9) == (LeadershipStart(1.0, "b", 3), LeadershipStart(2.0, "b", 4))
-    assert roles.leader_of == {2: "a", 3: "b", 4: "b"}
+    assert leaders_of_terms(roles) == [(2, "a"), (3, "b"), (4, "b")]

@@ -8,6 +8,7 @@ from enum import StrEnum
 from typing import Final
 
 from confman_tui.clients.poll_kind import TIMED_OUT
+from confman_tui.cluster.states import NO_NODE_RESPONDS
 
 HEALTH_SIGNALS: Final = ("responds", "serves", "progresses", "connected", "agrees")
 """The fields of `MemberEvidence` that are true, false or unknown."""
@@ -128,6 +129,12 @@ UNREACHABLE_FINDING: Final = HealthFinding(
     Severity.CRITICAL,
     "the cluster is unreachable from here",
     "It may still serve others. Check the network, tunnels and proxies from here, then the members' processes.",
+)
+AWAY_FINDING: Final = HealthFinding(
+    Problem.UNREACHABLE,
+    Severity.CRITICAL,
+    NO_NODE_RESPONDS,
+    "Check the members' processes, and any tunnel or proxy on the way.",
 )
 ALL_CHECKS_REFUSED_FINDING: Final = HealthFinding(
     Problem.NOT_OBSERVED,

@@ -19,6 +19,8 @@ class SeenFinding:
     active: bool = False
     cleared: bool = False
     """Whether the problem was seen to end. False if another finding replaced it, or if its member went down."""
+    last_at: float = 0.0
+    """The time of the latest assessment that had it."""
 
 
 def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
@@ -49,6 +51,7 @@ class HealthRecord:
                 times=seen.times + 1 if key in current and not seen.active else seen.times,
                 seconds=seen.seconds + elapsed if seen.active else seen.seconds,
                 active=key in current,
+                last_at=health.at if key in current else seen.last_at,
                 cleared=key not in current and (seen.cleared or _shows_end_of(seen.finding, health)),
             )
             for key, seen in (current | self._seen).items()

@@ -29,6 +29,7 @@ from confman_tui.cluster.health.leader_contacts import LeaderContacts, Reachabil
 from confman_tui.cluster.health.member_evidence import MemberAssessor
 from confman_tui.cluster.health.model import (
     ALL_CHECKS_REFUSED_FINDING,
+    AWAY_FINDING,
     UNREACHABLE_FINDING,
     ClusterHealth,
     HealthFinding,
@@ -159,9 +160,8 @@ class HealthTracker:
             ]
         counted_voters = view.membership.counted.voters if view.membership.counted else None
         if not service.is_possible and _is_unreachable(view, members):
-            return ClusterHealth(
-                view.at, tuple(members), (UNREACHABLE_FINDING, *findings), counted_voters=counted_voters
-            )
+            unreachable = AWAY_FINDING if view.is_away else UNREACHABLE_FINDING
+            return ClusterHealth(view.at, tuple(members), (unreachable, *findings), counted_voters=counted_voters)
         has_leader = view.leader is not None
         health = assess(
             view.at,

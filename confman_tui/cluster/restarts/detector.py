@@ -19,7 +19,7 @@ from confman_tui.cluster.states import HEALTHY_STATES, ClusterView, NodeState, N
 from confman_tui.core.quorum import quorum_of
 
 EVIDENCE_WAIT_S = 5.0
-"""How long after a majority's return others wait for the decision: some scrapes, of which the first may time out."""
+"""How long after an absence others wait for the decision: some scrapes, of which the first may time out."""
 _STRAGGLER_WAIT_S = 2.0
 """How long a node without evidence holds up the decision, since its first scrape may show that it is the old one."""
 _MAX_STOPPING_S = 15.0
@@ -36,12 +36,8 @@ class _Absence:
     evidence: dict[str, RestartEvidence] = field(default_factory=dict)
     down_again: set[str] = field(default_factory=set)
     """The nodes that went down once more, so that a new process says nothing about this absence."""
-
-    @property
-    def majority_back_at(self) -> float | None:
-        times = sorted(self.back_at.values())
-        quorum = quorum_of(len(self.before))
-        return times[quorum - 1] if len(times) >= quorum else None
+    ended_at: float | None = None
+    """When a majority responded again, or a leader did."""
 
     def add_evidence(self, node: str, evidence: RestartEvidence) -> None:
         if node not in self.down_again:
@@ -56,7 +52,7 @@ class _Absence:
 class RestartDetector:
     def __init__(self) -> None:
         self.last_absent_at: float | None = None
-        """When every voter was last seen to refuse connections, for whatever reason."""
+        """When every voter was last seen to refuse connections, unless that was our own fault."""
         self._absence: _Absence | None = None
         self._unsettled: ClusterRestart | None = None
         self._started_at: dict[str, float] = {}
@@ -72,7 +68,7 @@ class RestartDetector:
         """Return whether the nodes are away, or have only just returned and may still turn out to be new."""
         if self._absence is None:
             return False
-        back_at = self._absence.majority_back_at
+        back_at = self._absence.ended_at
         return back_at is None or now - back_at < EVIDENCE_WAIT_S
 
     def record_processes(self, started_at: Mapping[str, float], now: float) -> None:
@@ -102,7 +98,7 @@ class RestartDetector:
         accounts for nodes that are all down, as after its own power cut."""
         voters = _polled_voters(view)
         is_absent = bool(voters) and all(node.state is NodeState.REFUSED for node in voters)
-        if is_absent:
+        if is_absent and not is_our_fault:
             self.last_absent_at = view.at
         if is_our_fault:
             self._absence = None
@@ -110,19 +106,20 @@ class RestartDetector:
             self._begin_absence(voters)
         if self._unsettled is not None:
             return self._settle(self._unsettled, view, is_absent=is_absent)
-        return None if self._absence is None else self._decide(self._absence, voters, view.at)
+        return None if self._absence is None else self._decide(self._absence, voters, view)
 
     def _begin_absence(self, voters: list[NodeView]) -> None:
         times = [node.since or 0.0 for node in voters]
         down_at = max(times)
         earlier = self._absence
-        if earlier is not None and earlier.majority_back_at is None:  # the cluster was never back
+        if earlier is not None and earlier.ended_at is None:  # the cluster was never back
             self._absence = _Absence(earlier.before, earlier.stopping_at, earlier.down_at)
         elif any(node.last_answer is not None for node in voters):
             stopping_at = min(at for at in times if down_at - at <= _MAX_STOPPING_S)
             self._absence = _Absence({node.node: node for node in voters}, stopping_at, down_at)
 
-    def _decide(self, absence: _Absence, voters: list[NodeView], now: float) -> ClusterRestart | None:
+    def _decide(self, absence: _Absence, voters: list[NodeView], view: ClusterView) -> ClusterRestart | None:
+        now = view.at
         for node in voters:
             if node.is_evidence and node.node in absence.before:
                 absence.back_at.setdefault(node.node, now)
@@ -130,8 +127,10 @@ class RestartDetector:
                     absence.add_evidence(node.node, evidence)
             elif node.state is NodeState.REFUSED and node.node in absence.back_at:
                 absence.down_again.add(node.node)
+        if absence.ended_at is None and (view.leader or len(absence.back_at) >= quorum_of(len(absence.before))):
+            absence.ended_at = now
         if not absence.is_proven_restart(now):
-            if now - (absence.majority_back_at or now) > MAX_STARTUP_S:
+            if now - (absence.ended_at or now) > MAX_STARTUP_S:
                 self._absence = None
             return None
         for url, back_at in absence.back_at.items():

@@ -46,5 +46,6 @@ class ClusterRestart:
         return all(self.stopping_at - _MARGIN_S <= at <= until + _MARGIN_S for at in times)
 
 
-def restart_text(away_s: float) -> str:
-    return f"the cluster was restarted, and was away for {away_s:.1f} s"
+def restart_text(away_s: float, times: int = 1) -> str:
+    how_often = f" {times:,} times" if times > 1 else ""
+    return f"the cluster was restarted{how_often}, and was away for {away_s:.1f} s"

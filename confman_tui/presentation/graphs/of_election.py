@@ -95,12 +95,14 @@ def election_picture(
     elapsed_s = None if now is None else max(0.0, now - election.origin)
     start_s, end_s = _time_range(election, elapsed_s)
     lanes = [node_lane(election, node, name_of(node), start_s, end_s) for node in _nodes(election)]
-    title_parts = (
+    title_parts: tuple[str, ...] = (
         f"Election {number:,} of {count:,}",
         _leaders_text(election, name_of, is_ongoing=now is not None),
         _terms_text(election),
         _cost_text(election, elapsed_s),
     )
+    if election.is_restart:
+        title_parts = (title_parts[0], "restart", _leader_after_restart_text(election, name_of))
     return ElectionPicture(
         title_parts=tuple(filter(None, title_parts)),
         explanation=explanation_text(election, name_of) or election_cause_text(election, name_of),
@@ -146,6 +148,13 @@ def _leaders_text(election: Election, name_of: NodeNames, *, is_ongoing: bool) -
     return outcome if election.old_leader is None else f"{name_of(election.old_leader)} → {outcome}"
 
 
+def _leader_after_restart_text(election: Election, name_of: NodeNames) -> str:
+    if election.new_leader is None:
+        return "no leader yet"
+    term = "" if election.term_after is None else f" term {election.term_after}"
+    return f"{name_of(election.new_leader)} leads{term}"
+
+
 def _terms_text(election: Election) -> str:
     terms = dict.fromkeys(str(term) for term in (election.term_before, election.term_after) if term is not None)
     return f"term {' → '.join(terms)}" if terms else ""
@@ -172,7 +181,7 @@ def _notes(election: Election, name_of: NodeNames) -> Iterator[str]:
         yield f"Throughput was back at 90 % after {seconds(election.recover90_s)}."
     if missed := round(election.writes_missed or 0.0):
         yield f"About {counted(missed, 'write')} missed, compared with the earlier rate."
-    if election.evidence and election.fault is None and explanation_text(election, name_of):
+    if election.evidence and election.fault is None and not election.is_restart and explanation_text(election, name_of):
         yield f"Evidence: {name_of.resolve(election.evidence)}."
     if election.writes_from_poll and election.without_writes_s is not None:
         yield "Without writes in flight, write downtime counts from the last healthy poll."

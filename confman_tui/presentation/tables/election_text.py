@@ -17,10 +17,10 @@ _TIME_FORMAT = "%a %H:%M:%S"
 
 
 def term_change_text(election: Election, separator: str = " to ") -> str:
-    """Return the term change, such as ``6 to 7``, or only the term if the leader did not change."""
+    """Return the term change, such as ``6 to 7``, or only the term if the leader did not change or restarted."""
     if election.term_after is None:
         return UNKNOWN_TEXT
-    if election.stalled:
+    if election.stalled or election.is_restart:
         return str(election.term_after)
     return f"{election.term_before}{separator}{election.term_after}"
 
@@ -29,6 +29,8 @@ def short_cause(election: Election, name_of: NodeNamer = node_display_name) -> s
     """Return a short label for what caused the election and on which node, such as ``kill :6100``."""
     if election.fault is not None:
         return f"{election.fault.kind} {'all' if election.fault.power_cut else name_of(election.fault.node)}"
+    if election.is_restart:
+        return "restart"
     if election.cause in (ElectionCause.SPURIOUS, ElectionCause.TRANSFER, ElectionCause.PARTITION):
         return f"{election.cause}, {name_of(election.old_leader)}"
     return f"{name_of(election.old_leader)} {election.old_leader_fate}"
@@ -52,7 +54,7 @@ def elections_table(elections: Sequence[Election], name_of: NodeNames) -> Table:
         (
             start_time_text(election),
             short_cause(election, name_of),
-            name_of(election.new_leader) + (" again" if election.stalled else ""),
+            name_of(election.new_leader) + (" again" if election.stalled and not election.is_restart else ""),
             term_change_text(election, " → "),
             *(two_decimals(column[index]) for column in columns.values()),
             _downtime_cell(election),

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from confman_tui.cluster.election_events import AgainstUsual, ElectionEventKind, OldLeaderActivity
 from confman_tui.cluster.elections import Election, ElectionCause, Fault
+from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.results.elections.delays import DelayKind, ElectionDelay, delays_of
 from confman_tui.results.elections.triggers import Coincidence, TriggerKind, coincidences_of, trigger_of
 from confman_tui.results.formatting import NodeNamer, counted, name_list, node_display_name
@@ -38,6 +39,8 @@ _COINCIDENCE_TEXTS = {
 
 def explanation_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
     """Return the explanation; empty for an election without events, or if they show neither a trigger nor a delay."""
+    if election.restart_away_s is not None:
+        return f"{restart_text(election.restart_away_s).capitalize()}."
     if not election.events:
         return ""
     delays = [_delay_text(delay, name_of) for delay in _main_delays(delays_of(election))]
@@ -135,6 +138,8 @@ def _terms_text(terms: Sequence[int]) -> str:
 
 def old_leader_activity_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
     """Return what the old leader was doing just before an election that no injected fault caused; else ""."""
+    if election.is_restart:
+        return ""
     activity = election.context.old_leader_activity or OldLeaderActivity()
     parts = [
         _against_usual_text("CPU", activity.cpu_cores, "{:.2f} cores"),

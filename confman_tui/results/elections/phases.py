@@ -67,8 +67,9 @@ def first_detection(election: Election) -> ElectionEvent | None:
 
 
 def phases_of(election: Election) -> tuple[ElectionPhase, ...]:
-    """Return the phases that have ended, without gaps. A stall, in which nobody was elected, has none."""
-    if election.stalled:
+    """Return the phases that have ended, without gaps. A stall, in which nobody was elected, has none, and neither has
+    a restart."""
+    if election.stalled or election.is_restart:
         return ()
     won = won_s(election)
     detection = first_detection(election)

@@ -6,6 +6,9 @@ from collections.abc import Sequence
 
 from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.end_state import NodeDown, NodeOutOfService
+from confman_tui.checks.observed import ClusterNotObserved
+from confman_tui.checks.restarts import ClusterWasRestarted
+from confman_tui.cluster.observation import MIN_UNOBSERVED_S
 from confman_tui.core.errors import Reason
 from confman_tui.core.quorum import quorum_of
 from confman_tui.faults.control import CrashPhase
@@ -45,8 +48,19 @@ def cause_of(finding: Finding, findings: Sequence[Finding]) -> Finding | None:
     crash = next((other for other in findings if other.kind == NodeCrashed.kind), None)
     if crash is not None and finding is not crash and _follows_from_crash(finding, crash):
         return crash
+    restart = next((other for other in findings if other.kind == ClusterWasRestarted.kind), None)
+    if restart is not None and _is_time_of_restart(finding, restart):
+        return restart
     power_cut = next((other for other in findings if other.brief == Reason.NOT_RESTARTED), None)
     return power_cut if finding is not power_cut and finding.brief in _OF_A_LOST_QUORUM else None
+
+
+def _is_time_of_restart(finding: Finding, restart: Finding) -> bool:
+    """Return whether the finding tells of no more unobserved time than the cluster was away."""
+    gaps = list(filter(None, map(ClusterNotObserved.read, finding.statements)))
+    restarts = filter(None, map(ClusterWasRestarted.read, restart.statements))
+    away_s = sum(found.away_s + found.times * MIN_UNOBSERVED_S for found in restarts)
+    return bool(gaps) and sum(gap.seconds for gap in gaps) <= away_s
 
 
 def _follows_from_crash(finding: Finding, crash: Finding) -> bool:

@@ -46,17 +46,22 @@ class RecoveryBetweenRuns(Note, frozen=True):
     seconds: float
 
 
+class RestartBetweenRuns(Note, frozen=True):
+    kind = "restart"
+    away_s: float
+
+
 class MoreIncidents(Note, frozen=True):
     kind = "more_incidents"
     count: int
 
 
 def between_runs_finding(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float) -> Finding | None:
-    """Return the latest elections, write downtime and recoveries that none of the runs has; None without any.
+    """Return the latest elections, restarts, write downtime and recoveries that none of the runs has; None without any.
     If they are too many, the recoveries give way first."""
     incidents = [statement for _, statement in sorted(_incidents(timeline, runs, now), key=itemgetter(0))]
     if len(incidents) > _MAX_LISTED:
-        incidents = [incident for incident in incidents if isinstance(incident, IncidentBetweenRuns)] or incidents
+        incidents = [incident for incident in incidents if not isinstance(incident, RecoveryBetweenRuns)] or incidents
     if len(incidents) > _MAX_LISTED:
         earlier = MoreIncidents(count=len(incidents) - _MAX_LISTED)
         incidents = [*incidents[-_MAX_LISTED:], earlier]
@@ -65,6 +70,9 @@ def between_runs_finding(timeline: RunTimeline, runs: Sequence[ScenarioResult], 
 
 def _incidents(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float) -> Iterator[tuple[float, Statement]]:
     """Yield (time, statement) of each incident."""
+    for restart in timeline.watched.restarts:
+        if restart.is_between_runs:
+            yield restart.down_at, RestartBetweenRuns(away_s=restart.away_s)
     elections = _elections_outside(timeline, runs)
     for election, new_leader in elections:
         yield election.origin, _election_statement(election, new_leader)
@@ -81,12 +89,13 @@ def _incidents(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float
 
 
 def _elections_outside(timeline: RunTimeline, runs: Sequence[ScenarioResult]) -> list[tuple[Election, str]]:
-    """Return each change of leader that none of the runs has, with its new leader."""
+    """Return each change of leader that none of the runs has, with its new leader, unless it is part of a restart."""
     known_origins = {election.origin for run in runs for election in run.elections}
     return [
         (election, election.new_leader)
         for election in timeline.elections
         if election.new_leader is not None and not election.stalled and election.origin not in known_origins
+        if not (election.is_restart or timeline.is_part_of_restart_between_runs(election))
     ]
 
 

@@ -174,7 +174,7 @@ def election_cost_s(election: Election) -> float:
 
 
 def _election_incidents(election: Election, name_of: NodeNamer) -> Iterator[Incident]:
-    if election.lost_s is not None:
+    if election.lost_s is not None and not election.is_restart:
         text = f"{name_of(election.old_leader)} is no longer the leader"
         yield Incident(election.origin + election.lost_s, IncidentKind.LEADER_LOST, text)
     text = election_text(election, name_of)

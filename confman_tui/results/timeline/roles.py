@@ -40,6 +40,9 @@ class Track(Generic[V]):
         if len(self._starts) > self.MAX_CHANGES:
             self._drop_old_changes()
 
+    def replace_latest(self, value: V) -> None:
+        self._values[-1] = value
+
     def _drop_old_changes(self) -> None:
         """Free memory: drop old values that lasted less than half a second and then, if needed, the oldest ones."""
         half = self.MAX_CHANGES // 2
@@ -98,15 +101,17 @@ class Roles:
         """The highest term seen."""
         self.nodes: dict[str, Track[tuple[NodeState, int | None]]] = {}
         """Each node's state and term, by base URL."""
-        self.leader_of: dict[int, str] = {}
-        """The base URL of the last leader seen in each term, by term."""
+        self.term_leaders: Track[tuple[int, str | None]] = Track()
+        """The highest term with its leader, if one was seen. After a restart, a term may come again with another."""
         self._changes: deque[LeadershipStart] = deque(maxlen=MAX_RECORDS)
         self._last_leader_and_term: tuple[str, int | None] | None = None
         self._leader_reported_with_old_term = False
+        self._were_all_down = False
+        """Whether all nodes were down since a leader was last seen, so that terms may have begun anew."""
 
     def copy(self) -> Roles:
         clone = copy(self)
-        for name in ("leader", "term", "leader_of", "_changes"):
+        for name in ("leader", "term", "term_leaders", "_changes"):
             setattr(clone, name, getattr(self, name).copy())
         clone.nodes = {node: track.copy() for node, track in self.nodes.items()}
         return clone
@@ -116,7 +121,7 @@ class Roles:
             case ClusterView():
                 self._apply_view(observation)
             case Fact(FactKind.TERM_ADVANCED, at, term=int(term)):
-                self.term.set(at, term)
+                self._set_term(at, term)
             case Fact(FactKind.LEADER_LOST, at):
                 self.leader.set(at, None)
             case Fact(FactKind.LEADER_SERVING, at, str(node)):
@@ -132,13 +137,12 @@ class Roles:
             if self._leader_reported_with_old_term and before[0] == change.node:
                 change = replace(change, at=self._changes.pop().at)
             self._changes.append(change)
-        self._leader_reported_with_old_term = (
-            before is not None and change.term is not None and before[1] == change.term
-        )
+        is_same_term = before is not None and change.term is not None and before[1] == change.term
+        self._leader_reported_with_old_term = is_same_term and not self._were_all_down
         if self._leader_reported_with_old_term:
             self._last_leader_and_term = now
         else:
-            self._set_leader(*now)
+            self._set_leader(change.at, *now)
 
     def _apply_view(self, view: ClusterView) -> None:
         since = view.leader_since
@@ -152,18 +156,28 @@ class Roles:
                     since = began  # the poll that showed the loss may have ended much later
         if self.leader.latest_value != view.leader or not self.leader:
             self.leader.set(min(since or view.at, view.at), view.leader)
-        if view.leader is not None and self._last_leader_and_term is None:
-            self._set_leader(view.leader, view.term)  # a saved run begins long after its first leader was seen to serve
         if view.term is not None and self.term.latest_value != view.term:
-            self.term.set(view.at, view.term)
+            self._set_term(view.at, view.term)
+        # A saved run begins long after its first leader was seen to serve.
+        if view.leader is not None and (self._last_leader_and_term is None or self._were_all_down):
+            self._set_leader(view.at, view.leader, view.term)
+        self._were_all_down |= view.is_away
         self.known_until = max(self.known_until or view.at, view.at)
 
-    def _set_leader(self, node: str, term: int | None) -> None:
+    def _set_term(self, at: float, term: int) -> None:
+        self.term.set(at, term)
+        latest = self.term_leaders.latest_value
+        if latest is None or latest[0] != term:
+            self.term_leaders.set(at, (term, None))
+
+    def _set_leader(self, at: float, node: str, term: int | None) -> None:
+        latest = self.term_leaders.latest_value
+        if term is not None and latest == (term, None):
+            self.term_leaders.replace_latest((term, node))
+        elif term is not None and (latest is None or term >= latest[0] or self._were_all_down):
+            self.term_leaders.set(at, (term, node))
         self._last_leader_and_term = (node, term)
-        if term is not None:
-            self.leader_of[term] = node
-        if len(self.leader_of) > MAX_RECORDS:
-            del self.leader_of[next(iter(self.leader_of))]
+        self._were_all_down = False
 
     def states(self, node: str, start: float, end: float) -> list[tuple[float, float, tuple[NodeState, int | None]]]:
         """Return (start, end, (state, term)) of a node within the interval, as far as known."""

@@ -14,6 +14,7 @@ from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.downtime.write_record import IDLE_S
 from confman_tui.cluster.elections import SAME_ONSET_S, Election, ElectionCause, Fault, WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth, Problem, Severity
+from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.text.plural import plural_s
@@ -30,6 +31,7 @@ from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.timeline.cluster_events import (
     ClusterChanged,
+    ClusterRestarted,
     ElectionEventsAdded,
     ElectionMeasured,
     FactObserved,
@@ -109,8 +111,8 @@ class RunTimeline:
             case HealthChanged(health):
                 self.watched.health.add(health)
                 self._add_lag(health)
-            case TimeNotObserved(interval):
-                self.watched.add(interval)
+            case TimeNotObserved(news) | ClusterRestarted(news):
+                self.watched.add(news)
             case StreamsSampled(sample):
                 append_bounded(self.streams, sample)
             case FactObserved(fact):
@@ -201,11 +203,21 @@ class RunTimeline:
         return tuple(fault for fault in self.faults if start <= fault.at < end)
 
     def outages(self, start: float, end: float, now: float | None = None) -> tuple[Outage, ...]:
-        """Return the write downtimes that the events so far show in the interval; see `outages_of`."""
+        """Return the write downtimes that the events so far show in the interval; see `outages_of`. A restart between
+        runs is none."""
         now = end if now is None else now
         unsettled = filter(None, (*self._abandoned, self._downtime_awaiting_close, self._ongoing_downtime))
         windows = (*self.windows, *(replace(one, end=None) if (one.end or now) > now else one for one in unsettled))
-        return self.outages_of(windows, start, end, now)
+        outages = self.outages_of(windows, start, end, now)
+        return tuple(outage for outage in outages if not self.is_in_restart_between_runs(outage.start, outage.end))
+
+    def is_in_restart_between_runs(self, *times: float) -> bool:
+        restart = self.watched.restart_covering(*times)
+        return restart is not None and restart.is_between_runs
+
+    def is_part_of_restart_between_runs(self, election: Election) -> bool:
+        """Return whether the election began as the nodes were stopped or started, and not by a fault of ours."""
+        return election.fault is None and self.is_in_restart_between_runs(election.origin)
 
     def outages_of(self, windows: Iterable[WriteWindow], start: float, end: float, now: float) -> tuple[Outage, ...]:
         """Return those ``windows`` that overlap the interval, unclipped and with their causes. One that lasts ends
@@ -339,6 +351,8 @@ def election_cause_text(election: Election, name_of: NodeNamer = node_display_na
     """Return why the leader was lost, such as ``kill 127.0.0.1:6100 (you)``; empty if not determined."""
     if election.fault is not None:
         return fault_text(election.fault, name_of)
+    if election.is_restart:
+        return "the cluster was restarted"
     if election.cause is None:
         return ""
     word = "cause unknown" if election.cause is ElectionCause.UNKNOWN else election.cause_label
@@ -347,7 +361,7 @@ def election_cause_text(election: Election, name_of: NodeNamer = node_display_na
 
 def saved_cause_text(election: Election) -> str:
     """Return the value of `Outage.cause`, which names the cause as JSON does."""
-    if election.cause is ElectionCause.NODE_GONE:
+    if election.cause is ElectionCause.NODE_GONE and not election.is_restart:
         return ": ".join(filter(None, (election.cause.text, election.evidence)))
     return election_cause_text(election)
 
@@ -355,6 +369,8 @@ def saved_cause_text(election: Election) -> str:
 def election_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
     """Return the outcome with the explanation or, without one, with the cause."""
     outcome = election_outcome_text(election, name_of)
+    if election.restart_away_s is not None:
+        return f"{restart_text(election.restart_away_s)}; then {outcome}"
     explanation = explanation_text(election, name_of)
     if not explanation:
         return "; ".join(filter(None, (outcome, election_cause_text(election, name_of))))
@@ -372,6 +388,9 @@ def _cause_beside_explanation(election: Election) -> str:
 
 
 def election_outcome_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
+    if election.is_restart and election.new_leader is not None:
+        term = "" if election.term_after is None else f" term {election.term_after}"
+        return f"{name_of(election.new_leader)} leads{term}"
     how = "leads again, still" if election.stalled else "took over" if election.transfer else "elected"
     text = f"{name_of(election.new_leader)} {how} in term {election.term_after}"
     if election.term_after is None:

@@ -14,6 +14,7 @@ from confman_tui.clients.leader_requests import LeaderRequests, StoppedError, un
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError, UsageError
+from confman_tui.history.operation import Operation
 from confman_tui.session.cluster_access.permanent_space import PermanentSpace
 from confman_tui.session.cluster_access.survey import mark_live_claims, survey_data
 from confman_tui.session.events import LeftoversFound, Level, NoticeGiven, Phase, ProgressMade, Sink
@@ -29,6 +30,7 @@ from confman_tui.settings.tiers import (
 from confman_tui.settings.workload import MIN_UNIQUE_VALUE_BYTES, OperationKind, Workload
 from confman_tui.storage.files.output_folder import os_error_text
 from confman_tui.workloads.data import key_registry, removal, seeding
+from confman_tui.workloads.data.known_keys import MAX_KEYS, LatestWrites, as_seed, tier_seeds
 from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, ClaimRemoval, LeaseHeldError, TierLease
 from confman_tui.workloads.data.removal import DataInventory
 from confman_tui.workloads.data.round_trip import check_round_trip
@@ -94,6 +96,11 @@ class Dataset:
         """Whether the tier may have more than its seeded keys, from runs of this session or of an earlier one."""
         self.seeds_checked_until = 0.0
         """Damage to the seeded keys after this time has not been looked for."""
+        self.run_writes = LatestWrites(key_by_key=client.key_by_key)
+        self.is_read_back_due: Callable[[], bool] = bool
+        """Returns whether a restart's read-back is still to decide what became of the claim and the keys."""
+        self.last_absent_at: Callable[[], float | None] = lambda: None
+        """Returns when all nodes were last away without a fault of ours."""
         self.dirty = False
         """Whether the cluster may have any of this program's data."""
         self._client = client
@@ -192,6 +199,11 @@ class Dataset:
         """Whether the tier is reserved for this program. Nothing is written until it is."""
         return self._lease is not None
 
+    @property
+    def lease(self) -> TierLease:
+        assert self._lease is not None, "the tier is not claimed"
+        return self._lease
+
     async def claim(self) -> None:
         """Reserve the tier on this cluster; raises ClusterError, naming the owner, if it is taken. These are the
         first writes, so a plug-in is checked first, which may raise UsageError."""
@@ -219,12 +231,15 @@ class Dataset:
         except OSError as error:
             raise UsageError(f"the folder {folder} can't hold a lock: {os_error_text(error)}") from error
         lease.on_removal = self._note_removed_claim
+        lease.is_read_back_due = self.is_read_back_due
         return lease
 
     def _note_removed_claim(self, removal: ClaimRemoval) -> None:
         claim = f"our claim on tier {self.tier.name}"
         if removal.is_explained:
             self._notice(f"{claim} is gone from the cluster: its keys may be too", Level.WARNING)
+        elif (self.last_absent_at() or 0.0) >= removal.last_seen_at:
+            self._notice(f"{claim} is missing since all nodes were away", Level.WARNING)
         else:
             self._notice(f"a read did not find {claim}: the read was stale, or keys are gone", Level.WARNING)
 
@@ -241,6 +256,36 @@ class Dataset:
         if look_now:
             await self._lease.check()
         return await self._lease.removals_since(since)
+
+    def known_keys(self) -> list[Operation]:
+        """Return the claim, a sample of the seeded keys and the latest keys of runs, each as a `Kind.SEED`."""
+        known = [as_seed(write) for write in (self.lease.claim_write,) if write is not None]
+        if self.seeded:
+            known += tier_seeds(self.keys, self.seeded_value_bytes, MAX_KEYS, self.seeded_at)
+            known += self.run_writes.as_seeds()
+        return known
+
+    def note_missing_keys(self, *, was_emptied: bool) -> None:
+        """Record that some keys or all are gone, so that the next run seeds again."""
+        self.seeded = False
+        self.run_writes.clear()
+        self.has_keys_of_runs = not was_emptied
+        if not was_emptied:
+            return
+        self.maybe_overwritten = False
+        self._key_space = None
+        if isinstance(self._client, KeyByKeyClient):
+            self._client.forget_written_keys((*self.namespaces, *workload_namespaces(self.tier.name)))
+        if self._leftover_namespaces:
+            self._leftover_namespaces = ()
+            self._emit(LeftoversFound(()))
+
+    def give_up_tier(self) -> None:
+        """Leave the tier to the program that has claimed it meanwhile: none of its keys are ours to change."""
+        self.close()
+        self.seeded = False
+        self.dirty = False
+        self.run_writes.clear()
 
     async def _require_own_tier(self) -> None:
         if self._lease is not None:
@@ -307,6 +352,7 @@ class Dataset:
         self.dirty = True
         self.permanent_space.add_seeded(self.tier.key_count, {size: 1.0})
         self._keys_before_fill = ()
+        self.run_writes.clear()
         self.seeded_value_bytes = size
         self.seeded_at = self._clock()
         progress = ProgressReporter(Phase.SEEDING, self._emit, self._clock)
@@ -329,6 +375,7 @@ class Dataset:
         stop = stop or self._stop
         (await self.fetch_free_quota()).check("restoring the seeded keys", len(self.keys), self.seeded_value_bytes)
         await self._prepare_removal()
+        self.run_writes.clear()
         try:
             await self.remove_workload_keys(stop)
             progress = ProgressReporter(Phase.CLEANING, self._emit, self._clock)
@@ -345,6 +392,7 @@ class Dataset:
     async def remove_keys_of_runs(self) -> None:
         """Delete what runs have written, key by key. Slower than `reset`, but no seeded key is written again."""
         await self._prepare_removal()
+        self.run_writes.clear()
         seeded = {key for _, key in self.keys}
         for namespace in self.namespaces:
             await removal.remove_keys(self._client, self._leader, namespace, lambda key: key not in seeded, self._stop)
@@ -445,6 +493,7 @@ class Dataset:
 
     async def _remove_seeded_and_workload_data(self, namespaces: tuple[str, ...], stop: asyncio.Event) -> None:
         await self._prepare_removal()
+        self.run_writes.clear()
         self.seeded = self.maybe_overwritten = False
         await self._remove_namespaces(namespaces, stop)
         await self.remove_workload_keys(stop)

@@ -76,6 +76,9 @@ class ChangeListener:
     def on_writes(self, drained: WriteActivity) -> None:
         """Handle the writes that have finished since the last call; called several times a second."""
 
+    def on_conclusion(self) -> None:
+        """Report what was held back for more evidence, because a result is drawn now."""
+
 
 class Monitor:
     """Polls the nodes and probes writes from `start` to `stop`, and emits what it observes."""
@@ -355,6 +358,7 @@ class Monitor:
     def conclude_observation(self) -> None:
         """Report the time since the last poll if it was not observed, as when this program has only just woken up."""
         self._report_unobserved(self.observation.conclude(self._clock(), suspended_s()))
+        self.listener.on_conclusion()
 
     def _report_unobserved(self, intervals: list[Unobserved]) -> None:
         for interval in intervals:

@@ -156,6 +156,10 @@ class IncidentTracker(ChangeListener):
         if self._records.is_update_due(drained.at):
             self.update_election_events()
 
+    def on_conclusion(self) -> None:
+        if self.restarts.is_undecided:
+            self._report_elections(self._election_meter.tick(self._clock()))
+
     def update_election_events(self) -> None:
         """Report the recent elections to which polls, logs or metrics have added something."""
         unfinished = None if self.restarts.is_undecided else self.current_election()

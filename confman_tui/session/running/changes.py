@@ -72,6 +72,7 @@ async def choose_tier(session: Session, tier: str) -> None:
     """Remove the current tier's data and seed the given tier. Raises ClusterError or UnconfirmedVolumeError."""
     session.check_volume(tier=tier, payload_steps=())
     session.begin_activity()
+    await session.check_after_restart()
     dataset = session.cluster.dataset
     if tier != dataset.tier.name or not dataset.seeded:
         if dataset.claimed:
@@ -88,6 +89,7 @@ async def choose_tier(session: Session, tier: str) -> None:
 async def reset_data(session: Session) -> None:
     """Remove what runs have written, back to the seeded state. Raises ClusterError if writes fail."""
     session.begin_activity()
+    await session.check_after_restart()
     dataset = session.cluster.dataset
     if not (dataset.claimed or session.settings.read_only):
         session.notice("nothing has been written yet")

@@ -19,9 +19,7 @@ from confman_tui.history.statement import Statement
 from confman_tui.session.running.read_back.sources import RunReadBack
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.workloads.data.lease import ClaimRemoval
-
-_MAX_CLAIM_BYTES = 4096
+from confman_tui.workloads.data.lease import MAX_CLAIM_BYTES, ClaimRemoval
 
 
 class ClaimCheck:
@@ -58,7 +56,7 @@ class ClaimCheck:
         if removal.write is None:
             return ClaimUndecided()
         await self._read_back.begin("the run's claim")
-        reader = self._read_back.node_reader(_MAX_CLAIM_BYTES)
+        reader = self._read_back.node_reader(MAX_CLAIM_BYTES)
         statement = await read_claim_back(reader, removal.write, self._read_back.sources.node_count)
         if statement is None:
             self._dataset.note_claim_found(removal)

@@ -15,9 +15,11 @@ from confman_tui.checks.failed_requests import AFTERMATH_S, failed_requests_find
 from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.reads.finding import check_reads, read_promise
 from confman_tui.checks.registry import run_checks
+from confman_tui.checks.restarts import restarts_finding
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.observation import MIN_UNOBSERVED_S
+from confman_tui.cluster.restarts.detector import EVIDENCE_WAIT_S
 from confman_tui.cluster.unobserved import Blindness
 from confman_tui.faults.report import late_recoveries_finding
 from confman_tui.history.finding import Finding, FindingStatus
@@ -77,6 +79,9 @@ async def verify_and_build_result(
     )
     if seeds and verification is not None and not verification.inconclusive:
         cluster.dataset.seeds_checked_until = outcome.ended
+    if verification is not None and verification.passed:
+        add_run = cluster.dataset.run_writes.add_run
+        await _compute(session, lambda: add_run(log, run.plan.namespaces, run.plan.payload_bytes))
     await read_counters_back(session, run, log, read_back)
     findings = await _compute(session, lambda: run_checks(history))
     if not session.stop_verifying.is_set():
@@ -85,10 +90,12 @@ async def verify_and_build_result(
     members += _member_problems(cluster, run, outcome.started) + run.faults.left_down_before()
     if not (run.faults.cycles or cluster.incidents.fault_tracker.log.unrecovered()):
         members += gray_failures(run.timeline.watched.health)
+    await _wait_for_evidence_of_restart(session)
     cluster.monitor.conclude_observation()
     await run.record_downtime(session.stop_verifying)
     findings += filter(None, _cluster_findings(run, started, outcome.ended, session.clock(), members))
     findings += filter(None, [failed_requests_finding(run.unexplained_failures(), outcome.requests)])
+    findings += filter(None, [restarts_finding(run.timeline.watched.restarts)])
     findings += [finding_on_locustfile(run, outcome)] if run.plan.workload.locustfile else []
     reads = None
     if has_registers:
@@ -126,6 +133,17 @@ async def _wait_for_cluster(
             session.emit(CheckEnded(run.name, finding))
         if progress is None or not progress.tracker.has_ended:
             await wait_for_recovery(session)
+
+
+async def _wait_for_evidence_of_restart(session: Session) -> None:
+    """If all nodes have only just returned, wait until it is known whether they are new."""
+    cluster = session.cluster
+    restarts = cluster.incidents.restarts
+    with session.final_checks.bounded_step():
+        await cluster.monitor.wait_for(
+            lambda view: not restarts.is_undecided or not view.responding or session.stop_verifying.is_set(),
+            EVIDENCE_WAIT_S,
+        )
 
 
 async def _compute(session: Session, work: Callable[[], _Result]) -> _Result:

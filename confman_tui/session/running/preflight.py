@@ -50,6 +50,7 @@ async def preflight(
     ``extra_keys`` besides the tier's, and a search may go on to any number of runs up to the ``heaviest``."""
     settings = session.settings
     cluster = session.cluster
+    await session.check_after_restart()
     await session.require_consistent_members()
     warnings: dict[str, None] = {}
     schedules: list[Schedule] = []

@@ -202,6 +202,8 @@ async def _prepare_run(
     leader = await cluster.wait_for_leader()
     if session.stopping():
         return None
+    if session.is_restart_unchecked:
+        await session.seed_if_needed()
     if cluster.dataset.maybe_overwritten and scenario.write_share < 1 and not scenario.workload.locustfile:
         session.report_phase(Phase.SEEDING, "again, after a locustfile")  # built-in reads check the seeded values
         await cluster.dataset.reseed(cluster.dataset.seeded_value_bytes)

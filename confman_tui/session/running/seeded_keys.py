@@ -3,25 +3,19 @@ so they show damage to a snapshot that no write of the run shows."""
 
 from __future__ import annotations
 
-import random
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.history.operation import Kind, Operation
-from confman_tui.history.write_outcome import WriteOutcome, value_digest
+from confman_tui.history.operation import Operation
 from confman_tui.load.run_model import RunPlan
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Phase
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
-from confman_tui.settings.values import MB
 from confman_tui.settings.workload import Workload
-from confman_tui.workloads.data.seeded_values import seeded_sizes, seeded_value
-
-MAX_KEYS = 1000
-MAX_BYTES = 16 * MB
-"""Of the tier's keys, and of a workload's, a sample of at most `MAX_KEYS` and this size is read back."""
+from confman_tui.workloads.data.known_keys import MAX_KEYS, sampled_positions, seed_operation, tier_seeds
+from confman_tui.workloads.data.seeded_values import seeded_sizes
 
 
 def controls_keys(settings: Settings, workload: Workload) -> bool:
@@ -37,7 +31,7 @@ def value_check_mode(session: Session, workload: Workload) -> str:
 
 
 async def seeds_to_read_back(session: Session, run: ScenarioRun, history: RunHistory) -> list[Operation]:
-    """Return a `Kind.SEED` for each key to read back; none unless there was a fault or an election since seeding."""
+    """Return a `Kind.SEED` for each key to read back; none unless the cluster was disturbed since seeding."""
     cluster = session.cluster
     dataset = cluster.dataset
     if not (controls_keys(session.settings, run.plan.workload) and _was_disturbed(cluster, dataset.seeded_at)):
@@ -48,7 +42,7 @@ async def seeds_to_read_back(session: Session, run: ScenarioRun, history: RunHis
     # A claim that vanished during the run marks the tier as unseeded. The claim check decides whose fault that is.
     was_seeded = dataset.seeded or await dataset.claim_removals(history.started, look_now=False)
     if was_seeded and not dataset.maybe_overwritten:
-        seeds += _tier_seeds(run.plan, limit, dataset.seeded_at)
+        seeds += tier_seeds(run.plan.keys, run.plan.seeded_bytes, limit, dataset.seeded_at)
     # the overwrites and deletes that a lost worker never reported would look like losses
     if run.outcome is not None and not run.outcome.invalid:
         seeds += _workload_seeds(run.plan, limit, run.nodes.began)
@@ -73,27 +67,13 @@ def _was_disturbed(cluster: ClusterConnection, since: float) -> bool:
     elections = filter(None, (*incidents.elections, incidents.current_election()))
     has_crashes = cluster.node_monitor is not None and bool(cluster.node_monitor.crashes_since(since))
     times = (*(fault.at for fault in incidents.faults), *(election.origin for election in elections))
-    return has_crashes or any(at >= since for at in times)
-
-
-def _tier_seeds(plan: RunPlan, limit: int, seeded_at: float) -> Iterator[Operation]:
-    for number in _sample(len(plan.keys), plan.seeded_bytes, limit):
-        yield _seed(*plan.keys[number], plan.seeded_bytes, seeded_at)
+    was_absent = (incidents.restarts.detector.last_absent_at or 0.0) >= since
+    return has_crashes or was_absent or any(at >= since for at in times)
 
 
 def _workload_seeds(plan: RunPlan, limit: int, seeded_at: float) -> Iterator[Operation]:
     if (keys := plan.key_space) is None or not plan.workload.seeded_key_count:
         return
     sizes = seeded_sizes(keys.count, plan.workload.size_weights(plan.payload_bytes))
-    for number in _sample(keys.count, plan.workload.mean_value_bytes(plan.payload_bytes), limit):
-        yield _seed(*keys.key(number), sizes[number], seeded_at)
-
-
-def _sample(key_count: int, value_bytes: int, limit: int) -> Sequence[int]:
-    affordable = max(1, MAX_BYTES // max(1, value_bytes))
-    return sorted(random.Random().sample(range(key_count), min(key_count, limit, affordable)))
-
-
-def _seed(namespace: str, key: str, size_bytes: int, seeded_at: float) -> Operation:
-    digest = value_digest(seeded_value(namespace, key, size_bytes))
-    return Operation(Kind.SEED, namespace, key, digest, seeded_at, seeded_at, "", WriteOutcome.ACKNOWLEDGED)
+    for number in sampled_positions(keys.count, plan.workload.mean_value_bytes(plan.payload_bytes), limit):
+        yield seed_operation(*keys.key(number), sizes[number], seeded_at)

@@ -1,7 +1,7 @@
 """Builds the output of ``confman-tui watch --json``: one JSON object per line, with the time in ``at`` and the type in
 ``event``. The first line is ``watching`` and the last is ``ended``. Between them come cluster changes (named by
-`FactKind`), ``election``, ``health``, ``alarm``, ``alarm_cleared``, ``not_observed`` and ``notice``. An ``election``
-line replaces any earlier one with the same ``origin`` (the election's start time)."""
+`FactKind`), ``election``, ``health``, ``alarm``, ``alarm_cleared``, ``not_observed``, ``restart`` and ``notice``. An
+``election`` line replaces any earlier one with the same ``origin`` (the election's start time)."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from typing import Any
 from confman_tui.cluster.health.model import Problem
 from confman_tui.results.formatting import iso, rounded
 from confman_tui.session.events import (
+    ClusterRestarted,
     ElectionEventsAdded,
     ElectionMeasured,
     Event,
@@ -40,6 +41,9 @@ def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
             yield _json_line(now, "election", **election_document(election))
         case TimeNotObserved(gap):
             yield _json_line(gap.end or gap.start, "not_observed", interval=unobserved_document(gap))
+        case ClusterRestarted(restart) if restart.settled_at is None:
+            evidence = list(map(str, restart.evidence))
+            yield _json_line(restart.back_at, "restart", away_s=rounded(restart.away_s, 3), evidence=evidence)
         case NoticeGiven(level, text, at):
             yield _json_line(at, "notice", level=str(level), text=text)
         case HealthChanged(health, news=True):

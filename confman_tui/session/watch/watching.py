@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Any
 
 from confman_tui.checks.observed import unobserved_finding
+from confman_tui.checks.restarts import restarts_finding
 from confman_tui.cluster.health.model import CONTRADICTIONS, Problem, Severity
+from confman_tui.cluster.health.record import SeenFinding
 from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
+from confman_tui.cluster.unobserved import Blindness
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.errors import (
     EXIT_NO_CLUSTER,
@@ -34,6 +37,7 @@ from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import (
     ClusterChanged,
+    ClusterRestarted,
     ElectionMeasured,
     Event,
     FactObserved,
@@ -58,15 +62,28 @@ def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, **options: 
 
 
 def health_findings(watched: WatchSummary, now: float) -> Iterator[Finding]:
-    """Yield failures for critical alarms and for members that contradict each other, and warnings for other problems
-    and for time that was not observed. Brief past leaderless periods, as in a normal election, are ignored."""
-    gaps = unobserved_finding(watched.unobserved.of_cluster(end=now), now - (watched.started_at or now))
-    for seen in watched.health.seen:
+    """Yield failures for critical alarms and for members that contradict each other, and warnings for restarts, other
+    problems and time that was not observed. Brief past leaderless periods, as in a normal election, are ignored."""
+    if (restarts := restarts_finding(watched.restarts)) is not None:
+        yield replace(restarts, check="")
+    unexplained = [
+        gap
+        for gap in watched.unobserved.of_cluster(end=now)
+        if gap.cause is not Blindness.UNREACHABLE or watched.restart_covering(gap.start, gap.end or now) is None
+    ]
+    gaps = unobserved_finding(unexplained, now - (watched.started_at or now))
+    yield from _problem_findings(watched.findings_besides_restarts, has_gaps=gaps is not None)
+    if gaps is not None:
+        yield replace(gaps, check="")
+
+
+def _problem_findings(problems: Iterable[SeenFinding], *, has_gaps: bool) -> Iterator[Finding]:
+    for seen in problems:
         finding = seen.finding
         word = Reason(seen.finding.kind.replace("_", " "))
         brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
         passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY)
-        said = gaps is not None and finding.kind is Problem.UNREACHABLE
+        said = has_gaps and finding.kind is Problem.UNREACHABLE
         unchecked = finding.kind is Problem.NOT_CHECKED and finding.severity is Severity.WARNING
         text = finding.shown_text + (", since cleared" if seen.cleared else "")
         if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
@@ -75,7 +92,6 @@ def health_findings(watched: WatchSummary, now: float) -> Iterator[Finding]:
             yield Finding.of_statement(EXIT_UNHEALTHY, Quote(text, word))
         elif unchecked or (finding.severity in (Severity.CRITICAL, Severity.DEGRADED) and not (passing or said)):
             yield Finding.of_statement(EXIT_OK, Quote(text, word))
-    yield from filter(None, [gaps and replace(gaps, check="")])
 
 
 class WatchSession(Session):
@@ -95,6 +111,8 @@ class WatchSession(Session):
         match event:
             case ClusterChanged(news) | FactObserved(news) | ElectionMeasured(news) | TimeNotObserved(news):
                 self.watched.add(news)
+            case ClusterRestarted(restart):
+                self.watched.add(restart)
             case HealthChanged(health):
                 self.watched.health.add(health)
 

@@ -47,6 +47,7 @@ def election_record(election: Election, names: NodeNames) -> dict[str, Any]:
     """Serialize what the nodes did in an election, which is only in JSON."""
     return {
         "explanation": explanation_text(election, names),
+        "restart_away_s": rounded(election.restart_away_s, 3),
         "events": to_json(election.events),
         "context": to_json(election.context),
     }

@@ -270,18 +270,17 @@ def _label_cells(cells: list[str], roles: list[str], first: int, after: int, tex
 def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[list[str], list[str]]:
     cells = [" "] * grid.cells
     roles = ["dim"] * grid.cells
-    spans = history.timeline.roles.term.between(
+    spans = history.timeline.roles.term_leaders.between(
         grid.start, min(grid.end, history.timeline.roles.known_until or grid.end)
     )
-    for index, (begin, _, term) in enumerate(spans):
-        role = "leader bold" if index + 1 == len(spans) and term in history.timeline.roles.leader_of else "dim"
+    for index, (begin, end, (term, leader)) in enumerate(spans):
+        role = "leader bold" if index + 1 == len(spans) and leader is not None else "dim"
         # beside the vertical line of the leader change
-        changes = history.timeline.roles.leader_changes(begin, grid.end)
+        changes = history.timeline.roles.leader_changes(begin, end if index + 1 < len(spans) else grid.end)
         at = next(
             (grid.cell_after(change.at) for change in changes if change.term == term), max(grid.cell_at(begin), 0)
         )
         following = grid.cell_at(spans[index + 1][0]) if index + 1 < len(spans) else grid.cells
-        leader = history.timeline.roles.leader_of.get(term)
         texts = [f"{term}"]
         if leader is not None:
             texts.insert(0, f"{term} ★ {clean(names.get(leader, leader))}")

@@ -11,7 +11,9 @@ from confman_tui.checks.client_stall import CHECK as STALL_CHECK
 from confman_tui.checks.downtime import CHECK as DOWNTIME_CHECK
 from confman_tui.cluster.downtime.part_lists import parts_text_with_advice
 from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import FactKind
+from confman_tui.cluster.watch_summary import PROBLEMS_OF_A_RESTART
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline import run_timeline
@@ -28,6 +30,7 @@ from confman_tui.session.events import (
     Event,
     FactObserved,
     FaultCaused,
+    HealthChanged,
     LeftoversFound,
     Level,
     NoticeGiven,
@@ -35,6 +38,7 @@ from confman_tui.session.events import (
     RunDeferred,
     ScenarioEnded,
     SeriesEnded,
+    TimeNotObserved,
     VerificationEnded,
     WindowClosed,
     WindowRevised,
@@ -47,6 +51,7 @@ from confman_tui.tui.text import clean
 from confman_tui.wording.finding_text import statements_text
 
 MAX_LINES = 2_000
+_MAX_RESTARTS = 100
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,6 +71,8 @@ class LogLine(EventLine):
     """The fault or undo that the line tells of."""
     explanation: str = ""
     """That of `election`."""
+    may_be_of_restart: bool = False
+    """Whether any restart has such lines, as nodes go down and come back."""
 
     @property
     def time_centiseconds(self) -> int:
@@ -85,6 +92,13 @@ class EventLog:
         self.lines: deque[LogLine] = deque(maxlen=MAX_LINES)
         self.revision = 0
         """Increases whenever the lines change."""
+        self._restarts: tuple[ClusterRestart, ...] = ()
+
+    def add_restart(self, restart: ClusterRestart) -> None:
+        """Let the restart's own line stand for those of its steps."""
+        others = [known for known in self._restarts if known.down_at != restart.down_at]
+        self._restarts = (*others, restart)[-_MAX_RESTARTS:]
+        self.revision += 1
 
     def add(self, line: LogLine) -> None:
         self.revision += 1
@@ -123,15 +137,21 @@ class EventLog:
         clone = EventLog()
         clone.lines.extend(self.lines)
         clone.revision = self.revision
+        clone._restarts = self._restarts
         return clone
 
     def newest_first(self, topic: Topic | None) -> tuple[LogLine, ...]:
-        """Return a topic's lines (`PROBLEMS` includes all warnings), or with None all but redundant election steps."""
-        if topic is None:
-            return tuple(reversed(self._without_election_steps()))
+        """Return a topic's lines (`PROBLEMS` includes all warnings), or with None all but redundant election steps.
+        The steps of a restart are only in `CLUSTER`."""
+        if topic is Topic.CLUSTER:
+            return tuple(line for line in reversed(self.lines) if line.topic is topic)
+        lines = self._without_election_steps() if topic is None else self.lines
         problems = topic is Topic.PROBLEMS
         return tuple(
-            line for line in reversed(self.lines) if line.topic is topic or (problems and line.level is not Level.INFO)
+            line
+            for line in reversed(lines)
+            if topic in (None, line.topic) or (problems and line.level is not Level.INFO)
+            if not (line.may_be_of_restart and any(restart.covers(line.at) for restart in self._restarts))
         )
 
     def _without_election_steps(self) -> list[LogLine]:
@@ -167,6 +187,7 @@ _ELECTION_STEP_FACTS = frozenset(
         FactKind.FOLLOWS_DEAD_LEADER,
     }
 )
+_NODE_FACTS = frozenset({FactKind.NODE_DOWN, FactKind.NOT_ANSWERING, FactKind.NODE_BACK})
 _BEFORE_ELECTION_S, _AFTER_ELECTION_S = 0.1, 1.0
 """Lines up to this many seconds before an election's start, or after its end, can be its steps."""
 
@@ -194,6 +215,16 @@ def _election_step_node(event: Event) -> str | None:
             return None
 
 
+def _may_be_of_restart(event: Event) -> bool:
+    match event:
+        case FactObserved(fact):
+            return fact.kind in _ELECTION_STEP_FACTS or fact.kind in _NODE_FACTS
+        case HealthChanged():
+            return all(finding.kind in PROBLEMS_OF_A_RESTART for finding in (*event.raised, *event.cleared))
+        case _:
+            return isinstance(event, TimeNotObserved | WindowClosed | WindowRevised)
+
+
 def next_topic(topic: Topic | None) -> Topic | None:
     """Return the next topic in the cycle of the log's filter, in which None stands for all topics."""
     topics: list[Topic | None] = [None, *Topic]
@@ -208,7 +239,8 @@ def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool
     # A fault command's election counts from the leader's last response, which may precede the command.
     at = election.origin if election.fault is None else max(election.origin, election.fault.at)
     explanation = "" if ongoing else why_text(election, names)
-    return LogLine(at, "◔", text, Topic.CLUSTER, level, election, ongoing, brief=brief, explanation=explanation)
+    line = LogLine(at, "◔", text, Topic.CLUSTER, level, election, ongoing, brief=brief, explanation=explanation)
+    return replace(line, may_be_of_restart=election.fault is None)
 
 
 def log_line_for(
@@ -242,6 +274,7 @@ def log_line_for(
         fault=event.fault if isinstance(event, FaultCaused) else None,
         brief=clean(shown.resolve(_text_without_numbers(event))),
         is_routine=isinstance(event, CheckEnded | VerificationEnded | ReadsJudged) and line.level is Level.INFO,
+        may_be_of_restart=_may_be_of_restart(event),
     )
 
 

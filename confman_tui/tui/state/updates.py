@@ -12,6 +12,7 @@ from confman_tui.results.tree import with_run
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import (
     ClusterChanged,
+    ClusterRestarted,
     ConfigurationChanged,
     DeferredRunDropped,
     DrillEnded,
@@ -185,6 +186,8 @@ def _apply_event(state: UiState, event: Event) -> None:
             state.last_fault_by_node[fault.node] = fault
         case ElectionMeasured(election):
             _record_election(state, election)
+        case ClusterRestarted(restart):
+            state.log.add_restart(restart)
         case LeftoversFound(namespaces):
             state.leftovers = namespaces
         case RegistersRead(first=stale_read) if stale_read is not None and state.running_row is not None:

@@ -4,7 +4,14 @@ from __future__ import annotations
 
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.part_lists import main_reason
-from confman_tui.cluster.states import ALARMING_STATES, STATE_TEXT, UNREACHABLE_STATES, ClusterView, NodeState
+from confman_tui.cluster.states import (
+    ALARMING_STATES,
+    NO_NODE_RESPONDS,
+    STATE_TEXT,
+    UNREACHABLE_STATES,
+    ClusterView,
+    NodeState,
+)
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.text.plural import plural_s
 from confman_tui.load.metrics.saturation import CPU_LIMIT, GeneratorLimit, exceeded_limit
@@ -63,6 +70,8 @@ def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
     """Return the coloured label that says whether writes succeed, stall or are down, or that nothing writes."""
     state = frame.state
     now = frame.now
+    if state.running_scenario is None and (badge := _restart_badge(frame, look)) is not None:
+        return badge
     if state.open_downtime is not None:
         reason = main_reason(state.open_downtime.parts[-1:], state.open_downtime.reason)
         why = f": writes {reason.kind}" if reason is not None and reason.had_leader else ""
@@ -82,6 +91,17 @@ def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
         return Part(" ● probe writes succeed ", look.badge(look.good), 0, " ● probe ok ", 4)
     per_second = f"{numbers.count(state.ack_rate)}/s"
     return Part(f" ● writes succeed · {per_second} ", look.badge(look.good), 0, f" ● writes {per_second} ", 4)
+
+
+def _restart_badge(frame: Frame, look: ThemeStyles) -> Part | None:
+    """Return the label for nodes that are all away, or only starting, which is no write downtime between runs."""
+    state = frame.state
+    if state.view is not None and state.view.is_away:
+        return Part(f" ▲ {NO_NODE_RESPONDS} ", look.badge(look.warn), 0)
+    downtime = state.open_downtime
+    if downtime is not None and frame.history.timeline.is_in_restart_between_runs(downtime.start, frame.now):
+        return Part(" ○ the cluster is starting ", look.badge(look.dim), 0, " ○ starting ", 4)
+    return None
 
 
 def _reads_badge(state: UiState, look: ThemeStyles) -> Part | None:
@@ -106,6 +126,8 @@ def leader_badge(summary: WatchSummary, frame: Frame, look: ThemeStyles) -> Part
         return Part(" ○ polling the nodes ", look.badge(look.dim), 0)
     if view.majority_refuses:
         return Part(" ▲ leader unknown: polls are refused ", look.badge(look.warn), 0, " ▲ polls refused ", 4)
+    if view.is_away:
+        return Part(f" ▲ {NO_NODE_RESPONDS} ", look.badge(look.warn), 0)
     if view.leader is None and view.blindness is not None and not view.member_lacks_leader:
         return Part(f" ▲ leader unknown: {_UNREACHABLE} ", look.badge(look.warn), 0, " ▲ leader unknown ", 4)
     if view.leader is None:
@@ -139,6 +161,8 @@ def leader_status(state: UiState, look: ThemeStyles) -> Part:
         term = f", term {view.term}" if view.term is not None else ""
         name = name_of(view.leader, state.names)
         return Part(f"★ {name} leads{term}", look.strong, 1, f"★ {name}", 4)
+    if view.is_away:
+        return Part("leader unknown", look.warn, 1)
     if view.blindness is not None and not view.member_lacks_leader:
         return Part(f"leader unknown: {_UNREACHABLE}", look.warn, 1, "leader unknown", 4)
     reason = no_leader_reason(view, state)

@@ -8,6 +8,7 @@ from confman_tui.checks.client_stall import ClientStall, worst_stall
 from confman_tui.cluster.elections import Election
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics, measured_downtimes
+from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_summary import headline_text
@@ -37,11 +38,13 @@ def incidents_since(frame: Frame) -> Incidents:
     """Return the incidents that no verdict covers yet."""
     state = frame.state
     since = state.unjudged_since
-    elections = [election for election in state.elections if election.origin >= since and not election.stalled]
-    last = state.ongoing_election or max(elections, key=lambda election: election.origin, default=None)
-    if last is not None and last.origin < since and state.running_row is None:
-        last = None
+    if _is_away_between_runs(state):
+        return Incidents(None, (), None)  # the header says all that is known
     timeline = frame.history.timeline
+    elections = [election for election in state.elections if election.origin >= since and _is_news(election, timeline)]
+    last = state.ongoing_election or max(elections, key=lambda election: election.origin, default=None)
+    if last is not None and state.running_row is None:
+        last = None if last.origin < since or timeline.is_part_of_restart_between_runs(last) else last
     if state.running_row is not None:
         stalls = [ClientStall(stall.seconds, stall.users) for stall in timeline.waits.stalls_between(since, frame.now)]
         longest = max(filter(None, (*stalls, worst_stall(elections))), default=None)
@@ -53,10 +56,14 @@ def incidents_since(frame: Frame) -> Incidents:
     return Incidents(last, outages, None if last is None else worst_stall([last]))
 
 
+def _is_news(election: Election, timeline: RunTimeline) -> bool:
+    return (election.is_restart or not election.stalled) and not timeline.is_part_of_restart_between_runs(election)
+
+
 def incident_parts(frame: Frame, look: ThemeStyles) -> list[Part]:
     """Return the last election, the write downtime and the client stall, as far as no verdict covers them."""
     incidents = incidents_since(frame)
-    if not incidents and frame.state.last_result is not None:
+    if not incidents and (frame.state.last_result is not None or _may_be_restarting(frame)):
         return []
     parts = [] if incidents.election is None else _election_parts(frame, incidents.election, look)
     parts += _downtime_parts(frame, incidents, look)
@@ -65,6 +72,14 @@ def incident_parts(frame: Frame, look: ThemeStyles) -> list[Part]:
         style = f"bold {look.warn}" if stall.users else look.text
         parts.append(Part(f"client stall {length}", style, 2, f"stall {length}", 5))
     return parts
+
+
+def _is_away_between_runs(state: UiState) -> bool:
+    return state.running_row is None and state.view is not None and state.view.is_away
+
+
+def _may_be_restarting(frame: Frame) -> bool:
+    return _is_away_between_runs(frame.state) or frame.history.timeline.is_in_restart_between_runs(frame.now)
 
 
 def _election_parts(frame: Frame, election: Election, look: ThemeStyles) -> list[Part]:

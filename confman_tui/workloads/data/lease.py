@@ -15,6 +15,7 @@ import fcntl
 import json
 import os
 import secrets
+from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import asdict, dataclass, replace
 from hashlib import blake2b
@@ -29,11 +30,14 @@ from confman_tui.core.errors import EXIT_USAGE, ClusterError
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome, value_digest
 from confman_tui.settings.tiers import case_collisions, owner_namespace
+from confman_tui.systems.interface import Entry
 from confman_tui.workloads.data import claims
 from confman_tui.workloads.data.claims import TierOwner, expired_owners, list_claims
 from confman_tui.workloads.data.claims import tier_owners as tier_owners
 from confman_tui.workloads.data.removal_marks import is_marked, remove_marks
 
+MAX_CLAIM_BYTES: Final = 4096
+_MAX_KEPT_RENEWALS: Final = 100
 _RELEASE_RETRY_FOR_S: Final = 3.0
 _RELEASE_TIMEOUT_S: Final = 5.0
 """How long to wait for a leader that accepts the request and never responds."""
@@ -122,8 +126,11 @@ class TierLease:
     ) -> None:
         self._clock = clock
         self.namespace = owner_namespace(tier)
+        self.acquired_at = clock()
         self.removals: list[ClaimRemoval] = []
         self.on_removal: Callable[[ClaimRemoval], None] = lambda removal: None
+        self.is_read_back_due: Callable[[], bool] = bool
+        """Returns whether a missing claim is left as it is, because a read-back is to decide what became of it."""
         self._client, self._leader_of, self._tier, self._owner, self._lock = client, leader_of, tier, owner, lock
         self._key = _new_claim_key()
         self._write: Operation | None = None
@@ -133,6 +140,7 @@ class TierLease:
         """Whether no read has found a claim of ours since one was missed."""
         self._renewal_key = f"{self._key}-renewed"
         self._renewals = 0
+        self._latest_renewals: deque[Entry] = deque(maxlen=_MAX_KEPT_RENEWALS)
         self._seen_at = self._clock()
         self._taken_by: TierOwner | None = None
         self._busy = asyncio.Lock()
@@ -223,13 +231,42 @@ class TierLease:
 
     async def _renew(self, requests: LeaderRequests) -> None:
         async with self._busy:
-            await self._look_for_claim(requests)
-            if self._taken_by is None:
+            if await self._look_for_claim(requests):
                 await self._write_renewal(requests)
+
+    @property
+    def claim_write(self) -> Operation | None:
+        """The acknowledged write of the claim."""
+        return self._write
+
+    async def renew_now(self, say: Callable[[str], None]) -> Sequence[Entry]:
+        """Write the renewal, even if the claim is missing. Return a live view of the latest renewals from this one on.
+        Raises LeaseHeldError if another program has the tier."""
+        requests = LeaderRequests(self._leader_of)
+        async with self._busy:
+            if not await self._is_claim_present(requests):
+                await self._remove_dead_claims(requests, say)
+            self._latest_renewals.clear()
+            await self._write_renewal(requests)
+        return self._latest_renewals
+
+    async def claim_again(self, say: Callable[[str], None]) -> None:
+        """Write a claim that is known to be gone once more. Raises LeaseHeldError if another program has the tier."""
+        requests = LeaderRequests(self._leader_of)
+        async with self._busy:
+            if not await self._is_claim_present(requests):
+                await self._claim(requests, say)
+
+    async def was_removed(self) -> bool:
+        """Return whether ``clean --force`` or the store itself says that it has removed the claim."""
+        requests = LeaderRequests(self._leader_of)
+        was_cleaned = await is_marked(self._client, requests, self._tier, self._owner)
+        return was_cleaned or await requests.run_on_leader(self._client.has_expired, self.namespace, self._key)
 
     async def _write_renewal(self, requests: LeaderRequests) -> None:
         self._renewals += 1
         text = self._owner.claim_text(self._renewals)
+        self._latest_renewals.append(Entry(self.namespace, self._renewal_key, text))
         await requests.run_on_leader(self._client.put_entry, self.namespace, self._renewal_key, text)
 
     async def _is_claim_present(self, requests: LeaderRequests) -> bool:
@@ -241,11 +278,13 @@ class TierLease:
         self._taken_by = None
         return True
 
-    async def _look_for_claim(self, requests: LeaderRequests) -> None:
+    async def _look_for_claim(self, requests: LeaderRequests) -> bool:
         """Record it if the claim is gone, with what is known of why, and claim the tier again unless another program
-        has."""
+        has. Return whether the tier is ours."""
         if await self._is_claim_present(requests):
-            return
+            return True
+        if self.is_read_back_due():
+            return False
         others = filter(None, (await self._other_claims(requests)).values())
         self._taken_by = next(
             (owner for owner in others if owner.is_newer_than(self._owner) and not owner.has_exited), None
@@ -254,11 +293,12 @@ class TierLease:
             # Most leaders that are still applying their log have done so by the time they acknowledge a write.
             await self._write_renewal(requests)
             if await self._is_claim_present(requests):
-                return
+                return True
         if not self.removals or self.removals[-1].last_seen_at != self._seen_at:
             await self._record_removal(requests)
         if self._taken_by is None:
             await self._write_claim(requests)
+        return self._taken_by is None
 
     async def _record_removal(self, requests: LeaderRequests) -> None:
         was_cleaned = await is_marked(self._client, requests, self._tier, self._owner)

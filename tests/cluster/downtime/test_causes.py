@@ -22,7 +22,7 @@ START, END = 10.0, 21.0
 TIMED_OUT = [(at, at + 2.0, WriteOutcome.UNKNOWN) for at in range(10, 19, 2)]
 ERRORS = [(at, at + 0.01, WriteOutcome.UNKNOWN) for at in range(10, 21)]
 TOO_SLOW = "writes were slower than the timeout of 2 s"
-UNREACHABLE = "the cluster was unreachable from here"
+UNREACHABLE = "no node responded"
 
 
 def view(at, leader, **states):

@@ -146,7 +146,7 @@ def test_leader_changes_are_kept_once_and_the_first_leader_is_none():
         (NODES[0], 8),
     ]
     assert history.timeline.roles.leader_changes(T0, T0 + 30)[0].at == T0 + 20
-    assert history.timeline.roles.leader_of.get(7) == NODES[1]
+    assert (7, NODES[1]) in [value for _, _, value in history.timeline.roles.term_leaders.between(T0, T0 + 30)]
 
 
 def test_the_first_change_of_a_recording_that_begins_under_a_leader_is_one():
