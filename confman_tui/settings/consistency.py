@@ -359,8 +359,6 @@ def _check_bench_flags(draft: SettingsDraft) -> None:
         raise UsageError("--json needs --headless, --results-only or the command drill or sweep")
     if draft.given_as_flag("report") and not headless:
         raise UsageError("--report needs --headless, drill or sweep; `confman-tui report ID` makes one of a saved run")
-    if draft.given_as_flag("scenario") and not headless:
-        raise UsageError("--scenario needs --headless; in the dashboard a key starts a scenario")
     if headless or results_only:
         draft.refuse_flags(
             _DRILL_FLAGS, "{flag} is for drills: the drill command, or the dashboard, where a key starts one"

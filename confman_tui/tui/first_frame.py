@@ -97,3 +97,5 @@ class FirstApp(ConfmanApp):
             self.exit()
         else:
             self.start_session()
+            if self.options.first_scenarios:
+                self.action_run(*self.options.first_scenarios)

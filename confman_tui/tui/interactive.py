@@ -25,6 +25,7 @@ from confman_tui.results.verdict import Verdict
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase
 from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, themes
 from confman_tui.settings.command_table import CAPACITY_TRIAL_S, FrontEnd
+from confman_tui.settings.sources.origins import Rank
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.first_frame import FirstApp, LazySession, create_session
 from confman_tui.tui.keys.table import binding_ids
@@ -192,6 +193,7 @@ def _prepare_dashboard(resolved: ResolvedSettings) -> UiOptions:
         drill_rounds=settings.rounds,
         workload=settings.workload_scenario,
         locustfiles=settings.locustfile_scenarios,
+        first_scenarios=settings.scenario_names if resolved.origins["scenario"].rank is Rank.FLAG else (),
         thresholds=settings.thresholds,
         max_rate=settings.max_rate,
         cluster_settings=None if settings.demo or command else settings,

@@ -49,6 +49,8 @@ class UiOptions:
     workload: Scenario | None = None
     """The user's own scenario, from ``--workload``."""
     locustfiles: tuple[Scenario, ...] = ()
+    first_scenarios: tuple[str, ...] = ()
+    """What the flag ``--scenario`` names, which the program's first dashboard starts."""
     thresholds: tuple[str, ...] = ()
     max_rate: float | None = None
     trial_s: float = CAPACITY_TRIAL_S

@@ -313,7 +313,6 @@ def test_wrong_values_name_the_flag_or_the_variable():
         ("bench", {"demo": True, "nodes": "http://a:1"}, "--demo starts its own cluster"),
         ("bench", {"demo": True, "host": "http://a:1"}, "--host can't be given with it"),
         ("bench", {"json": True}, "--json needs --headless"),
-        ("bench", {"scenario": ["read-1u"]}, "--scenario needs --headless"),
         ("bench", {"results-only": True, "demo": True}, "leave --demo out"),
         ("bench", {"headless": True, "demo-nodes": "5"}, "--demo-nodes needs --demo"),
         ("bench", {"demo": True, "demo-nodes": "3", "demo-ports": "7001,7002"}, "2 ports, but there are 3"),

@@ -73,9 +73,9 @@ async def test_help_begins_with_a_newcomers_keys_and_leaves_out_what_the_system_
         await board.press("question_mark")
         await board.drawn()
         box = board.app.screen.query_one("#help-keys").region
-        title, *first = (line[box.x : box.right] for line in board.lines()[box.y : box.y + 13])
+        title, *first = (line[box.x : box.right] for line in board.lines()[box.y : box.y + 15])
         assert title.startswith("Start here")
-        assert [line.split()[0] for line in first] == ["2", "k", "W", "r", "s", "enter", "z", "e", "u", "h", "o", "q"]
+        assert [line.split()[0] for line in first] == [*"aC2kWrs", "enter", *"zeuhoq"]
         keys = str(board.app.screen.query_one("#help-keys").content)
         assert "write-stress-10u" in keys
         assert not any(name in keys for name in NOT_ON_CONFMAN)

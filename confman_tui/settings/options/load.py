@@ -30,8 +30,8 @@ class RunOptions:
     scenario_names: tuple[str, ...] = _option(
         "--scenario NAME",
         BENCH_OR_DRILL | {CAPACITY, RUNS},
-        f"with --headless: scenario to run (repeatable): {', '.join(scenarios.builtin_names())}, all (default: the "
-        "default scenarios) or suite6 (those and write-stress-10u); with drill: the drill's load",
+        f"scenario to run (repeatable): {', '.join(scenarios.builtin_names())}, all (default: the default scenarios) "
+        "or suite6 (those and write-stress-10u); the dashboard starts it once; with drill: the drill's load",
         values.text,
         many=True,
         listed=True,

@@ -1,4 +1,4 @@
-"""Actions that open the run history and replay a saved run, in a child process that takes over the terminal.
+"""Actions that open the run history, compare, and replay a saved run in a child process that takes over the terminal.
 They import the storage only when they need it, so that the first frame does not wait for it."""
 
 from __future__ import annotations
@@ -35,6 +35,13 @@ class HistoryActions(BaseApp):
         self.clear_notifications()  # toasts would cover its first rows
         host = HistoryCallbacks(self.toast, lambda: why_history_unavailable(self.state), self._start_replay)
         self.push_screen(HistoryScreen(self._run_store(), self.renderer, host))
+
+    def action_compare(self) -> None:
+        """Compare the selected or last run with the previous one; a suite's run stands for its whole suite."""
+        if self.screen is not self.dashboard:
+            return
+        if run_id := self._saved_id_or_warn(self.key_context().compared_run_id):
+            self._saved_run_tasks().compare_with_previous(run_id, with_its_suite=True)
 
     def on_comparison_requested(self, message: ComparisonRequested) -> None:
         if run_id := self._saved_id_or_warn(message.run_id):

@@ -80,6 +80,17 @@ class KeyContext:
             return self.selected_row
         return self.state.running_row or self.state.last_ended_row
 
+    @property
+    def compared_run_id(self) -> str | None:
+        """The saved ID of the selected or else the last result; empty if it was not saved, and None without one."""
+        state = self.state
+        if isinstance(self.selected_row, Row) and self.selected_row.result is not None:
+            return self.selected_row.result.run_id
+        if state.step_row is not None and state.series is not None:
+            return state.series.run_id
+        row = state.last_ended_row
+        return None if row is None or row.result is None else row.result.run_id
+
 
 def why_unavailable(action: str, context: KeyContext) -> str | None:
     state = context.state
@@ -135,6 +146,8 @@ def _why_view_unavailable(action: str, context: KeyContext) -> str | None:
             return "No cluster is connected."
         case "history":
             return why_history_unavailable(state)
+        case "compare":
+            return _why_comparison_unavailable(context)
         case "details" if context.selected_node is None:
             return _why_details_unavailable(context.selected_row, state)
         case "failures" if context.failures_row is None:
@@ -169,6 +182,15 @@ def why_history_unavailable(state: UiState) -> str | None:
         return None
     what = state.running_name or "the load"
     return f"Not during {what}: reading saved runs would slow the load; {shown_key('stop', state.keymap)} stops it."
+
+
+def _why_comparison_unavailable(context: KeyContext) -> str | None:
+    state = context.state
+    if state.busy or state.pending_scenarios:
+        return "The comparison opens once the runs have ended."
+    if context.compared_run_id is None:
+        return f"Nothing has run yet; {shown_key('history', state.keymap)} compares saved runs."
+    return None
 
 
 def _all_connections_refused(state: UiState) -> bool:

@@ -31,7 +31,7 @@ CHOOSE_RUN = "choose_run"
 _RANKS_WITH_FOCUS = {
     Pane.NODES: {"details": 0, "fault": 0, "search": 1, "logs": 4, "members": 6, "maximise": 5},
     Pane.TIMELINE: {"maximise": 1, "zoom_in": 2, "graphs": 2, "logs": 4, "hold": 5, "percentiles": 6, "election": 3},
-    Pane.TABLE: {"details": 0, "maximise": 1, "failures": 2, "rounds": 3, "series": 3, "history": 4},
+    Pane.TABLE: {"details": 0, "maximise": 1, "failures": 2, "compare": 2, "rounds": 3, "series": 3, "history": 4},
     Pane.EVENTS: {"maximise": 1, "search": 1, "filter": 2, "copy": 4, "election": 5},
 }
 """The actions that the key bar offers while a pane has the focus, with their ranks. All others still work."""
@@ -125,6 +125,8 @@ def _rank_without_focus(action: Action, context: KeyContext) -> int:
         case "rounds" if state.runner is not None:
             return 1
         case "failures" if context.failures_row is not None and context.failures_row.failures:
+            return 1
+        case "compare" if any(row.result is not None and row.result.comparison for row in state.shown_rows):
             return 1
         case "history" if state.last_result is not None:
             return 3

@@ -15,7 +15,7 @@ from confman_tui.tui.text import clean
 KEY_SHARING_ACTIONS = frozenset({"retry", "revive"})
 """Actions that share a key by design: which one is meant depends on whether there is a cluster."""
 
-_KEYS_BESIDE_LOCUSTFILES = {"failures": "f3", "maximise": "f4", "election": "f5"}
+_KEYS_BESIDE_LOCUSTFILES = {"failures": "f3", "maximise": "f4", "election": "f5", "compare": "f6"}
 """The keys that these actions get if their letter starts a locustfile."""
 
 _KEY_NAMES = {key.value for key in Keys} | set(KEY_NAME_REPLACEMENTS.values()) | set(KEY_TO_UNICODE_NAME)

@@ -38,6 +38,7 @@ SYNONYMS = {
     "demo": "local sample example",
     "details": "results summary statistics stats metrics verdict errors histogram open",
     "failures": "errors failed timeout refused response status",
+    "compare": "comparison diff change previous before regression",
     "history": "replay playback runs saved past previous results compare diff export html save report check",
     "hold": "pause",
     "graphs": "chart plot switch memory disk heartbeat fsync",

@@ -74,7 +74,7 @@ ACTIONS: tuple[Action, ...] = (
     _changing(
         "workload", WORKLOAD_HOTKEY, "workload", "Run the --workload file or, without one, choose a preset", "Load", 13
     ),
-    _changing("suite", "a", "all", "Run the default scenarios in turn", "Load", 2),
+    _changing("suite", "a", "all", "Run the default scenarios in turn, from the seeded data", "Load", 2),
     Action("stop", "s", "stop", "Stop the run, waiting for requests in flight", "Load", 0),
     _changing("rate_down", "less_than_sign", "rate", "Lower the run's users, or its fixed rate, by 10 %", "Load", 1),
     _changing("rate_up", "greater_than_sign", "rate", "Raise the run's users, or its fixed rate, by 10 %", "Load", 2),
@@ -110,6 +110,7 @@ ACTIONS: tuple[Action, ...] = (
         "details", "enter", "details", "Open the selected node or results; without a cluster, the endpoints", "View", 3
     ),
     Action("failures", "F", "failures", "Why requests fail: by cause and node, with the replies", "View", 12),
+    Action("compare", "C", "compare", "Compare the last suite or run with the one before", "View", 12),
     Action("history", "h", "history", "Run history: open, replay, compare, label, delete, report", "View", 10),
     Action("hold", "space", "hold view", "Freeze the view, not the collection; press again to resume", "View", 7),
     Action("graphs", "t", "other graph", "Show the next graph or, on a small screen, the scenario table", "View", 6),

@@ -158,11 +158,23 @@ class HistoryScreen(Dialog[None]):
             return None
         return StoredRun(row.manifest, self._store.folder / row.id)
 
+    def _runs_of_row_or_warn(self, row: RunRow) -> tuple[StoredRun, ...]:
+        """Return the row's run, or each scenario of its suite; nothing if the row is damaged."""
+        if row.suite is not None:
+            return self._store.stored(row.suite.last_repeats.values())
+        return tuple(filter(None, [self._stored_run_or_warn(row)]))
+
     def _run_at_cursor_or_warn(self) -> StoredRun | None:
         row = self.table.run_at_cursor
+        if row is not None and row.suite is not None:
+            self._app_callbacks.show_toast("This is a suite: → shows its runs; choose one of them.", "warning")
+            return None
         return self._stored_run_or_warn(row) if row is not None else None
 
     def action_open(self) -> None:
+        if (row := self.table.run_at_cursor) is not None and row.suite is not None:
+            self._tasks.open_suite(row.suite)
+            return
         stored = self._run_at_cursor_or_warn()
         if stored is None or not self._tasks.may_read_or_warn():
             return
@@ -175,7 +187,7 @@ class HistoryScreen(Dialog[None]):
         self._tasks.start(work(), "open")
 
     def action_steps(self, show: bool | None = None) -> None:
-        """Show or hide the steps of the series under the cursor; None toggles."""
+        """Show or hide the runs of the series or suite under the cursor; None toggles."""
         row = self.table.run_at_cursor
         if row is None or not (row.step_count or row.series):
             return
@@ -219,14 +231,16 @@ class HistoryScreen(Dialog[None]):
             many = f"{len(chosen)} runs are marked" if len(chosen) > 2 else "space marks a run"
             self._app_callbacks.show_toast(f"Two runs are compared: {many}.", "warning")
             return
-        pair = [self._stored_run_or_warn(row) for row in sorted(chosen, key=lambda row: row.started)]
-        before, after = pair
-        if before is not None and after is not None:
-            self._tasks.compare(before, after)
+        before, after = (self._runs_of_row_or_warn(row) for row in sorted(chosen, key=lambda row: row.started))
+        if len(before) == len(after) == 1:
+            self._tasks.compare(*before, *after)
+        elif before and after:
+            self._tasks.compare_suites(before, after)
 
     def action_label(self) -> None:
-        """Let the user edit the saved label (a free text) of the run under the cursor."""
-        stored = self._run_at_cursor_or_warn()
+        """Let the user edit the saved label (a free text) of the run under the cursor, or of all runs of its suite."""
+        row = self.table.run_at_cursor
+        stored = self._stored_run_or_warn(row) if row is not None else None
         if stored is None:
             return
         if stored.manifest.has_newer_schema:  # fields that this version does not know would be lost
@@ -260,10 +274,10 @@ class HistoryScreen(Dialog[None]):
             await self._reload()
 
     def action_report(self) -> None:
-        stored = [self._stored_run_or_warn(row) for row in reversed(self._marked_rows_or_cursor_row())]
-        runs = tuple(run for run in stored if run is not None)
-        if runs and len(runs) == len(stored):
-            self._tasks.report(runs)
+        runs_by_row = [self._runs_of_row_or_warn(row) for row in self._marked_rows_or_cursor_row()]
+        if runs_by_row and all(runs_by_row):
+            runs = {run.id: run for of_row in runs_by_row for run in of_row}
+            self._tasks.report(sorted(runs.values(), key=lambda run: run.manifest.started))
 
     def action_replay(self) -> None:
         stored = self._run_at_cursor_or_warn()

@@ -12,11 +12,11 @@ _HEADING = "Run history"
 RUN_HISTORY_KEYS = KeyTable(
     (
         Action("open", "enter", "open", "The run's details and graphs", _HEADING, 0),
-        Action("steps", "right", "steps", "Show the steps of a series or capacity search; ← hides them", _HEADING, 1),
+        Action("steps", "right", "steps", "Show the runs of a suite, series or search; ← hides them", _HEADING, 1),
         Action("mark", "space", "mark", "Mark or unmark the run", _HEADING, 2),
-        Action("compare", "c", "compare", "The two marked runs side by side", _HEADING, 1),
+        Action("compare", "c", "compare", "The two marked runs or suites side by side", _HEADING, 1),
         Action("replay", "p", "replay", "Replay the run under the cursor", _HEADING, 3),
-        Action("label", "l", "label", "Give the run a label", _HEADING, 3),
+        Action("label", "l", "label", "Give the run or suite a label", _HEADING, 3),
         Action("delete", "d", "delete", "Remove the marked runs, or the one under the cursor", _HEADING, 4),
         Action("report", "o", "report", "Write a report of the marked runs, or the one under the cursor", _HEADING, 3),
         Action("check", "v", "check", "Check the run again from its saved history", _HEADING, 4),

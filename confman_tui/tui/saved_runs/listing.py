@@ -15,6 +15,7 @@ from confman_tui.core.text.plural import plural_s
 from confman_tui.presentation.commands.run_listing import METRIC_COLUMNS, metric_text
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import EXPERIMENT, HUNT, collapsed_steps, step_count_text, step_setting_text
+from confman_tui.results.suites import Suite
 from confman_tui.results.verdict import State, label_of
 from confman_tui.settings.tiers import DEFAULT_TIER
 from confman_tui.tui import numbers
@@ -50,10 +51,12 @@ class RunRow:
     """Why the run's folder can't be read, in which case ``manifest`` is None; empty for a readable run."""
     in_progress: bool = False
     step_count: int = 0
-    """For a series (runs in which one setting changes step by step), the number of rows that it expands into."""
+    """For a series (runs in which one setting changes step by step) or a suite, the rows that it expands into."""
     is_expanded: bool = False
     series: Manifest | None = None
-    """For a step, the expanded series that it belongs to."""
+    """For a step or a suite's run, the expanded series or suite that it belongs to."""
+    suite: Suite | None = None
+    """Set if the row stands for a suite, which has no folder. ``manifest`` is then its `Suite.listed_as`."""
 
     @property
     def started(self) -> float:
@@ -148,6 +151,8 @@ def _run_name(row: RunRow, width: int) -> str:
     if row.step_count:
         arrow = "▾" if row.is_expanded else "▸"
         return fit(f"{arrow} {name} ({row.step_count})", width)
+    if row.series is not None and row.manifest.suite:
+        return fit(f"· {name}", width)
     if row.series is not None and (value := step_setting_text(row.manifest, row.series)):
         name = f"{value} {name}" if row.series.kind == "sweep" else value
     return fit(("· " if row.manifest.parent else "") + name, width)
@@ -252,9 +257,10 @@ def filter_rows(rows: Sequence[RunRow], text: str) -> list[RunRow]:
 
 
 def with_steps_folded(rows: Sequence[RunRow], expanded_ids: Collection[str]) -> list[RunRow]:
-    """Collapse each series into one row, which is followed by its steps' rows if its ID is in ``expanded_ids``."""
+    """Collapse each series or suite into one row, which is followed by its runs' rows if it is in ``expanded_ids``."""
     by_id = {row.id: row for row in rows}
     folded = collapsed_steps(row.manifest for row in rows if row.manifest)
+    folded |= {row.id: [run for run in row.suite.runs if run.id in by_id] for row in rows if row.suite}
     hidden = {step.id for steps in folded.values() for step in steps}
     shown = []
     for row in (row for row in rows if row.id not in hidden):
@@ -278,7 +284,10 @@ def details_line(row: RunRow) -> str:
     run = row.manifest
     if run is None:
         return clean(row.read_error or f"{row.id} can't be read", 400)
-    pieces = [step_count_text(run, row.step_count) if row.step_count else "", run.label, run.cluster.name]
+    parts = step_count_text(run, row.step_count) if row.step_count else ""
+    if row.suite is not None:
+        parts = numbers.counted(len(row.suite.last_repeats), "scenario")
+    pieces = [parts, run.label, run.cluster.name]
     metrics = run.metrics
     if metrics.elections:
         pieces.append(numbers.counted(metrics.elections, "election"))

@@ -43,7 +43,8 @@ class LabelDialog(FormDialog[str]):
 
 
 def delete_confirmation(to_delete: Sequence[RunRow], all_rows: Sequence[RunRow]) -> ConfirmDialog:
-    ids = [row.id for row in to_delete]
+    runs = (run for row in to_delete for run in (row.suite.runs if row.suite else [row]))
+    ids = list(dict.fromkeys(run.id for run in runs))
     named = [
         *ids[:_MAX_LISTED_RUNS],
         *([f"and {len(ids) - _MAX_LISTED_RUNS} more"] if len(ids) > _MAX_LISTED_RUNS else []),

@@ -8,14 +8,17 @@ from pathlib import Path
 from threading import Event as Stop
 
 from confman_tui.core.errors import UsageError
+from confman_tui.presentation.commands.compare import compare_all
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import NotComparableError, RunComparison
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.suites import Suite, suites_among
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.events import SampleRecorded, ScenarioEnded
 from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.previous_suite import MAX_SUITES_TRIED, last_comparable_suite
 from confman_tui.storage.runs.loader import OpenedRun, open_run
 from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 from confman_tui.storage.runs.run_store import RunStore, StoredRun, is_in_progress
@@ -49,12 +52,23 @@ class ComparedRuns:
     """The two runs that the user selected, without their repeats."""
 
 
+@dataclass(frozen=True, slots=True)
+class ComparedSuites:
+    comparisons: tuple[RunComparison, ...]
+    problems: tuple[str, ...]
+    """Why scenarios were left out."""
+    runs: tuple[StoredRun, ...]
+    """Those of both sides."""
+
+
 def list_runs(store: RunStore) -> SavedRunList:
-    """Return all saved runs. Raises `ResultsError` if their folder can't be read."""
+    """Return all saved runs and suites. Raises `ResultsError` if their folder can't be read."""
     if not store.output_dir.exists():
         return SavedRunList(())  # no run was saved yet
     manifests = store.runs()
     rows = [RunRow(one.id, one, in_progress=not one.complete and is_in_progress(one)) for one in manifests]
+    for suite in suites_among(manifests):
+        rows.append(RunRow(suite.id, suite.listed_as, in_progress=is_in_progress(suite.listed_as), suite=suite))
     rows += [RunRow(id, None, problem) for id, problem in store.damaged.items()]
     return SavedRunList(
         tuple(rows), tuple(problem for problem in store.problems if problem not in store.damaged.values())
@@ -76,32 +90,81 @@ def load_comparison(store: RunStore, old: StoredRun, new: StoredRun) -> Compared
     `UsageError` for a drill against a scenario, the same run twice or no results; `ResultsError` for damaged files."""
     before = _with_repeats(store, old, new)
     after = _with_repeats(store, new, old)
-    comparison = compare_runs(before, after, anyway=True)
+    try:
+        comparison = compare_runs(before, after)
+    except NotComparableError:
+        comparison = compare_runs(before, after, anyway=True)
     earlier, later = (tuple(load_run(run) for run in side) for side in (before, after))
     return ComparedRuns(comparison, earlier, later, (old, new))
 
 
+def load_suite_comparison(store: RunStore, old: Sequence[StoredRun], new: Sequence[StoredRun]) -> ComparedSuites:
+    """Compare two suites, each with the other runs of its label. Raises `UsageError` if no scenario is comparable."""
+    before = [repeat for run in old for repeat in _with_repeats(store, run, new[0])]
+    after = [repeat for run in new for repeat in _with_repeats(store, run, old[0])]
+    return _compared_suites(store, before, after)
+
+
+def _compared_suites(store: RunStore, old: Sequence[StoredRun], new: Sequence[StoredRun]) -> ComparedSuites:
+    comparisons, problems = compare_all(store, old, new)
+    return ComparedSuites(tuple(comparisons), tuple(problems), (*old, *new))
+
+
+def compare_with_previous_suite(store: RunStore, suite_id: str) -> ComparedSuites:
+    """Compare a suite with the one from which the dashboard's table shows the changes or, without one, with the latest
+    that ``compare`` accepts. Raises `NoComparableRunError`, which says what rules out the latest."""
+    own, earlier = _suite_and_candidates(store, suite_id)
+    obstacles = []
+    for other in earlier:
+        try:
+            return _compared_suites(store, store.stored(other.runs), store.stored(own.runs))
+        except UsageError as error:
+            obstacles.append(error)
+    if not obstacles:
+        raise NoComparableRunError("Nothing to compare with: no earlier suite is saved. Run it again after a change.")
+    raise NoComparableRunError(f"No earlier suite is comparable. {_obstacle_text(obstacles[0])}.")
+
+
+def _suite_and_candidates(store: RunStore, suite_id: str) -> tuple[Suite, list[Suite]]:
+    """Return the suite, and the earlier ones in the order in which they are tried."""
+    suites = suites_among(store.runs())
+    own = next(suite for suite in suites if suite.id == suite_id)
+    earlier = [suite for suite in suites if suite.started < own.started]
+    best = last_comparable_suite(store, earlier, own.runs[0], own.last_repeats)
+    return own, [*filter(None, [best]), *earlier[:MAX_SUITES_TRIED]]
+
+
+def _obstacle_text(error: UsageError) -> str:
+    if isinstance(error, NotComparableError):
+        return f"The previous one differs in {'; '.join(error.reasons)}: {error.remedy}"
+    return str(error)
+
+
 def previous_comparable_run(store: RunStore, run: StoredRun) -> StoredRun:
-    """Return the latest earlier run that ``compare`` accepts without ``--anyway``, other than the run's own repeats.
-    Raises `NoComparableRunError`, which says what rules out the latest."""
+    """Return the latest earlier run that ``compare`` accepts without ``--anyway``, other than the run's own repeats;
+    for a suite's run, preferably that of the previous suite. Raises `NoComparableRunError`, which says what rules out
+    the latest."""
     own = run.manifest
     earlier = [
         other
         for other in store.runs(own.of_scenario or own.scenario)
         if other.kind == own.kind and other.started < own.started and not (own.group and other.group == own.group)
     ]
+    if own.suite:
+        _, suites = _suite_and_candidates(store, own.suite)
+        earlier.sort(key=lambda other: not (suites and other.suite == suites[0].id))
     obstacles = []
     for other in run.siblings(earlier[:MAX_RUNS_TRIED]):
         try:
             compare_runs(_with_repeats(store, other, run), _with_repeats(store, run, other))
-        except NotComparableError as error:
-            obstacles.append(f"The previous one differs in {'; '.join(error.reasons)}")
         except UsageError as error:
-            obstacles.append(str(error))
+            obstacles.append(_obstacle_text(error))
         else:
             return other
     if not obstacles:
-        raise NoComparableRunError("Nothing to compare with: no earlier run of this kind is saved.")
+        raise NoComparableRunError(
+            "Nothing to compare with: no earlier run of this kind is saved. Run it again after a change."
+        )
     which = "No earlier run" if len(earlier) <= MAX_RUNS_TRIED else f"None of the last {MAX_RUNS_TRIED} runs"
     raise NoComparableRunError(f"{which} is comparable. {obstacles[0]}.")
 
@@ -127,7 +190,7 @@ def _with_repeats(store: RunStore, run: StoredRun, other: StoredRun) -> tuple[St
 def save_report(
     store: RunStore,
     runs: Sequence[StoredRun],
-    comparison: RunComparison | None = None,
+    comparison: RunComparison | ComparedSuites | None = None,
     *,
     verbose: bool = False,
     on_earlier_kept: Callable[[Path], None] | None = None,
@@ -136,7 +199,12 @@ def save_report(
     # imported here, so that only reports wait for it
     from confman_tui.presentation.commands.report_files import HTML, render_comparison, report_text, save_report_text
 
-    text = report_text(store, runs, HTML, verbose=verbose) if comparison is None else render_comparison([comparison])
+    if comparison is None:
+        text = report_text(store, runs, HTML, verbose=verbose)
+    elif isinstance(comparison, ComparedSuites):
+        text = render_comparison(comparison.comparisons, comparison.problems)
+    else:
+        text = render_comparison([comparison])
     return save_report_text(text, store, runs, HTML, None, on_earlier_kept)
 
 

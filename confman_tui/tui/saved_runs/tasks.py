@@ -17,14 +17,20 @@ from textual.widgets import Static
 
 from confman_tui.core.errors import UsageError
 from confman_tui.core.event_loop import in_daemon_thread
+from confman_tui.presentation.building.comparisons import comparison_page
+from confman_tui.presentation.commands.run_listing import page_of_suite
 from confman_tui.results.comparison.model import RunComparison
+from confman_tui.results.suites import Suite
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys.border import CLOSE
 from confman_tui.tui.saved_runs import reading
 from confman_tui.tui.saved_runs.comparison import ComparisonDialog
+from confman_tui.tui.saved_runs.suite_dialog import SuiteDialog
 from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
 from confman_tui.tui.text import clean
+
+_Comparison = RunComparison | reading.ComparedSuites
 
 
 class ReportPathDialog(Dialog[None]):
@@ -77,29 +83,48 @@ class SavedRunTasks:
     def compare(self, old: StoredRun, new: StoredRun) -> None:
         self._show_comparison(lambda: reading.load_comparison(self.store, old, new))
 
-    def compare_with_previous(self, run_id: str) -> None:
-        def load() -> reading.ComparedRuns:
+    def compare_suites(self, old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
+        self._show_comparison(lambda: reading.load_suite_comparison(self.store, old, new))
+
+    def compare_with_previous(self, run_id: str, *, with_its_suite: bool = False) -> None:
+        def load() -> reading.ComparedRuns | reading.ComparedSuites:
             run = self.store.find(run_id)
+            if with_its_suite and run.manifest.suite:
+                return reading.compare_with_previous_suite(self.store, run.manifest.suite)
             return reading.load_comparison(self.store, reading.previous_comparable_run(self.store, run), run)
 
         self._show_comparison(load)
 
-    def _show_comparison(self, load: Callable[[], reading.ComparedRuns]) -> None:
+    def _show_comparison(self, load: Callable[[], reading.ComparedRuns | reading.ComparedSuites]) -> None:
         async def work() -> None:
             compared = await in_daemon_thread(load, "compare runs")
-            report = partial(self.report, comparison=compared.comparison)
-            self.screen.app.push_screen(ComparisonDialog(compared, self.renderer, report))
+            if isinstance(compared, reading.ComparedSuites):
+                page = comparison_page(compared.comparisons, compared.problems)
+                report_all = partial(self.report, compared.runs, compared)
+                self.screen.app.push_screen(SuiteDialog("suites compared", page, self.renderer, report_all))
+            else:
+                report = partial(self.report, comparison=compared.comparison)
+                self.screen.app.push_screen(ComparisonDialog(compared, self.renderer, report))
 
         if self.may_read_or_warn():
             self.start(work(), "compare")
 
-    def report(self, runs: Sequence[StoredRun], comparison: RunComparison | None = None) -> None:
+    def open_suite(self, suite: Suite) -> None:
+        async def work() -> None:
+            page = await in_daemon_thread(lambda: page_of_suite(self.store, suite), "saved suite")
+            report = partial(self.report, self.store.stored(suite.last_repeats.values()))
+            self.screen.app.push_screen(SuiteDialog(suite.id, page, self.renderer, report))
+
+        if self.may_read_or_warn():
+            self.start(work(), "open")
+
+    def report(self, runs: Sequence[StoredRun], comparison: _Comparison | None = None) -> None:
         self._write_report(lambda: runs, comparison)
 
     def report_by_id(self, run_id: str) -> None:
         self._write_report(lambda: [self.store.find(run_id)], None)
 
-    def _write_report(self, find_runs: Callable[[], Sequence[StoredRun]], comparison: RunComparison | None) -> None:
+    def _write_report(self, find_runs: Callable[[], Sequence[StoredRun]], comparison: _Comparison | None) -> None:
         verbose = cast(DialogHost, self.screen.app).is_verbose
         kept: list[Path] = []
 

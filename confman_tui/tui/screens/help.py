@@ -35,8 +35,8 @@ _METRIC_HELP = (
     ("latency with a rate", "from when a request was due; reply: from when it was sent"),
     ("waiting", "scheduled, but no user is free; unsent requests are counted at the end"),
     ("max, failed", "of the run so far"),
-    ("keys", "keys in the cluster when the run started"),
-    ("change", "of req/s against the previous comparable run; grey if it may be noise"),
+    ("keys", "keys in the cluster when the run started; old→new if that may explain the change"),
+    ("change", "of req/s against the last comparable run or suite; grey if it may be noise"),
     ("lost", "acknowledged writes that were missing when read back after the run"),
     ("campaign", "the node started an election as a candidate, in the last minute"),
     ("knee", "where more users stop adding throughput, or larger payloads start to cost it"),
@@ -50,6 +50,8 @@ _METRIC_HELP = (
 FirstSteps = tuple[tuple[str, str], ...]
 """The keys that most people need, as (action ID, text)."""
 _BENCHMARK_STEPS: FirstSteps = (
+    ("suite", "Run the five default scenarios"),
+    ("compare", "Compare them with the last time"),
     ("run.write-10u", "Run a load: ten users who write"),
     ("kill", "Kill the leader, and watch the election"),
     ("election", "Open the election: who won, and why"),

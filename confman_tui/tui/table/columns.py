@@ -61,7 +61,8 @@ def columns_for(
     ``key_counts`` are texts such as ``902→541``, which stay as long as the changes that they qualify."""
     name_column, users_column, time_column, keys_column, *others = COLUMNS
     if widths := [cell_len(text) for text in key_counts]:
-        keys_column = replace(keys_column, width=max(keys_column.width, *widths), rank=CHANGE_COLUMN["req/s"].rank - 1)
+        keys_column = replace(keys_column, width=max(keys_column.width, *widths), rank=2)
+        name_column = replace(name_column, width=cell_len(name_column.title))  # it gives up its reserve
     name_width = max([name_column.width, *(cell_len(RUNNING_MARKER + name) for name in names)])
     if widths := [len(text) for text in changed_users]:
         users_column = replace(users_column, width=max(users_column.width, *widths), rank=2)

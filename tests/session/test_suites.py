@@ -1,0 +1,213 @@
+"""The default scenarios are one suite: it starts from the seeded data, has one ID, and is compared as a whole."""
+
+import asyncio
+import json
+import re
+from pathlib import Path
+
+import pytest
+
+from confman_tui import cli
+from confman_tui.cluster.elections import BY_USER, FaultKind
+from confman_tui.presentation.building.session_page import session_page
+from confman_tui.presentation.printed_summary import session_text
+from confman_tui.presentation.tables.terminal import PLAIN
+from confman_tui.results.comparison.model import ComparisonVerdict
+from confman_tui.results.suites import suites_among
+from confman_tui.session.events import ScenarioEnded, ScenarioStarted
+from confman_tui.session.running.activities import Activity, ActivityRunner
+from confman_tui.settings.scenarios import GROUPS
+from confman_tui.storage.runs.run_store import RunStore
+from confman_tui.tui.saved_runs.reading import NoComparableRunError, compare_with_previous_suite
+from confman_tui.tui.widgets.row_fields import beyond_noise, both_key_counts_text, throughput_change_of
+from tests.support.lying_servers import SEEDED
+from tests.support.simulation.cluster import SimulatedCluster
+from tests.support.simulation.session import open_session, request_scenarios, run_command
+
+pytestmark = pytest.mark.usefixtures("simulation")
+ALL = GROUPS["all"]
+SLOWER_BY_S = 0.063
+"""A simulated writer needs 95 ms for a write and its think time, so that this costs 40 % of its throughput."""
+
+
+@pytest.fixture
+def store():
+    return RunStore(Path("results"))
+
+
+def latest_suite(store):
+    return suites_among(store.runs())[0]
+
+
+def command(capsys, line):
+    capsys.readouterr()
+    code = cli.main(line.split())
+    printed = capsys.readouterr()
+    return code, printed.out + printed.err
+
+
+async def suite_in_dashboard(cluster, flags="--duration 1"):
+    async with open_session(flags, cluster, interactive=True) as opened:
+        return await request_scenarios(*opened, ALL)
+
+
+def changes_are_from(results, earlier):
+    ends = [result.comparison and result.comparison.kept_at for result in results]
+    return ends == pytest.approx([result.outcome.ended for result in earlier], abs=0.01)
+
+
+async def test_each_suite_starts_from_the_seeded_data_which_its_scenarios_share(store):
+    async with SimulatedCluster() as cluster, open_session("--duration 1", cluster, interactive=True) as opened:
+        first = await request_scenarios(*opened, ALL)
+        await request_scenarios(*opened, ("write-10u",), ("read-1u",))
+        second = await request_scenarios(*opened, ALL)
+    for suite in (first, second):
+        keys = [result.entries_before for result in suite]
+        assert [result.name for result in suite] == list(ALL)
+        assert SEEDED == keys[0] < keys[1] < keys[2] == keys[3] == keys[4]
+    assert changes_are_from(second, first), "and not from the single runs between them"
+    assert all(throughput_change_of(result) is not None for result in second)
+    newer, older = suites_among(store.runs())
+    assert [run.id for run in older.runs] == [result.run_id for result in first]
+    assert [run.id for run in newer.runs] == [result.run_id for result in second]
+    assert store.find("latest").id == second[-1].run_id
+
+
+async def test_no_cleanup_keeps_the_keys_and_the_refusal_says_what_to_do(store):
+    flags = "--duration 1 --no-cleanup"
+    async with SimulatedCluster() as cluster, open_session(flags, cluster, interactive=True) as opened:
+        first = await request_scenarios(*opened, ALL)
+        second = await request_scenarios(*opened, ALL)
+    assert second[0].entries_before > first[-1].entries_before
+    assert not any(map(throughput_change_of, second))
+    with pytest.raises(NoComparableRunError, match=r"keys at start: 100 against \d+: start both from the seeded data"):
+        compare_with_previous_suite(store, latest_suite(store).id)
+
+
+async def test_a_queued_suite_keeps_its_order_beside_single_scenarios(store):
+    async with SimulatedCluster() as cluster, open_session("--duration 1", cluster, interactive=True) as opened:
+        session, recorded = opened
+        runner = ActivityRunner(session, recorded, Activity("waiting", lambda session: asyncio.sleep(1)))
+        for names in (("mixed-10u",), ("write-stress-10u",), ALL, ("read-1u",), ALL):
+            runner.run_or_queue_scenarios(names)
+        await recorded.until(lambda: len(recorded.of(ScenarioEnded)) == 6 and not runner.busy)
+    results = [event.result for event in recorded.of(ScenarioEnded)]
+    assert [result.name for result in results] == ["write-stress-10u", *ALL]
+    assert results[1].entries_before == SEEDED < results[-1].entries_before
+    assert list(latest_suite(store).last_repeats) == list(ALL)
+
+
+@pytest.mark.heavy
+@pytest.mark.parametrize("mishap", ["stopped", "killed", "other settings"])
+async def test_the_changes_are_from_the_last_comparable_suite_of_any_session(store, mishap):
+    async with SimulatedCluster() as cluster:
+        await suite_in_dashboard(cluster, "--duration 2")
+        comparable = await suite_in_dashboard(cluster, "--duration 2")
+        flags = "--duration 2 --payload 2KB" if mishap == "other settings" else "--duration 2"
+        async with open_session(flags, cluster, interactive=True) as (session, recorded):
+            runner = ActivityRunner(session, recorded, Activity("waiting", lambda session: asyncio.sleep(0)))
+            runner.run_or_queue_scenarios(ALL)
+            await recorded.until(lambda: len(recorded.of(ScenarioStarted)) == 2)
+            await asyncio.sleep(0.5)
+            if mishap == "stopped":
+                runner.stop()
+            elif mishap == "killed":
+                runner.cause_fault(FaultKind.KILL, cluster.leader, True)
+                await asyncio.sleep(1)
+                session.cluster.incidents.fault_tracker.undo_all(by=BY_USER)
+            await recorded.until(lambda: not runner.busy)
+        results = await suite_in_dashboard(cluster, "--duration 2")
+    assert changes_are_from(results, comparable)
+    compared = compare_with_previous_suite(store, latest_suite(store).id)
+    assert [comparison.old.ids for comparison in compared.comparisons] == [(run.run_id,) for run in comparable]
+
+
+async def test_the_first_suite_has_nothing_to_compare_with(store):
+    async with SimulatedCluster() as cluster:
+        results = await suite_in_dashboard(cluster)
+    assert not any(result.comparison for result in results)
+    with pytest.raises(NoComparableRunError, match="Run it again after a change"):
+        compare_with_previous_suite(store, latest_suite(store).id)
+
+
+@pytest.mark.parametrize("repeat", [1, pytest.param(3, marks=pytest.mark.heavy)])
+async def test_slower_writes_give_the_reads_a_change_with_both_key_counts_and_no_verdict(store, repeat):
+    flags = f"--duration 2 --repeat {repeat}"
+    async with SimulatedCluster() as cluster:
+        await run_command(f"{flags} --label before", cluster)
+        cluster.write_delay_s = SLOWER_BY_S
+        async with open_session(flags, cluster, interactive=True) as (session, recorded):
+            runner = ActivityRunner(session, recorded, Activity("waiting", lambda session: asyncio.sleep(0)))
+            runner.run_or_queue_scenarios(ALL)
+            await recorded.until(lambda: len(recorded.of(ScenarioEnded)) == 5 * repeat and not runner.busy)
+    after = {result.name: result for result in session.result.scenarios}
+    assert throughput_change_of(after["write-10u"]).change == pytest.approx(-0.4, abs=0.05)
+    assert not both_key_counts_text(after["write-1u"])
+    compared = {one.name: one for one in compare_with_previous_suite(store, latest_suite(store).id).comparisons}
+    assert list(compared) == list(ALL)
+    for name in ("read-1u", "read-10u"):
+        result = after[name]
+        assert both_key_counts_text(result) == f"{result.comparison.entries_before}→{result.entries_before}"
+        assert not beyond_noise(throughput_change_of(result))
+        assert {metric.verdict for metric in compared[name].metrics} == {ComparisonVerdict.KEYS_DIFFER}
+
+
+async def test_the_commands_take_a_suite_as_a_whole(store, capsys):
+    async with SimulatedCluster() as cluster:
+        await run_command("--duration 2", cluster)
+        cluster.begin_anew(None)
+        cluster.write_delay_s = SLOWER_BY_S
+        await run_command("--duration 2", cluster)
+    new, old = suites_among(store.runs())
+    assert re.fullmatch(r"[\dT.-]+-suite-small", new.id)
+    assert command(capsys, f"runs label {old.id} before") == (0, f"{old.id} is labelled: before\n")
+    assert command(capsys, f"runs label {new.id[11:]} after")[0] == 0
+    listed = json.loads(command(capsys, "runs --json")[1])["runs"]
+    assert [(run["suite"], run["label"]) for run in listed] == [(new.id, "after")] * 5 + [(old.id, "before")] * 5
+    assert re.search(
+        rf"(?m)^{new.id} +after .*passed.* \(5 scenarios\)\n  {new.runs[0].id} ", command(capsys, "runs")[1]
+    )
+
+    code, text = command(capsys, "compare before..after --fail-on worse")
+    assert code == 0, text
+    assert re.search(r"throughput -[34]\d\.\d % in write-1", text)
+    assert re.findall(r"(?m)^(\S+) +[\d,.]+ → [\d,.]+ +\S+ % +[\d,.]+ → [\d,.]+ ", text) == list(ALL)
+    assert re.search(r"(?m)^read-10u .* none: \d+ → \d+ keys$", text)
+    assert "not checked, because their key counts differ: read-1u, read-10u, mixed-10u" in text
+    assert len(text.splitlines()) <= 24
+    assert command(capsys, f"compare {old.id} {new.id}")[1] in text
+
+    assert "5 scenarios" in command(capsys, f"runs show {new.id}")[1]
+    code, report = command(capsys, f"report {new.id} --format markdown")
+    assert code == 0, text
+    assert all(run.id in report for run in new.runs)
+    assert "not compared" not in report
+    assert command(capsys, "runs show suite")[0] == 2, "it fits both"
+    assert f"such as {new.runs[0].id}" in command(capsys, f"check {new.id}")[1]
+    assert command(capsys, f"runs rm {old.id} --yes")[0] == 0
+    assert [suite.id for suite in suites_among(store.runs())] == [new.id]
+
+
+async def test_one_scenario_or_a_series_is_no_suite(store):
+    async with SimulatedCluster() as cluster:
+        await run_command("--duration 1 --scenario read-1u --repeat 2", cluster)
+        await run_command("--duration 1 --scenario read-1u --scenario write-1u --users 1,2", cluster)
+    assert store.runs()
+    assert not suites_among(store.runs())
+
+
+@pytest.mark.parametrize("is_killed", [True, False])
+async def test_the_summary_of_a_suite_names_its_leader_changes(is_killed):
+    async with SimulatedCluster() as cluster, open_session("--duration 3", cluster, interactive=True) as opened:
+        session, recorded = opened
+        suite = asyncio.create_task(request_scenarios(*opened, ALL))
+        await recorded.until(lambda: len(recorded.of(ScenarioStarted)) == 2)
+        await asyncio.sleep(0.5)
+        if is_killed:
+            session.cluster.incidents.fault_tracker.inject(FaultKind.KILL, cluster.leader, BY_USER)
+            await asyncio.sleep(1.5)
+            session.cluster.incidents.fault_tracker.undo_all(by=BY_USER)
+        await suite
+    text = session_text(session_page(session.result), "", PLAIN)
+    assert ("5 runs, 1 election in them" if is_killed else "5 runs, no leader change in them") in text.splitlines()[0]
+    assert bool(re.search(r"\n· #2, 0\.\d+ s: \S+ elected in term \d+ after [\d.]+ s; kill ", text)) == is_killed
