@@ -5,6 +5,7 @@ from __future__ import annotations
 import socket
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import dataclass
 
 import psutil
 
@@ -12,7 +13,10 @@ from confman_tui.clients.addresses import host_of, is_loopback, port_of
 from confman_tui.faults.local_process import WILDCARD_ADDRESSES, listening_sockets, strip_ipv4_mapped_prefix
 
 _FORWARDERS = frozenset(
-    {"docker-proxy", "rootlessport", "rootlesskit", "slirp4netns", "pasta", "ssh", "socat", "kubectl"}
+    {
+        *("docker-proxy", "rootlessport", "rootlesskit", "slirp4netns", "pasta", "ssh", "socat", "kubectl"),
+        *("haproxy", "nginx", "envoy", "caddy", "traefik"),
+    }
 )
 """Proxies that may listen in place of a node: their CPU is not the node's."""
 _MIN_RETRY_S = 0.5
@@ -67,8 +71,7 @@ def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
 class NodeIdentifier:
     """Tells the processes that are nodes from those that only listen in their place. Not thread-safe."""
 
-    def __init__(self, node_count: int) -> None:
-        self._node_count = node_count
+    def __init__(self) -> None:
         self._identified: dict[str, psutil.Process] = {}
         self._candidates: dict[str, psutil.Process] = {}
         self._retry_at = 0.0
@@ -83,30 +86,54 @@ class NodeIdentifier:
         if now >= self._retry_at and any(self._identified.get(node) is not processes[node] for node in processes):
             self._retry_at = now + self._retry_s
             self._retry_s = min(2 * self._retry_s, _MAX_RETRY_S)
-            self._identified |= {node: processes[node] for node in _nodes_themselves(processes, self._node_count)}
+            self._identified |= {node: processes[node] for node in _nodes_themselves(processes)}
         return {node: process for node, process in processes.items() if self._identified.get(node) is process}
 
 
-def _nodes_themselves(processes: Mapping[str, psutil.Process], node_count: int) -> set[str]:
+def _nodes_themselves(processes: Mapping[str, psutil.Process]) -> set[str]:
     """Return the nodes whose listening process is known to be the node, and not a tunnel or proxy of any name.
 
-    Raft members are connected to each other, while tunnels are only connected to what lies behind them. The only node
-    of a cluster has clients, and no connection of its own. Blocks for some ms."""
+    A tunnel is connected to what lies behind it, and stores nothing. A node is connected to another node or else, if it
+    is alone or has its peers on other sockets, to nothing but its clients, and writes a file. Blocks for some ms."""
     pids = [process.pid for process in processes.values()]
-    connections = {}
+    sockets = {}
     for node, process in processes.items():
         with suppress(psutil.Error, OSError):
             if pids.count(process.pid) == 1:
-                connections[node] = process.net_connections(kind="tcp")
-    own_ports = {
-        node: {connection.laddr.port for connection in found if connection.status == psutil.CONN_LISTEN}
-        for node, found in connections.items()
+                sockets[node] = _Sockets.of(process)
+    owners = {link: node for node, own in sockets.items() for link in own.links}
+    return {
+        node
+        for node, own in sockets.items()
+        if any(owners.get((remote, local), node) != node for local, remote in own.links)
+        or (own.has_only_clients and _writes_a_file(processes[node]))
     }
-    links = {
-        node: {(connection.laddr.port, connection.raddr.port) for connection in found if connection.raddr}
-        for node, found in connections.items()
-    }
-    if node_count == 1:
-        return {node for node in links if links[node] and all(port in own_ports[node] for port, _ in links[node])}
-    reversed_links = {(remote, local): node for node in links for local, remote in links[node]}
-    return {node for node in links if any(reversed_links.get(link, node) != node for link in links[node])}
+
+
+@dataclass(frozen=True, slots=True)
+class _Sockets:
+    """A process's TCP sockets: the ``ports`` that it listens on, and (local port, remote port) of its connections."""
+
+    ports: frozenset[int]
+    links: frozenset[tuple[int, int]]
+
+    @classmethod
+    def of(cls, process: psutil.Process) -> _Sockets:
+        found = process.net_connections(kind="tcp")
+        return cls(
+            frozenset(connection.laddr.port for connection in found if connection.status == psutil.CONN_LISTEN),
+            frozenset((connection.laddr.port, connection.raddr.port) for connection in found if connection.raddr),
+        )
+
+    @property
+    def has_only_clients(self) -> bool:
+        """Whether it has connections, and opened none of them, except to itself."""
+        own = (local in self.ports or (remote, local) in self.links for local, remote in self.links)
+        return bool(self.links) and all(own)
+
+
+def _writes_a_file(process: psutil.Process) -> bool:
+    """Return whether the process has a file open for writing besides its standard streams. Only Linux tells."""
+    with suppress(psutil.Error, OSError):
+        return any(file.fd > 2 and getattr(file, "mode", "r") != "r" for file in process.open_files())
+    return False

@@ -95,7 +95,7 @@ def _step_down_text(reason: str, peer: str) -> str:
 
 def hidden_votes_text(election: Election) -> str:
     """Return a sentence on why a finished election shows no votes; empty if it shows them, or had none."""
-    if election.new_leader is None or election.stalled:
+    if election.new_leader is None or election.stalled or election.is_restart:
         return ""
     if any(event.kind is ElectionEventKind.VOTE for event in election.events):
         return ""

@@ -85,7 +85,7 @@ class CpuMeter:
         self._children: dict[int, psutil.Process] = {}
         self._last_child_search_at = -math.inf
         self._node_processes: dict[str, psutil.Process] = {}
-        self._identifier = NodeIdentifier(len(self._nodes))
+        self._identifier = NodeIdentifier()
         self._children_of_nodes: dict[tuple[str, int], psutil.Process] = {}
         """The processes that launched nodes have started, by node and pid."""
         self._last_node_search_at = -math.inf

@@ -40,7 +40,8 @@ class Header(FrameLines):
         if state.watch_summary is not None:
             left = [header_parts.leader_badge(state.watch_summary, frame, look)]
             right = [header_parts.election_counts(state.watch_summary, look)]
-        if state.health is not None and (blocked := _unavailable_badge(state.health, look)) is not None:
+        is_away = state.view is not None and state.view.is_away
+        if state.health is not None and not is_away and (blocked := _unavailable_badge(state.health, look)) is not None:
             left = [blocked, header_parts.leader_status(state, look)]
         left += header_parts.failed_nodes(frame, look)
         if height == 1 and frame.replay is not None:
