@@ -294,6 +294,11 @@ class Election:
             return self.new_leader is not None and self.new_leader == self.old_leader
         return self.new_leader is not None and self.term_after == self.term_before
 
+    @property
+    def leader_stayed(self) -> bool:
+        """Whether people can be told so. Where terms began anew, a `stalled` election has the same term by chance."""
+        return self.stalled and self.new_leader == self.old_leader and not self.is_restart
+
 
 def cause_counts(elections: Iterable[Election]) -> Mapping[ElectionCause, int] | None:
     """Count elections by cause, except stalls in which the leader stayed; None if any saved cause is missing."""

@@ -157,7 +157,7 @@ class RestartCheck:
             is_between_runs = all(restart.is_between_runs for restart in restarts)
             was_emptied = is_between_runs and is_emptied(verification, log)
             if is_between_runs or not verification.passed:  # a run has said what became of its own keys
-                await self._report(verification, was_emptied=was_emptied)
+                await self._report(verification, restarts[0], was_emptied=was_emptied)
             if verification.failed:
                 dataset.note_missing_keys(was_emptied=was_emptied)
                 await dataset.lease.claim_again(session.notice)
@@ -194,19 +194,28 @@ class RestartCheck:
             has_other_members=any(member.voter for member in sources.unreadable_members),
         )
 
-    async def _report(self, verification: Verification, *, was_emptied: bool) -> None:
+    async def _report(self, verification: Verification, restart: ClusterRestart, *, was_emptied: bool) -> None:
         session = self._session
-        dataset = self._cluster.dataset
         if was_emptied:
             session.notice("the cluster was emptied: it has neither our claim nor any of our keys")
         elif verification.passed:
             session.notice(f"{counted(verification.seeded, 'key')} read back after the restart: none is lost")
         elif not verification.failed:
             session.report_finding(unchecked_keys_finding(verification.note))
-        elif session.settings.verify.mode == "off" or dataset.maybe_overwritten or await dataset.lease.was_removed():
+        elif await self._is_loss_in_doubt(verification, restart):
             session.notice("some of our keys are gone or changed, so the next run seeds again", Level.WARNING)
         else:
             session.report_finding(lost_keys_finding(verification))
+
+    async def _is_loss_in_doubt(self, verification: Verification, restart: ClusterRestart) -> bool:
+        """Return whether the missing keys can't be held against the cluster."""
+        dataset = self._cluster.dataset
+        if self._session.settings.verify.mode == "off" or dataset.maybe_overwritten:
+            return True
+        lacks_claim = any(key.startswith(f"{dataset.lease.namespace}/") for key in verification.lost_keys)
+        # A cluster that was emptied in the middle of seeding has the keys that came after that.
+        was_seeding = dataset.written_until > restart.stopping_at
+        return lacks_claim and (was_seeding or await dataset.lease.was_removed())
 
 
 def _with_unknown_copies(why_by_node: Mapping[str, str], reporting_nodes: Collection[str]) -> dict[str, str]:

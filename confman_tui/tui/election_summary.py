@@ -29,8 +29,7 @@ def outcome_text(election: Election, names: Mapping[str, str], *, ongoing: bool 
     if election.new_leader is None:
         return "→ electing" if ongoing else "→ no winner"
     term = "" if election.term_after is None else f", term {election.term_after}"
-    has_stayed = election.stalled and not election.is_restart
-    return f"→ {'still leader' if has_stayed else name_of(election.new_leader, names)}{term}"
+    return f"→ {'still leader' if election.leader_stayed else name_of(election.new_leader, names)}{term}"
 
 
 def headline_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:

@@ -1,6 +1,6 @@
 """Who led in which term."""
 
-from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.cluster.states import ClusterView, Fact, FactKind
 from confman_tui.results.timeline.roles import LeadershipStart, Roles
 
 
@@ -19,6 +19,12 @@ def test_a_transfer_first_reported_with_the_old_term_is_one_change():
     roles = roles_after(("a", 2), ("b", 2), ("b", 3))
     assert roles.leader_changes(0, 9) == (LeadershipStart(1.0, "b", 3),)
     assert leaders_of_terms(roles) == [(2, "a"), (3, "b")]
+
+
+def test_another_leader_that_keeps_the_old_term_gets_its_own_mark():
+    roles = roles_after(("a", 1), ("b", 1))
+    roles.update(ClusterView(5.0, (), "b", 1, leader_since=1.0))
+    assert leaders_of_terms(roles) == [(1, "a"), (1, "b")]
 
 
 def test_a_leader_that_wins_again_is_another_change():

@@ -179,6 +179,20 @@ async def test_a_run_that_is_started_while_the_nodes_return_waits_for_the_read_b
     assert [verdict_of(run).state for run in result.runs] == [State.PASSED, State.PASSED]
 
 
+async def test_a_cluster_that_is_emptied_while_it_is_seeded_has_lost_nothing(cluster):
+    async with open_dashboard(cluster) as dashboard:
+        cluster.put_s = 0.5
+        dashboard.session.cluster.dataset.seeded = False
+        dashboard.activities.run_or_queue_scenarios(("read-1u",))
+        await asyncio.sleep(1.2)
+        await cluster.restart(cluster.wipe)
+        cluster.put_s = 0.0
+        await dashboard.idle(after_s=1)
+    assert "the next run seeds again" in dashboard.recorded.texts()
+    assert dashboard.session.result.verdict.exit_code == EXIT_OK
+    assert dashboard.session.result.runs[-1].outcome.failures == 0
+
+
 async def test_quitting_right_after_a_restart_still_finds_the_loss(cluster):
     async with open_dashboard(cluster) as dashboard:
         await cluster.restart(lambda: lose_a_seeded_key(cluster))

@@ -15,7 +15,7 @@ from dataclasses import dataclass, field, replace
 
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.restarts.model import MAX_STARTUP_S, ClusterRestart, RestartEvidence
-from confman_tui.cluster.states import HEALTHY_STATES, ClusterView, NodeState, NodeView
+from confman_tui.cluster.states import HEALTHY_STATES, ClusterView, NodeState, NodeView, Poll
 from confman_tui.core.quorum import quorum_of
 
 EVIDENCE_WAIT_S = 5.0
@@ -40,7 +40,7 @@ class _Absence:
     """When a majority responded again, or a leader did."""
 
     def add_evidence(self, node: str, evidence: RestartEvidence) -> None:
-        if node not in self.down_again:
+        if node in self.back_at and node not in self.down_again:
             self.evidence.setdefault(node, evidence)
 
     def is_proven_restart(self, now: float) -> bool:
@@ -58,6 +58,9 @@ class RestartDetector:
         self._started_at: dict[str, float] = {}
         self._local_processes: Mapping[str, float] = {}
         self._process_ended_at: dict[str, float] = {}
+        self._log_indexes: dict[str, int] = {}
+        self._leader_and_term: tuple[str, int | None] | None = None
+        """The latest leader before any absence that is still open."""
 
     @property
     def nodes_started_at(self) -> float | None:
@@ -78,6 +81,14 @@ class RestartDetector:
                 self._process_ended_at[node] = now
         self._local_processes = started_at
         self._started_at.update(started_at)
+
+    def record_poll(self, poll: Poll) -> None:
+        index = None if poll.vitals is None else poll.vitals.commit_index or poll.vitals.applied_index
+        if index is None:
+            return
+        if self._absence is not None and index < self._log_indexes.get(poll.node, 0):
+            self._absence.add_evidence(poll.node, RestartEvidence.METRICS)
+        self._log_indexes[poll.node] = index
 
     def record_scrape(self, scrape: NodeScrape) -> None:
         span = scrape.activity
@@ -104,6 +115,8 @@ class RestartDetector:
             self._absence = None
         elif is_absent and (self._absence is None or self._absence.back_at):
             self._begin_absence(voters)
+        if self._absence is None and view.leader is not None:
+            self._leader_and_term = (view.leader, view.term)
         if self._unsettled is not None:
             return self._settle(self._unsettled, view, is_absent=is_absent)
         return None if self._absence is None else self._decide(self._absence, voters, view)
@@ -123,7 +136,7 @@ class RestartDetector:
         for node in voters:
             if node.is_evidence and node.node in absence.before:
                 absence.back_at.setdefault(node.node, now)
-                if evidence := self._evidence_of(absence.before[node.node], node):
+                if evidence := self._evidence_of(absence.before[node.node], node, view.leader):
                     absence.add_evidence(node.node, evidence)
             elif node.state is NodeState.REFUSED and node.node in absence.back_at:
                 absence.down_again.add(node.node)
@@ -141,14 +154,16 @@ class RestartDetector:
         self._unsettled = ClusterRestart(absence.stopping_at, absence.down_at, min(absence.back_at.values()), kinds)
         return self._unsettled
 
-    def _evidence_of(self, before: NodeView, now: NodeView) -> RestartEvidence | None:
+    def _evidence_of(self, before: NodeView, now: NodeView, leader: str | None) -> RestartEvidence | None:
         if before.last_answer is None:
             return None
         if self._process_ended_at.get(now.node, 0.0) > before.last_answer:
             return RestartEvidence.PROCESS
-        if before.term is not None and now.term is not None and now.term < before.term:
-            return RestartEvidence.TERM
-        return None
+        if before.term is None or now.term is None:
+            return None
+        old_leader, old_term = self._leader_and_term or (None, None)
+        has_other_leader = now.term == old_term and now.names_leader == leader and leader not in (None, old_leader)
+        return RestartEvidence.TERM if now.term < before.term or has_other_leader else None
 
     def _settle(self, restart: ClusterRestart, view: ClusterView, *, is_absent: bool) -> ClusterRestart | None:
         is_healthy = view.leader is not None and all(node.state in HEALTHY_STATES for node in view.present)

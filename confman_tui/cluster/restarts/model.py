@@ -17,9 +17,9 @@ class RestartEvidence(StrEnum):
     PROCESS = "process"
     """Its process on this machine has ended."""
     METRICS = "metrics"
-    """Its counters were reset, or it reports another start time."""
+    """Its counters or its log index were reset, or it reports another start time."""
     TERM = "term"
-    """It reports a lower term."""
+    """It reports a lower term, or another leader of the same term."""
 
 
 @dataclass(frozen=True, slots=True)

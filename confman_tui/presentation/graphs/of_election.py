@@ -139,7 +139,7 @@ def _time_range(election: Election, elapsed_s: float | None) -> tuple[float, flo
 
 
 def _leaders_text(election: Election, name_of: NodeNames, *, is_ongoing: bool) -> str:
-    if election.stalled:
+    if election.leader_stayed:
         return f"{name_of(election.new_leader)} is still the leader"
     if election.new_leader is not None:
         outcome = name_of(election.new_leader)

@@ -54,7 +54,7 @@ def elections_table(elections: Sequence[Election], name_of: NodeNames) -> Table:
         (
             start_time_text(election),
             short_cause(election, name_of),
-            name_of(election.new_leader) + (" again" if election.stalled and not election.is_restart else ""),
+            name_of(election.new_leader) + (" again" if election.leader_stayed else ""),
             term_change_text(election, " → "),
             *(two_decimals(column[index]) for column in columns.values()),
             _downtime_cell(election),

@@ -45,7 +45,7 @@ def explanation_text(election: Election, name_of: NodeNamer = node_display_name)
         return ""
     delays = [_delay_text(delay, name_of) for delay in _main_delays(delays_of(election))]
     start = _start_text(election, name_of)
-    if election.stalled:
+    if election.leader_stayed:
         return f"{start}. {name_of(election.old_leader)} stayed the leader, so there was no election."
     if not delays:
         is_unknown = trigger_of(election).kind is TriggerKind.NOT_OBSERVED and not any(coincidences_of(election))

@@ -14,6 +14,8 @@ from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState
 V = TypeVar("V")
 MAX_RECORDS = 5_000
 """How many of the latest faults, elections and other records are retained, per kind."""
+_MAX_OLD_TERM_S = 2.0
+"""How long a new leader may be reported with the old term."""
 
 
 class Track(Generic[V]):
@@ -159,10 +161,15 @@ class Roles:
         if view.term is not None and self.term.latest_value != view.term:
             self._set_term(view.at, view.term)
         # A saved run begins long after its first leader was seen to serve.
-        if view.leader is not None and (self._last_leader_and_term is None or self._were_all_down):
+        is_first = self._last_leader_and_term is None or self._were_all_down
+        if view.leader is not None and (is_first or self._keeps_term_of_other_leader(view)):
             self._set_leader(view.at, view.leader, view.term)
         self._were_all_down |= view.is_away
         self.known_until = max(self.known_until or view.at, view.at)
+
+    def _keeps_term_of_other_leader(self, view: ClusterView) -> bool:
+        """Return whether the leader has its predecessor's term for good, as after a restart that was not observed."""
+        return self._leader_reported_with_old_term and view.at - (view.leader_since or view.at) > _MAX_OLD_TERM_S
 
     def _set_term(self, at: float, term: int) -> None:
         self.term.set(at, term)
@@ -178,6 +185,7 @@ class Roles:
             self.term_leaders.set(at, (term, node))
         self._last_leader_and_term = (node, term)
         self._were_all_down = False
+        self._leader_reported_with_old_term = False
 
     def states(self, node: str, start: float, end: float) -> list[tuple[float, float, tuple[NodeState, int | None]]]:
         """Return (start, end, (state, term)) of a node within the interval, as far as known."""

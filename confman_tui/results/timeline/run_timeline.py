@@ -391,7 +391,7 @@ def election_outcome_text(election: Election, name_of: NodeNamer = node_display_
     if election.is_restart and election.new_leader is not None:
         term = "" if election.term_after is None else f" term {election.term_after}"
         return f"{name_of(election.new_leader)} leads{term}"
-    how = "leads again, still" if election.stalled else "took over" if election.transfer else "elected"
+    how = "leads again, still" if election.leader_stayed else "took over" if election.transfer else "elected"
     text = f"{name_of(election.new_leader)} {how} in term {election.term_after}"
     if election.term_after is None:
         text = f"{name_of(election.new_leader)} {'leads again' if election.stalled else 'elected'}"

@@ -101,6 +101,8 @@ class Dataset:
         """Returns whether a restart's read-back is still to decide what became of the claim and the keys."""
         self.last_absent_at: Callable[[], float | None] = lambda: None
         """Returns when all nodes were last away without a fault of ours."""
+        self.written_until = 0.0
+        """When the seeded keys were last written, by seeding or by a reset."""
         self.dirty = False
         """Whether the cluster may have any of this program's data."""
         self._client = client
@@ -274,6 +276,7 @@ class Dataset:
             return
         self.maybe_overwritten = False
         self._key_space = None
+        self._monitor.health.tracker.agreement.hashes = {}
         if isinstance(self._client, KeyByKeyClient):
             self._client.forget_written_keys((*self.namespaces, *workload_namespaces(self.tier.name)))
         if self._leftover_namespaces:
@@ -357,6 +360,7 @@ class Dataset:
         self.seeded_at = self._clock()
         progress = ProgressReporter(Phase.SEEDING, self._emit, self._clock)
         self.keys = await seeding.seed(self._client, self._leader, self.tier, size, progress, self._stop)
+        self.written_until = self._clock()
         self.seeded = not self._stop.is_set()
         if self.seeded:
             self._write_seeded_key_list()
@@ -382,6 +386,7 @@ class Dataset:
             await seeding.reset_to_seeded(
                 self._client, self._leader, self.namespaces, self.keys, self.seeded_value_bytes, progress, stop
             )
+            self.written_until = self._clock()
             await self.remove_spent_probe_keys()
             self.has_keys_of_runs = stop.is_set()
         except ClusterError:
@@ -415,6 +420,7 @@ class Dataset:
             self._client, self._leader, self.namespaces, count, self.seeded_value_bytes, progress, self._stop
         )
         self.keys = (*self.keys, *more)
+        self.written_until = self._clock()
 
     async def seed_warmup_keys(self, count: int) -> tuple[tuple[str, str], ...]:
         """Create keys for one run's warm-up to overwrite; fewer after a stop. They go with the run's other writes."""

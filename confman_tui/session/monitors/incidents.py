@@ -111,6 +111,7 @@ class IncidentTracker(ChangeListener):
         self.fault_tracker.log.record_poll(poll)
         self._election_meter.record_poll(poll)
         self.leader_claims.record_poll(poll)
+        self.restarts.detector.record_poll(poll)
         self._recovery_timer.record_poll(poll, self._monitor.view)
         if self.availability is not None:
             self.availability.record_poll(poll)

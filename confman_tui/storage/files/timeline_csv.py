@@ -211,6 +211,6 @@ def downtime_mark(window: WriteWindow) -> str:
 
 
 def election_mark(election: Election) -> str:
-    again = " again" if election.stalled and not election.is_restart else ""
+    again = " again" if election.leader_stayed else ""
     term = "" if election.term_after is None else f", term {election.term_after}"
     return f"leader {node_display_name(election.new_leader)}{again}{term}"

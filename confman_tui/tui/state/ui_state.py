@@ -151,6 +151,8 @@ class UiState:
     """The rounds, trials or samples of the running or last long command."""
     runner: RunnerStatus | None = None
     """The running hunt or experiment, or the one that ended before this session until something else runs."""
+    has_lost_keys_in_restart: bool = False
+    """Whether the latest restart has lost keys, which no run's verdict shows."""
     leftovers: tuple[str, ...] = ()
     """The namespaces that an earlier run did not clean up."""
     log: EventLog = field(default_factory=EventLog)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from confman_tui.checks.restarts import KeysLostInRestart
 from confman_tui.cluster.elections import Election
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
@@ -188,6 +189,9 @@ def _apply_event(state: UiState, event: Event) -> None:
             _record_election(state, election)
         case ClusterRestarted(restart):
             state.log.add_restart(restart)
+            state.has_lost_keys_in_restart &= restart.settled_at is not None
+        case NoticeGiven(statement=statement) if statement is not None and statement.kind == KeysLostInRestart.kind:
+            state.has_lost_keys_in_restart = True
         case LeftoversFound(namespaces):
             state.leftovers = namespaces
         case RegistersRead(first=stale_read) if stale_read is not None and state.running_row is not None:

@@ -176,4 +176,7 @@ class VerdictLine(FrameLines):
             super().show(frame)
 
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
-        return (fit_line(width, verdict_line_parts(frame, look), gap=" · "),)
+        parts = verdict_line_parts(frame, look)
+        if frame.state.has_lost_keys_in_restart:
+            parts.insert(0, Part("✗ keys lost in restart", f"bold {look.alarm}", 0))
+        return (fit_line(width, parts, gap=" · "),)

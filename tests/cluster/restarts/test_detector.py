@@ -8,6 +8,7 @@ from confman_tui.cluster.restarts.detector import RestartDetector
 from confman_tui.cluster.restarts.model import RestartEvidence
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
+from confman_tui.systems.vitals import Vitals
 
 NODES = A, B, C = tuple(f"http://127.0.0.1:{port}" for port in (1, 2, 3))
 
@@ -24,17 +25,19 @@ class Observed:
         self.detector.record_processes(dict.fromkeys(NODES, 900.0), self.now)
         self.poll(1)
 
-    def poll(self, seconds, down=(), term=2):
+    def poll(self, seconds, down=(), term=2, leader=A, index=50):
+        vitals = Vitals(commit_index=index)
         for _ in range(round(seconds * 4)):
             self.now += 0.25
             for node in NODES:
                 poll = Poll(node, self.now, self.now, PollKind.REFUSED)
                 if node not in down:
-                    role = "leader" if node == A else "follower"
-                    poll = Poll(node, self.now, self.now, PollKind.ANSWER, True, role, A, term)
+                    role = "leader" if node == leader else "follower"
+                    poll = Poll(node, self.now, self.now, PollKind.ANSWER, True, role, leader, term, vitals=vitals)
                 self.machine.apply(poll)
                 found = self.detector.record_view(self.machine.view(self.now), is_our_fault=self.is_our_fault)
                 self.reported += filter(None, [found])
+                self.detector.record_poll(poll)
 
     def scrape(self, node, *, restarts, started_at=None):
         span = NodeActivity(1000.0, self.now, restarts=restarts)
@@ -69,12 +72,27 @@ def test_reset_counters_prove_a_restart_after_the_nodes_serve_again():
     assert not seen.detector.is_undecided(seen.now)
 
 
+@pytest.mark.parametrize(
+    ("afterwards", "evidence"),
+    [
+        ({"term": 1}, RestartEvidence.TERM),
+        ({"leader": B}, RestartEvidence.TERM),
+        ({"index": 7}, RestartEvidence.METRICS),
+    ],
+)
+def test_the_polls_alone_prove_the_restart_of_an_emptied_cluster(afterwards, evidence):
+    seen = Observed()
+    seen.poll(5, down=NODES)
+    seen.poll(1, **afterwards)
+    assert seen.reported[0].evidence == (evidence,)
+
+
 @pytest.mark.parametrize("ended", [(), (A,)])
 def test_a_closed_tunnel_is_no_restart_even_if_a_minority_restarted_meanwhile(ended):
     seen = Observed()
     seen.poll(5, down=NODES)
     seen.end_processes(*ended)
-    seen.poll(6, term=3)
+    seen.poll(6, term=3, leader=B)
     assert (seen.reported, seen.detector.is_undecided(seen.now)) == ([], False)
 
 
