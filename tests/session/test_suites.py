@@ -171,8 +171,8 @@ async def test_the_commands_take_a_suite_as_a_whole(store, capsys):
     code, text = command(capsys, "compare before..after --fail-on worse")
     assert code == 0, text
     assert re.search(r"throughput -[34]\d\.\d % in write-1", text)
-    assert re.findall(r"(?m)^(\S+) +[\d,.]+ → [\d,.]+ +\S+ % +[\d,.]+ → [\d,.]+ ", text) == list(ALL)
-    assert re.search(r"(?m)^read-10u .* none: \d+ → \d+ keys$", text)
+    assert re.findall(r"(?m)^(\S+) +(?:\d+→\d+ +)?[\d,.]+→[\d,.]+ +\S+ % +[\d,.]+→[\d,.]+ ", text) == list(ALL)
+    assert re.search(r"(?m)^read-10u +\d+→\d+ +\d+→\d+ .* 0→0 +0$", text)
     assert "not checked, because their key counts differ: read-1u, read-10u, mixed-10u" in text
     assert len(text.splitlines()) <= 24
     assert command(capsys, f"compare {old.id} {new.id}")[1] in text

@@ -72,8 +72,8 @@ def comparison_page(
 
 
 def _below_overview(section: Section, comparison: RunComparison) -> Section:
-    """Leave the notes to the overview. A brief page keeps the metrics only if they show a change."""
-    table = replace(section.table, notes=())
+    """Leave the general notes to the overview. A brief page keeps the metrics only if they show a change."""
+    table = replace(section.table, notes=[comparison.omitted_metrics_note])
     is_changed = comparison.is_worse or comparison.metrics_with_verdict(ComparisonVerdict.BETTER)
     return replace(section, table=table, brief=table if is_changed else NO_TABLE, is_lead_brief=bool(is_changed))
 

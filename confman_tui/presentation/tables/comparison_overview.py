@@ -24,16 +24,15 @@ TONES: dict[str, Tone] = {
     ComparisonVerdict.NO_DIFFERENCE: "plain",
 }
 """By verdict; any other is a doubt."""
-_VERDICT = "verdict"
-_HEADING = ("scenario", "req/s", "change", "p99 ms", "change", "failed %", "change", _VERDICT)
+_HEADING = ("scenario", "keys", "req/s", "change", "p99 ms", "change", "failed %", "points", "verdict")
 _KEYS_NOTE = (
-    "keys: the earlier scenarios left different numbers of keys, which may explain that row's change, so it has no "
-    "verdict; run its scenario alone from the seeded data to get one"
+    "a row with keys has no verdict: the scenarios before it left different numbers of keys, which may explain its "
+    "change; run it alone from the seeded data to get one"
 )
 
 
 def overview_table(comparisons: Sequence[RunComparison]) -> Table:
-    """Tabulate throughput, p99 and failures as ``old → new``. Below are the sides, and each note of the comparisons."""
+    """Tabulate throughput, p99 and failures as ``old→new``. Below are the sides, and each note of the comparisons."""
     rows = [_row(comparison) for comparison in comparisons]
     notes = [
         _side_text("old", [comparison.old for comparison in comparisons]),
@@ -43,14 +42,18 @@ def overview_table(comparisons: Sequence[RunComparison]) -> Table:
         *_notes_said_once(comparisons),
     ]
     tones = [TONES.get(words.overall_verdict([comparison]), "plain") for comparison in comparisons]
-    table = Table("", _HEADING, rows, notes, 1, tones, long_columns=(_VERDICT,))
-    return table if any(row[-1] for row in rows) else replace(table.without_column(_VERDICT), long_columns=())
+    table = Table("", _HEADING, rows, notes, 1, tones, optional_columns=("points", "verdict"))
+    for index, title in enumerate(_HEADING):
+        if title in ("keys", "verdict") and not any(row[index] for row in rows):
+            table = table.without_column(title)
+    return replace(table, optional_columns=[title for title in table.optional_columns if title in table.heading])
 
 
 def _row(comparison: RunComparison) -> tuple[str, ...]:
     throughput = comparison.metric(THROUGHPUT.name) or comparison.metric(CAPACITY.name)
     return (
         comparison.name,
+        words.key_counts_text(comparison) if words.has_other_key_counts(comparison) else "",
         *_metric_cells(throughput),
         *_p99_cells(comparison),
         *_failure_cells(comparison.metric(FAILURE_RATE.name)),
@@ -61,7 +64,7 @@ def _row(comparison: RunComparison) -> tuple[str, ...]:
 def _metric_cells(compared: MetricComparison | None) -> tuple[str, str]:
     if compared is None:
         return UNKNOWN_TEXT, ""
-    return _old_and_new_text(compared.old, compared.new, compared.metric.unit), words.change_text(compared)
+    return _old_and_new_text(compared.old, compared.new, compared.metric.unit), _change_cell(compared)
 
 
 def _p99_cells(comparison: RunComparison) -> tuple[str, str]:
@@ -71,27 +74,37 @@ def _p99_cells(comparison: RunComparison) -> tuple[str, str]:
     new = comparison.new.p99_us
     if (compared is not None and compared.shift is not None) or old is None or new is None:
         return _metric_cells(compared)
-    return _old_and_new_text(old, new, ComparisonUnit.MICROSECONDS), words.relative_change_text(old, new)
+    return _old_and_new_text(old, new, ComparisonUnit.MICROSECONDS), _whole_percent_text(
+        new / old - 1
+    ) if old else UNKNOWN_TEXT
 
 
 def _failure_cells(compared: MetricComparison | None) -> tuple[str, str]:
     """Return the failed share, and its change in points of that percentage."""
     if compared is not None and compared.old == compared.new == 0:
-        return "0 → 0", "0"
+        return "0→0", "0"
     values, change = _metric_cells(compared)
     return values, change.removesuffix(" points")
 
 
+def _change_cell(compared: MetricComparison) -> str:
+    if compared.change is None or not compared.metric.is_relative:
+        return words.change_text(compared)
+    return _whole_percent_text(compared.change)
+
+
+def _whole_percent_text(change: float) -> str:
+    """Round as the dashboard's table does."""
+    return f"{round(change * 100):+,} %" if round(change * 100) else "±0 %"
+
+
 def _old_and_new_text(old: float | None, new: float | None, unit: ComparisonUnit) -> str:
-    return f"{words.format_value(old, unit)} → {words.format_value(new, unit)}"
+    return f"{words.format_value(old, unit)}→{words.format_value(new, unit)}"
 
 
 def _verdict_cell(comparison: RunComparison) -> str:
-    """Return nothing if there were too few runs, which the headline says of all rows."""
-    if words.has_other_key_counts(comparison):
-        return f"none: {words.key_counts_text(comparison)}"
-    verdict = words.overall_verdict([comparison])
-    return "" if verdict == ComparisonVerdict.TOO_FEW else verdict
+    """Return nothing if the metrics were not tested, which the headline says of all rows."""
+    return "" if words.is_undecided(comparison) else words.overall_verdict([comparison])
 
 
 def _side_text(side_name: str, sides: Sequence[Side]) -> str:
@@ -112,7 +125,8 @@ def _notes_said_once(comparisons: Sequence[RunComparison]) -> list[str]:
     names_by_note: dict[str, list[str]] = {}
     for comparison in comparisons:
         for note in comparison.notes:
-            names_by_note.setdefault(note, []).append(comparison.name)
+            if note != comparison.omitted_metrics_note:
+                names_by_note.setdefault(note, []).append(comparison.name)
     return [
         note if len(names) == len(comparisons) else f"{', '.join(names)}: {note}"
         for note, names in names_by_note.items()

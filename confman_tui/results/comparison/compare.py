@@ -117,8 +117,8 @@ def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bo
             f"the elections are of different faults ({_fault_kinds_text(before)} against "
             f"{_fault_kinds_text(after)}): not compared"
         )
-    if not (_is_drill(before) or before.manifests[0].objective):
-        notes += _omitted_percentiles_note(metrics)
+    omitted = "" if _is_drill(before) or before.manifests[0].objective else _omitted_percentiles_note(metrics)
+    notes.append(omitted)
     compared = compare_samples(metrics, old_samples, new_samples)
     if differ_in_key_count(old_side, new_side) and not anyway:
         compared = tuple(map(_without_verdict, compared))
@@ -127,8 +127,10 @@ def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bo
         difference for difference in cluster_differences(before.manifests, after.manifests) if difference not in reasons
     )
     failures = (*_failed_runs_note("old", old), *_failed_runs_note("new", new))
-    remarked = tuple(dict.fromkeys(notes))
-    return RunComparison(name, old_side, new_side, compared, tuple(reasons), remarked, changed, failures)
+    remarked = tuple(dict.fromkeys(filter(None, notes)))
+    return RunComparison(
+        name, old_side, new_side, compared, tuple(reasons), remarked, changed, failures, omitted_metrics_note=omitted
+    )
 
 
 def are_comparable(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, ScenarioResult]) -> bool:
@@ -339,11 +341,11 @@ def _lost_writes_note(before: _PooledSamples, after: _PooledSamples) -> list[str
     return [f"acknowledged writes that were lost, or diverged: {before.lost:,} before, {after.lost:,} now"]
 
 
-def _omitted_percentiles_note(metrics: Sequence[ComparedMetric]) -> list[str]:
+def _omitted_percentiles_note(metrics: Sequence[ComparedMetric]) -> str:
     shown = {metric.name for metric in metrics}
     kinds = zip(OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES, strict=True)
     missing = [same[0].label for same in kinds if shown.isdisjoint(metric.name for metric in same)]
-    return [f"left out: {', '.join(missing)}: with so few requests it equals the maximum"] if missing else []
+    return f"left out: {', '.join(missing)}: with so few requests it equals the maximum" if missing else ""
 
 
 def _too_few_samples_notes(compared: Sequence[MetricComparison], old: Side, new: Side) -> list[str]:

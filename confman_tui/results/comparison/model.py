@@ -166,6 +166,8 @@ class RunComparison:
     failures: tuple[str, ...] = ()
     """One sentence for each side that has failed runs, with their count and the reasons."""
     side_names: tuple[str, str] = ("old", "new")
+    omitted_metrics_note: str = ""
+    """The one of the ``notes`` that only explains which ``metrics`` are missing, if any."""
 
     def metrics_with_verdict(self, verdict: ComparisonVerdict) -> tuple[MetricComparison, ...]:
         return tuple(one for one in self.metrics if one.verdict is verdict)

@@ -31,7 +31,7 @@ def new_nodes_text(old: Sequence[Manifest], new: Sequence[Manifest]) -> str:
     own, others = (old, new) if side == "old" else (new, old)
     text = f"the {side} side began on new nodes, {min(_known_ages_s(own)):.0f} s after their start"
     text = f"only {text}" if _known_ages_s(others) else f"{text} (the other side's age is unknown)"
-    return f"{text}: these can be several times slower for a minute, so measure that side again"
+    return f"{text}: such nodes can be several times slower for a minute"
 
 
 def _began_on_new_nodes(run: Manifest, other_side: Sequence[Manifest]) -> bool:

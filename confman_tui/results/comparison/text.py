@@ -8,6 +8,7 @@ from math import inf, log
 
 from confman_tui.results.comparison.drift import TAIL_DRIFT_FACTOR
 from confman_tui.results.comparison.model import (
+    SMALL_CHANGE,
     ComparedMetric,
     ComparisonUnit,
     ComparisonVerdict,
@@ -63,10 +64,6 @@ def change_text(compared: MetricComparison) -> str:
     return _signed_percent(change) + (" %" if compared.metric.is_relative else " points")
 
 
-def relative_change_text(old: float | None, new: float | None) -> str:
-    return f"{_signed_percent(new / old - 1)} %" if old and new is not None else "-"
-
-
 def interval_text(compared: MetricComparison) -> str:
     low = compared.change_low
     high = compared.change_high
@@ -118,10 +115,15 @@ def main_change_texts(
     comparisons: Sequence[RunComparison], matters: Callable[[ComparedMetric], bool] = lambda metric: True
 ) -> list[str]:
     """Return the first changes for the worse and for the better, such as ``throughput -81.0 %``; without any, those of
-    the first main metrics. Of several scenarios, the largest change comes first. Only a metric that ``matters`` is
-    named."""
+    the first main metrics. Of several scenarios, the largest changes are named, and among them the worst. Only a metric
+    that ``matters`` is named."""
     rows = [(comparison, row) for comparison in comparisons for row in comparison.metrics if matters(row.metric)]
-    rows.sort(key=lambda pair: (_rank_of(pair[1].metric), -_size_of_change(pair[1]) if len(comparisons) > 1 else 0))
+    rows.sort(key=lambda pair: _rank_of(pair[1].metric))
+    if rows and len(comparisons) > 1:
+        rows.sort(key=lambda pair: (_rank_of(pair[1].metric), -_size_of_change(pair[1])))
+        first_metric = rows[0][1].metric
+        worst = next((pair for pair in rows if pair[1].metric == first_metric and _points_to_worse(pair[1])), None)
+        rows.sort(key=lambda pair: pair is not worst)
 
     def text(comparison: RunComparison, row: MetricComparison) -> str:
         where = f" in {comparison.name}" if len(comparisons) > 1 else ""
@@ -139,6 +141,12 @@ def main_change_texts(
 
 def _rank_of(metric: ComparedMetric) -> int:
     return _HEADLINE_METRICS.index(metric.name) if metric.name in _HEADLINE_METRICS else len(_HEADLINE_METRICS)
+
+
+def _points_to_worse(compared: MetricComparison) -> bool:
+    """Return whether the change is not small and has the bad direction, whatever its verdict."""
+    is_large = _size_of_change(compared) >= SMALL_CHANGE
+    return is_large and compared.metric.verdict_on(compared.shift or 0.0) is ComparisonVerdict.WORSE
 
 
 def _size_of_change(compared: MetricComparison) -> float:
@@ -174,7 +182,7 @@ def has_other_key_counts(comparison: RunComparison) -> bool:
 
 
 def key_counts_text(comparison: RunComparison) -> str:
-    return f"{comparison.old.entries_before:,.0f} → {comparison.new.entries_before:,.0f} keys"
+    return f"{comparison.old.entries_before:,.0f}→{comparison.new.entries_before:,.0f}"
 
 
 def summary_line(comparison: RunComparison, *, with_changes: bool = True) -> str:
@@ -188,7 +196,7 @@ def summary_line(comparison: RunComparison, *, with_changes: bool = True) -> str
         changes = f"{listed(main)}; " if with_changes else ""
         too_few = "too few pairs to say" if comparison.old.sample_kind == "sample" else "too few runs to tell"
         if common is ComparisonVerdict.KEYS_DIFFER:
-            return f"{comparison.name}: {changes}no verdict, {common} ({key_counts_text(comparison)})"
+            return f"{comparison.name}: {changes}no verdict, {common}: {key_counts_text(comparison)}"
         return f"{comparison.name}: {changes}{too_few if common is ComparisonVerdict.TOO_FEW else common}"
     parts = []
     for verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER):

@@ -71,7 +71,7 @@ async def test_after_a_the_table_has_each_change_and_one_key_opens_the_compariso
 
         await board.press("C")
         await opened(board, SuiteDialog)
-        await shows(board, "none: 1,900 → 1,180 keys")
+        await shows(board, "a row with keys has no verdict")
         await board.press("o")
         await opened(board, ReportPathDialog)
         report = board.app.screen.path.read_text()
