@@ -146,8 +146,7 @@ def main() -> None:
             suffix = "gif" if name == "dashboard" else "svg"
             try:
                 PICTURES[name](screen, folder / f"{name}.{suffix}")
-                screen.press("qq")
-                screen.wait_end()
+                screen.leave()
             finally:
                 screen.end()
 

@@ -81,6 +81,7 @@ class Reason(StrEnum):
     STOPPED_IN_WARMUP = "stopped in warm-up"
     INTERRUPTED = "interrupted"
     ABORTED = "aborted"
+    OWN_BUG = "bug in confman-tui"
     PROGRAM_KILLED = "broken off"
     RESULTS_INVALID = "figures invalid"
     FILES_NOT_WRITTEN = "files not written"

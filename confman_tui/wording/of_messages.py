@@ -14,6 +14,7 @@ ON_FAILED_RUN = Advice("failed", "see why with `confman-tui runs show`, and a fa
 ON_UNLIKE_RUNS = Advice("not comparable", "run both sides with the same settings")
 ON_MESSAGES = (
     Advice(Reason.ABORTED, REMOVE_THE_CAUSE),
+    Advice(Reason.OWN_BUG, "report it, with the file of its traceback"),
     Advice(Reason.FILES_NOT_WRITTEN, "free some space, or choose another --output-dir"),
     Advice(Reason.LIMIT_NOT_FOUND, SEARCH_AGAIN),
     Advice(Reason.NO_LEADER, "start a majority of the voters"),

@@ -198,7 +198,7 @@ class ElectionScreen(Dialog[None]):
             yield KeyHint("enter", "log line", 1, "log_line", "Open the selected event's line in the node logs")
         for hint in shared_hints:
             if all(hint.key != binding.key for binding in _OWN_KEYS):
-                yield replace(hint, action=f"app.{self._host.KEY_TABLE.by_id[hint.action].command}")
+                yield hint
         yield KeyHint(self._host.shown_key("copy"), "copy", 16, "copy_text", "Copy this election as text")
         yield KeyHint(self._host.shown_key("help"), "help", 7, "app.help", "Keys, glyphs and what the metrics mean")
 
@@ -216,7 +216,10 @@ class ElectionScreen(Dialog[None]):
 
     async def on_key_bar_pressed(self, message: KeyBar.Pressed) -> None:
         message.stop()
-        await self.run_action(message.action)
+        if self._is_shared(message.action):
+            await self.app.run_action(self._host.KEY_TABLE.by_id[message.action].command)
+        else:
+            await self.run_action(message.action)
 
     def on_election_pane_event_clicked(self) -> None:
         self.action_log_line()

@@ -121,7 +121,7 @@ class GuardedApp(OrderedInputApp):
         return super().push_screen(screen, guarded_callback)
 
     def bug_findings(self) -> list[Finding]:
-        return [] if self.crash is None else [Finding.of_reason(EXIT_CRASH, Reason.ERROR, self.bug_text)]
+        return [] if self.crash is None else [Finding.of_reason(EXIT_CRASH, Reason.OWN_BUG, self.bug_text)]
 
     def print_bug(self) -> None:
         """Say after the app's end what `bug_findings` says, where no verdict is printed."""

@@ -241,3 +241,11 @@ async def test_a_replay_skips_to_its_elections_and_keeps_its_playback_keys(tmp_p
         assert shown(replay).origin == FIRST.origin
         await replay.press("0")
         assert "No election yet" in "".join(replay.lines())
+
+
+async def test_a_click_on_the_second_of_two_playback_keys_works(tmp_path):
+    async with open_replay(record(tmp_path, run_with(FIRST))) as replay:
+        await replay.press("W")
+        key_bar = replay.lines()[-1]
+        await replay.pilot.click(offset=(key_bar.index("→"), 39))
+        assert replay.position == 5.0
