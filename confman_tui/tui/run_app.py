@@ -19,7 +19,8 @@ def run_and_report(app: ConfmanApp) -> None:
     """Run the app. If it fails, undo the faults, end the session as ``q`` does, and say so."""
     app.run()
     if app.has_failed:
-        app.session.revive()  # whatever the state says, since it may be what has failed
+        if not app.options.read_only:
+            app.session.revive()  # whatever the state says, since it may be what has failed
         app.session.quit(finish_checks=not app.state.are_checks_stopped)
         with suppress(OSError):  # the terminal has closed
             sys.stderr.write("confman-tui: the dashboard has failed; stopping, checking and cleaning up\n")

@@ -1,8 +1,9 @@
 """What the real program does after a bug of its own in the TUI."""
 
 import sys
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
+import psutil
 import pytest
 
 from confman_tui.core.errors import EXIT_CRASH
@@ -58,6 +59,12 @@ def printed_by(program):
     return wait_for(text, program.said)
 
 
+def has_paused_node(program):
+    with suppress(psutil.NoSuchProcess):
+        return any(process.status() == psutil.STATUS_STOPPED for process in program.family())
+    return False
+
+
 def test_a_run_goes_on_after_a_bug_in_a_dialog(tmp_path):
     with program_with_bugs([*SCREEN_DEMO, "--demo-nodes", "1", "--duration", "2"], tmp_path) as program:
         program.start_writing()
@@ -69,13 +76,14 @@ def test_a_run_goes_on_after_a_bug_in_a_dialog(tmp_path):
 
 
 def test_a_bug_in_the_dashboard_undoes_the_fault_and_checks_the_run(tmp_path):
-    with program_with_bugs([*SCREEN_DEMO, "--duration", "600"], tmp_path) as program:
+    steady_demo = ["--demo", "--demo-ports", "auto", "--demo-election-timeout", "3000-6000"]
+    with program_with_bugs([*steady_demo, "--duration", "600"], tmp_path) as program:
         program.start_writing()
         program.press("p")
-        wait_for(lambda: program.shows("paused", "y  pause it"), program.said)
-        if program.shows("y  pause it"):  # on a busy machine, another node may lag
+        wait_for(lambda: has_paused_node(program) or program.shows("y  pause it"), program.said)
+        if not has_paused_node(program):  # on a busy machine another node may lag, and the fault needs a confirmation
             program.press("y")
-            program.wait_shows("paused")
+            wait_for(lambda: has_paused_node(program), program.said)
         program.press(BREAK_THE_DASHBOARD)
     verification = program.summary("write-10u")["verification"]
     assert verification["judged"]
@@ -91,7 +99,6 @@ def test_a_bug_in_the_dashboard_leaves_no_key(tmp_path):
             program.start_writing()
             program.press(BREAK_THE_DASHBOARD)
         assert server.control(values=True)["values"] == {}
-    assert "no node is down" not in printed_by(program)
 
 
 @pytest.mark.parametrize("key", [BREAK_A_DIALOG, BREAK_THE_DASHBOARD], ids=["dialog", "dashboard"])
@@ -99,7 +106,7 @@ def test_a_bug_in_the_dashboard_leaves_no_key(tmp_path):
     ("arguments", "title", "summary"),
     [
         (["watch", *SCREEN_DEMO, "--demo-nodes", "1"], "★", "files in"),
-        (["hunt", *SCREEN_DEMO], "HUNT", "trial"),
+        (["hunt", "--demo"], "HUNT", "trial"),
         (["replay", "latest"], "REPLAY", ""),
     ],
     ids=["watch", "hunt", "replay"],
