@@ -3,6 +3,7 @@
 import pytest
 
 from tests.support import screen_runs, screen_story
+from tests.support.random_input import ESCAPE
 from tests.support.terminal import TerminalProgram
 from tests.support.waiting import wait_for
 
@@ -30,12 +31,7 @@ def test_p_gives_the_terminal_to_the_replay_and_takes_it_back(tmp_path):
         wait_for(lambda: screen.written.count(ENTERED_ALTERNATE_SCREEN) >= 3, screen.said)
         seen = len(screen.written)
         wait_for(lambda: b"p replay" in screen.written[seen - 1 :], screen.said)
-        screen.written.clear()
-        screen.press("q")
-        screen.wait_shows("label")  # in the history's key bar
-        screen.press("q")
-        screen.wait_shows("quit")
-        screen.press("q")
+        screen.press(f"{ESCAPE}hq")  # the same key again would count as closing one view twice
         assert screen.wait_end() == 3, "no cluster was found"
         screen.wait_restored()
         assert b"Traceback" not in screen.written

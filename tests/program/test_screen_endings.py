@@ -137,6 +137,15 @@ def test_it_ends_in_order_in_every_phase(phase, tmp_path):
     end_in_each(phase, PHASES[phase], tmp_path)
 
 
+def leave_in_a_hurry(screen):
+    while screen.process.poll() is None:
+        # the first asks where something would be lost, the second says yes, the third leaves at once
+        with contextlib.suppress(OSError):
+            screen.press("q")
+        with contextlib.suppress(AssertionError):
+            wait_for(lambda: screen.process.poll() is not None, "its end", 0.2)
+
+
 @pytest.mark.parametrize("phase", ["verifying", "cleaning"])
 def test_a_person_in_a_hurry_waits_for_nothing(phase, tmp_path):
     """The node answers nothing any more while the program goes: it did not wait for an answer, nor for its limits."""
@@ -145,12 +154,7 @@ def test_a_person_in_a_hurry_waits_for_nothing(phase, tmp_path):
         screen = made.screen
         made.lead_there()
         made.control(delay_s=3600.0)
-        while screen.process.poll() is None:
-            # the first asks where something would be lost, the second says yes, the third leaves at once
-            with contextlib.suppress(OSError):
-                screen.press("q")
-            with contextlib.suppress(AssertionError):
-                wait_for(lambda: screen.process.poll() is not None, "its end", 0.2)
+        leave_in_a_hurry(screen)
         screen.wait_restored()
         assert b"Traceback" not in screen.written
         screen.wait_shows("left at once; ")
@@ -159,9 +163,9 @@ def test_a_person_in_a_hurry_waits_for_nothing(phase, tmp_path):
 
 
 @pytest.mark.parametrize(
-    "keys", ["", pytest.param("qqq", marks=pytest.mark.slow)], ids=["after it was shown", "at once"]
+    "is_hurried", [False, pytest.param(True, marks=pytest.mark.slow)], ids=["after it was shown", "at once"]
 )
-def test_a_run_that_lost_its_workers_gives_the_code_of_that(keys, tmp_path):
+def test_a_run_that_lost_its_workers_gives_the_code_of_that(is_hurried, tmp_path):
     """As without a screen; if the user leaves at once, 130 takes precedence, and the reason is still printed."""
     with Server() as server:
         screen = TerminalProgram(["--nodes", server.url, "--host", server.url, "--workers", "2"], tmp_path)
@@ -171,10 +175,9 @@ def test_a_run_that_lost_its_workers_gives_the_code_of_that(keys, tmp_path):
             wait_for(lambda: server.control()["put"] > seeded + 100, "some load")
             for worker in screen.of_module(WORKER):
                 worker.kill()
-            if keys:
+            if is_hurried:
                 screen.wait_shows("ended by signal 9")
-                with contextlib.suppress(OSError):
-                    screen.press(keys)
+                leave_in_a_hurry(screen)
                 assert screen.wait_end() in (EXIT_WORKER_FAILED, EXIT_INTERRUPTED)
             else:
                 assert screen.summary("write-10u")["invalid"].startswith("worker-")

@@ -19,6 +19,7 @@ from typing import Any
 import psutil
 
 from tests.support.program import PROGRAM, StartedProgram, environment
+from tests.support.random_input import ESCAPE
 from tests.support.running_timeline import lines_of
 from tests.support.waiting import wait_for
 
@@ -128,10 +129,8 @@ class TerminalProgram(StartedProgram):
         return self.wait_end()
 
     def leave_from_dialog(self) -> int:
-        """Close the dialog, and leave once the dashboard below it is drawn again; gives the exit code."""
-        self.written.clear()
-        self.press("q")
-        self.wait_shows("quit")
+        """Close the dialog and leave; gives the exit code. A second ``q`` might count as closing the dialog twice."""
+        self.press(ESCAPE)
         return self.leave()
 
     def stop_output(self) -> None:
