@@ -140,7 +140,7 @@ class RestartCheck:
                 return False
             self._session.report_phase(Phase.VERIFYING, "our keys, after the restart")
             await monitor.wait_for(lambda view: self._restarts.restarts[-1].settled_at is not None, wait_s)
-            return await self._check(self._unchecked, wait_s)
+            return monitor.view.write_endpoint is not None and await self._check(self._unchecked, wait_s)
         finally:
             self.is_running = False
 

@@ -158,6 +158,10 @@ async def test_keys_that_are_missing_after_a_restart_are_lost(cluster, damage):
         await dashboard.idle(after_s=15)
         assert dashboard.session.result.verdict.exit_code == EXIT_DATA_LOSS
         await dashboard.run("read-1u")
+    state = UiState(rows={})
+    for notice in dashboard.recorded.of(NoticeGiven):
+        apply(state, notice, notice.at)
+    assert state.has_lost_keys_in_restart
     assert "emptied" not in dashboard.recorded.texts()
     assert [statement.kind for statement in dashboard.statements].count(KeysLostInRestart.kind) == 1
     assert dashboard.session.result.runs[-1].outcome.failures == 0
@@ -290,6 +294,15 @@ async def test_a_restart_during_a_run_warns_and_keeps_its_downtime(cluster):
     assert "unreachable from here" not in ended.stdout + ended.stderr
 
 
+async def test_another_leader_of_the_same_term_after_a_restart_is_no_second_leader(cluster):
+    line = "--scenario write-1u --duration 14 --check-reads off --verbose"
+    ended = await run_during(line, cluster, lambda: cluster.restart(keeps_term=True))
+    (election,) = ended.result.elections
+    assert (ended.exit_code, election.term_before, election.term_after) == (EXIT_OK, 4, 4)
+    assert (election.is_restart, election.leader_stayed) == (True, False)
+    assert "the cluster was restarted" in ended.stdout
+
+
 @pytest.mark.parametrize("scenario", ["write-1u", "read-1u"])
 async def test_a_cluster_that_is_emptied_during_a_run_has_lost_its_keys(cluster, scenario):
     line = f"--scenario {scenario} --duration 14 --check-reads off"
@@ -337,6 +350,7 @@ async def test_the_dashboard_shows_a_restart_as_one_line_and_no_election(cluster
     lines = [line for line in state.log.newest_first(None) if line.at > began and line.topic is not Topic.RUNS]
     assert [(line.text[:25], line.level) for line in lines] == [("the cluster was restarted", Level.INFO)]
     assert [line for line in state.log.newest_first(Topic.PROBLEMS) if line.at > began] == []
+    assert not state.has_lost_keys_in_restart
     picture = election_picture(state.elections[-1], 1, 1, NO_NAMES)
     assert picture.title_parts[1:] == ("restart", "127.0.0.1:6200 leads term 3")
     assert picture.phases == ()

@@ -4,6 +4,7 @@ import pytest
 
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.elections import ElectionCause
+from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.results.elections.explanation_text import old_leader_activity_text
 from confman_tui.results.elections.triggers import Coincidence, TriggerKind, coincidences_of, trigger_of
@@ -91,8 +92,10 @@ def test_a_step_down_has_only_the_reason_that_was_logged(reason, kind):
     assert trigger_of(seen.election(1.5)).kind is kind
 
 
-def strained(node, fault=None, usual_ms=5.0):
+def strained(node, fault=None, usual_ms=5.0, restart=None):
     seen = ObservedElection(fault)
+    if restart is not None:
+        seen.sources.add_restart(restart)
     for second in range(-20, 1):
         is_last = second == 0
         slowest = Durations(10, slowest_over_ms=500.0 if is_last else usual_ms)
@@ -111,6 +114,12 @@ def test_the_old_leaders_strain_is_shown_beside_its_usual_values():
         "slowest WAL fsync at least 500.0 ms (usually 5.0 ms), slowest heartbeat at least 500.0 ms (usually 5.0 ms), "
         "a snapshot."
     )
+
+
+def test_what_was_usual_for_the_nodes_before_a_restart_does_not_count():
+    election = strained(A, restart=ClusterRestart(ORIGIN - 5, ORIGIN - 5, ORIGIN - 4, ()))
+    fsync_ms = election.context.old_leader_activity.fsync_ms
+    assert (fsync_ms.value, fsync_ms.usual) == (500.0, None)
 
 
 def test_an_fsync_that_is_always_slow_is_no_coincidence():

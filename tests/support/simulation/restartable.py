@@ -46,14 +46,15 @@ class RestartableCluster(Whole):
         for number in numbers:
             self._replaying[self.urls[number]] = asyncio.get_running_loop().time() + seconds
 
-    async def restart(self, meanwhile=lambda: None, *, away_s=6.0, leader=1):
-        """Stop the leader and then the others, and start all in a lower term."""
+    async def restart(self, meanwhile=lambda: None, *, away_s=6.0, leader=1, keeps_term=False):
+        """Stop the leader and then the others, and start all in a lower term or the same one."""
         self.stop(self.leader)
         await asyncio.sleep(0.3)
         self.stop()
         await asyncio.sleep(away_s)
         meanwhile()
-        self.term -= 1
+        if not keeps_term:
+            self.term -= 1
         self.leader = leader
         self.start()
 
