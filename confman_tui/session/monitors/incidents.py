@@ -76,7 +76,7 @@ class IncidentTracker(ChangeListener):
         self.elections: list[Election] = []
         self.leader_claims = LeaderClaims()
         self.restarts = RestartMonitor(emit, clock)
-        self.restarts.is_our_fault = injector.log.has_all_processes_down
+        self.restarts.is_our_fault = self._has_faulted_all_voters
         self._recovery_timer = RecoveryTimer(monitor.recorder.stream)
         monitor.listener = self
         monitor.register_listeners.append(self._on_register_operation)
@@ -88,6 +88,9 @@ class IncidentTracker(ChangeListener):
     def faults(self) -> list[Fault]:
         """The faults that took effect and the actions that undid them, in order."""
         return self.fault_tracker.log.observed_faults()
+
+    def _has_faulted_all_voters(self) -> bool:
+        return all(self.injector.log.unrecovered(voter.endpoint) for voter in self._monitor.membership.voters)
 
     # -- observations
 
