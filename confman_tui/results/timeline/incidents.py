@@ -145,7 +145,7 @@ def cluster_incidents(
         cause = "" if event[0].cause in election_causes else event[0].cause
         text = _downtime_event_text(event, cause, name_of)
         cost_s = max(outage.seconds for outage in event)
-        yield Incident(_start_after_its_fault(event[0], faults), IncidentKind.OUTAGE, text, cost_s)
+        yield Incident(_start_after_its_fault(event[0], faults), IncidentKind.OUTAGE, text, cost_s, event[0].fault)
     for recovery in recoveries:
         yield Incident(recovery.at + (recovery.total_s or 0.0), IncidentKind.RECOVERY, recovery_text(recovery, name_of))
 
@@ -180,7 +180,7 @@ def _election_incidents(election: Election, name_of: NodeNamer) -> Iterator[Inci
     text = election_text(election, name_of)
     if election.fault is not None and not election.events:
         text = election_outcome_text(election, name_of)  # the fault has a line of its own
-    yield Incident(shown_elected_at(election), IncidentKind.ELECTION, text, election_cost_s(election))
+    yield Incident(shown_elected_at(election), IncidentKind.ELECTION, text, election_cost_s(election), election.fault)
     if election.stuck_writes:
         resumed_at = election.origin + (election.first_write_s or 0.0)
         yield Incident(resumed_at, IncidentKind.OTHER, stalled_writes_text(election, name_of))

@@ -320,6 +320,8 @@ class Incident:
     text: str
     cost_s: float = 0.0
     """How long an election or write downtime lasted, by which a summary chooses the worst."""
+    fault: Fault | None = None
+    """The injected fault that caused an election or write downtime."""
 
 
 def unobserved_text(interval: Unobserved, name_of: NodeNamer = node_display_name) -> str:
