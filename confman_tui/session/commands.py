@@ -84,8 +84,9 @@ class SessionCommands(Protocol):
         """Inject a fault. The caller must have asked the user first if `preview_fault` requires confirmation. ``peer``
         is the node at the other end of a partition. The node ``all`` is a power cut."""
 
-    def revive(self) -> None:
-        """Resume, heal or restart every node that this program faulted, and demo nodes that exited by themselves."""
+    def revive(self, *, if_any: bool = False) -> None:
+        """Resume, heal or restart every node that this program faulted, and demo nodes that exited by themselves.
+        That there is none is a refusal, unless ``if_any`` is set."""
 
     def drill(self, kind: str, rounds: int) -> None:
         """Start an election drill: inject a fault of this ``kind`` (as in ``--fault``) ``rounds`` times under load."""

@@ -284,9 +284,14 @@ class SessionThread:
         self._fault_previewed_as_losing_quorum = None
         self._post(ActivityRunner.cause_fault, kind, node, not warned, peer)
 
-    def revive(self) -> None:
+    def revive(self, *, if_any: bool = False) -> None:
         """Undo all injected faults."""
-        self._post_beside_current_activity(lambda session: session.cluster.incidents.fault_tracker.undo_all(by=BY_USER))
+
+        def undo(session: Session) -> None:
+            if session.connection is not None or not if_any:
+                session.cluster.incidents.fault_tracker.undo_all(by=BY_USER, if_any=if_any)
+
+        self._post_beside_current_activity(undo)
 
     # -- commands: on the caller's thread
 

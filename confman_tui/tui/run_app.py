@@ -20,7 +20,7 @@ def run_and_report(app: ConfmanApp) -> None:
     app.run()
     if app.has_failed:
         if not app.options.read_only:
-            app.session.revive()  # whatever the state says, since it may be what has failed
+            app.session.revive(if_any=True)  # whatever the state says, since it may be what has failed
         app.session.quit(finish_checks=not app.state.are_checks_stopped)
         with suppress(OSError):  # the terminal has closed
             sys.stderr.write("confman-tui: the dashboard has failed; stopping, checking and cleaning up\n")

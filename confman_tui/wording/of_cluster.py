@@ -156,4 +156,4 @@ class MoreIncidentsWording(NoteWording[MoreIncidents]):
     label = "between runs"
 
     def sentence(self, found: MoreIncidents, names: NodeNames) -> str:
-        return f"and {counted(found.count, 'earlier event')}"
+        return f"and {counted(found.count, 'other event')}"

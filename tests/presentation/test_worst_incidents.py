@@ -11,6 +11,10 @@ from confman_tui.presentation.printed_summary import brief_text, session_text
 from confman_tui.presentation.tables.terminal import Terminal
 from confman_tui.results.command import CommandResult
 from confman_tui.results.model import DrillRound
+from confman_tui.results.timeline.between_runs import between_runs_finding
+from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.session.events import ElectionMeasured
+from confman_tui.wording.finding_text import read_statement
 from tests.support.pages import unwrapped
 from tests.support.result_samples import NODES, START, drill_of, election, result
 
@@ -51,6 +55,15 @@ def test_a_session_lists_its_longest_elections_and_counts_the_rest():
     assert "2 runs, 12 elections in them" in text
     assert "in term 21 after 5.75 s" in text
     assert "and 7 shorter elections" in text
+
+
+def test_the_worst_election_between_runs_stays_although_it_was_the_first():
+    timeline = RunTimeline()
+    for measured in elections(worst=0):
+        timeline.add_event(ElectionMeasured(measured))
+    *listed, more = map(read_statement, between_runs_finding(timeline, [], START + 500).statements)
+    assert listed[0].downtime_s == 5.75
+    assert len(listed) + more.count >= COUNT
 
 
 def test_a_drill_keeps_its_worst_round():

@@ -99,6 +99,7 @@ def test_a_bug_in_the_dashboard_leaves_no_key(tmp_path):
             program.start_writing()
             program.press(BREAK_THE_DASHBOARD)
         assert server.control(values=True)["values"] == {}
+    assert "no node is down" not in printed_by(program)
 
 
 @pytest.mark.parametrize("key", [BREAK_A_DIALOG, BREAK_THE_DASHBOARD], ids=["dialog", "dashboard"])

@@ -122,7 +122,7 @@ def test_scenarios_wait_for_the_data_and_for_one_another(home, server):
         ended(session)
     waiting = [(event.names, event.after) for event in seen if isinstance(event, RunDeferred)]
     assert waiting == [(("write-1u",), ""), (("read-1u", "write-1u"), ""), (("read-10u",), "the series")]
-    assert [event.name for event in seen if isinstance(event, ScenarioStarted)] == ["write-1u", "read-1u", "read-10u"]
+    assert [event.name for event in seen if isinstance(event, ScenarioStarted)] == ["read-1u", "write-1u", "read-10u"]
     assert not [event for event in seen if isinstance(event, DeferredRunDropped)]
 
 

@@ -100,7 +100,7 @@ class FakeSession:
     def cause_fault(self, kind: FaultKind, node: str, *peer: str) -> None:
         self.calls.append(("cause_fault", kind, node, *peer))
 
-    def revive(self) -> None:
+    def revive(self, *, if_any: bool = False) -> None:
         self.calls.append(("revive",))
 
     def drill(self, kind: str, rounds: int) -> None:

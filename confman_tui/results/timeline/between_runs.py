@@ -57,15 +57,20 @@ class MoreIncidents(Note, frozen=True):
 
 
 def between_runs_finding(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float) -> Finding | None:
-    """Return the latest elections, restarts, write downtime and recoveries that none of the runs has; None without any.
-    If they are too many, the recoveries give way first."""
+    """Return the elections, restarts, write downtime and recoveries that none of the runs has; None without any. If
+    they are too many, the recoveries give way first, and then those with the least write downtime."""
     incidents = [statement for _, statement in sorted(_incidents(timeline, runs, now), key=itemgetter(0))]
     if len(incidents) > _MAX_LISTED:
         incidents = [incident for incident in incidents if not isinstance(incident, RecoveryBetweenRuns)] or incidents
     if len(incidents) > _MAX_LISTED:
-        earlier = MoreIncidents(count=len(incidents) - _MAX_LISTED)
-        incidents = [*incidents[-_MAX_LISTED:], earlier]
+        worst_last = sorted(range(len(incidents)), key=lambda index: _downtime_s(incidents[index]))
+        more = MoreIncidents(count=len(incidents) - _MAX_LISTED)
+        incidents = [*(incidents[index] for index in sorted(worst_last[-_MAX_LISTED:])), more]
     return Finding.of_check(CHECK, FindingStatus.WARNING, *incidents) if incidents else None
+
+
+def _downtime_s(incident: Statement) -> float:
+    return (incident.downtime_s or 0.0) if isinstance(incident, IncidentBetweenRuns) else 0.0
 
 
 def _incidents(timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float) -> Iterator[tuple[float, Statement]]:

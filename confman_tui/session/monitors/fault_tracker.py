@@ -95,14 +95,15 @@ class FaultTracker:
             self._on_fault_requested(cycle.fault)
         return cycles
 
-    def undo_all(self, *, by: str) -> None:
-        """Undo all faults that can be undone. Raises FaultRefusedError if there is none, or if an undo fails."""
+    def undo_all(self, *, by: str, if_any: bool = False) -> None:
+        """Undo all faults that can be undone. Raises FaultRefusedError if an undo fails or, without ``if_any``, if
+        there is none."""
         done, failed = self.injector.undo_all(by)
         for request in done:
             self._on_fault_requested(request)
         if failed:
             raise FaultRefusedError("; ".join(failed))
-        if not done:
+        if not (done or if_any):
             raise FaultRefusedError("no node is down, paused or isolated by this program")
 
     def on_crash(self, crash: EndedNode) -> None:
