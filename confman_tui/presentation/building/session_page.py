@@ -51,7 +51,7 @@ def session_page(command: CommandResult) -> ResultPage:
         rows.append((f"{page.head.badge.glyph} #{number} {_name_of(part, page)}", *_cells_of(part)))
         for run in [part] if isinstance(part, ScenarioResult) else runs_in(part):  # the former has all its repeats
             for election in run.elections:
-                if not election.stalled:
+                if not election.leader_stayed:
                     leader_changes.append((f"#{number}, {time_in_run_text(run, election.origin)}", election))
     remarks = [*_with_common_warnings_alike(remarks), *leader_change_notes(leader_changes, names)]
     remarks += _remarks_outside_runs(command, names)
