@@ -20,6 +20,7 @@ from confman_tui.results.timeline.between_runs import (
     OutageBetweenRuns,
     RecoveryBetweenRuns,
     RestartBetweenRuns,
+    ShorterIncidents,
 )
 from confman_tui.wording.base import Advice, NoteWording, Wording, in_brackets, look_at, nodes_text
 
@@ -156,4 +157,11 @@ class MoreIncidentsWording(NoteWording[MoreIncidents]):
     label = "between runs"
 
     def sentence(self, found: MoreIncidents, names: NodeNames) -> str:
-        return f"and {counted(found.count, 'other event')}"
+        return f"and {counted(found.count, 'earlier event')}"
+
+
+class ShorterIncidentsWording(NoteWording[ShorterIncidents]):
+    label = "between runs"
+
+    def sentence(self, found: ShorterIncidents, names: NodeNames) -> str:
+        return f"and {counted(found.count, 'more event')}, none of them longer"

@@ -52,7 +52,14 @@ class RestartBetweenRuns(Note, frozen=True):
 
 
 class MoreIncidents(Note, frozen=True):
+    """Counts earlier incidents that are not listed. Only versions up to 0.8.0 save it."""
+
     kind = "more_incidents"
+    count: int
+
+
+class ShorterIncidents(Note, frozen=True):
+    kind = "shorter_incidents"
     count: int
 
 
@@ -64,7 +71,7 @@ def between_runs_finding(timeline: RunTimeline, runs: Sequence[ScenarioResult], 
         incidents = [incident for incident in incidents if not isinstance(incident, RecoveryBetweenRuns)] or incidents
     if len(incidents) > _MAX_LISTED:
         worst_last = sorted(range(len(incidents)), key=lambda index: _downtime_s(incidents[index]))
-        more = MoreIncidents(count=len(incidents) - _MAX_LISTED)
+        more = ShorterIncidents(count=len(incidents) - _MAX_LISTED)
         incidents = [*(incidents[index] for index in sorted(worst_last[-_MAX_LISTED:])), more]
     return Finding.of_check(CHECK, FindingStatus.WARNING, *incidents) if incidents else None
 
