@@ -184,6 +184,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """The ID that scenarios share if they were started together, as the default ones are; else empty."""
     suite_entries_before: int | None = None
     """Keys in the cluster before the suite's first run."""
+    suite_started: float | None = None
     writer_pid: int | None = None
     writer_started: float | None = None
     """The start time of the writing process, to detect a reused PID."""

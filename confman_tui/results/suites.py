@@ -39,8 +39,11 @@ class Suite:
     def listed_as(self) -> Manifest:
         """The suite as one row of a list of runs: with the worst verdict and the totals, and without a speed."""
         labels = {run.label for run in self.runs}
+        totals = _totals([run.listed_metrics for run in self.runs])
+        unfinished = [run for run in self.runs if not run.complete]
         return msgspec.structs.replace(
-            next((run for run in self.runs if not run.complete), self.runs[0]),
+            unfinished[0] if unfinished else self.runs[0],
+            complete=not unfinished or totals.state == State.FAILED,  # "aborted" must not hide a failure
             id=self.id,
             started=self.started,
             scenario=SUITE,
@@ -51,7 +54,7 @@ class Suite:
             duration_s=None,
             repeats=1,
             entries_before=self.runs[0].suite_entries_before,
-            metrics=_totals([run.listed_metrics for run in self.runs]),
+            metrics=totals,
             command=None,
         )
 

@@ -17,10 +17,10 @@ from confman_tui.results.timeline.between_runs import (
     ElectionBetweenRuns,
     IncidentBetweenRuns,
     MoreIncidents,
+    OtherIncidents,
     OutageBetweenRuns,
     RecoveryBetweenRuns,
     RestartBetweenRuns,
-    ShorterIncidents,
 )
 from confman_tui.wording.base import Advice, NoteWording, Wording, in_brackets, look_at, nodes_text
 
@@ -160,8 +160,8 @@ class MoreIncidentsWording(NoteWording[MoreIncidents]):
         return f"and {counted(found.count, 'earlier event')}"
 
 
-class ShorterIncidentsWording(NoteWording[ShorterIncidents]):
+class OtherIncidentsWording(NoteWording[OtherIncidents]):
     label = "between runs"
 
-    def sentence(self, found: ShorterIncidents, names: NodeNames) -> str:
-        return f"and {counted(found.count, 'more event')}, none of them longer"
+    def sentence(self, found: OtherIncidents, names: NodeNames) -> str:
+        return f"and {counted(found.count, 'other event')}"

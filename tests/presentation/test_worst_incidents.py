@@ -54,7 +54,7 @@ def test_a_session_lists_its_longest_elections_and_counts_the_rest():
     text = unwrapped(session_text(session_page(command), "", Terminal(80)))
     assert "2 runs, 12 elections in them" in text
     assert "in term 21 after 5.75 s" in text
-    assert "and 7 shorter elections" in text
+    assert "and 7 other elections" in text
 
 
 def test_the_worst_election_between_runs_stays_although_it_was_the_first():

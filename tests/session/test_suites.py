@@ -6,21 +6,26 @@ import re
 from pathlib import Path
 
 import pytest
+from msgspec import structs
 
 from confman_tui import cli
 from confman_tui.cluster.elections import BY_USER, FaultKind
+from confman_tui.core.errors import EXIT_DATA_LOSS
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.printed_summary import session_text
 from confman_tui.presentation.tables.terminal import PLAIN
 from confman_tui.results.comparison.model import ComparisonVerdict
+from confman_tui.results.manifest import ManifestMetrics
 from confman_tui.results.suites import suites_among
 from confman_tui.session.events import ScenarioEnded, ScenarioStarted
 from confman_tui.session.running.activities import Activity, ActivityRunner
 from confman_tui.settings.scenarios import GROUPS
+from confman_tui.storage.runs.manifest_file import write_manifest
 from confman_tui.storage.runs.run_store import RunStore
-from confman_tui.tui.saved_runs.reading import NoComparableRunError, compare_with_previous_suite
+from confman_tui.tui.saved_runs.listing import RunMarker
+from confman_tui.tui.saved_runs.reading import NoComparableRunError, compare_with_previous_suite, list_runs
 from confman_tui.tui.widgets.row_fields import beyond_noise, both_key_counts_text, throughput_change_of
-from tests.support.lying_servers import SEEDED
+from tests.support.lying_servers import SEEDED, WritesOfTheRun
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import open_session, request_scenarios, run_command
 
@@ -186,6 +191,39 @@ async def test_the_commands_take_a_suite_as_a_whole(store, capsys):
     assert f"such as {new.runs[0].id}" in command(capsys, f"check {new.id}")[1]
     assert command(capsys, f"runs rm {old.id} --yes")[0] == 0
     assert [suite.id for suite in suites_among(store.runs())] == [new.id]
+
+
+@pytest.mark.parametrize("is_aborted", [False, True])
+async def test_a_loss_in_the_first_run_is_at_the_top_of_all_that_shows_the_suite(store, capsys, is_aborted):
+    writes = WritesOfTheRun()
+
+    def lose_the_third_write(servers, number, namespace, key, value):
+        if writes.takes(namespace, key) and writes.count == 3:
+            servers.lose(namespace, key, 0, 1, 2)
+
+    async with SimulatedCluster(rule=lose_the_third_write) as cluster:
+        ended = await run_command("--duration 1", cluster)
+    assert ended.exit_code == EXIT_DATA_LOSS
+    suite = latest_suite(store)
+    if is_aborted:
+        last = suite.runs[-1]
+        write_manifest(store.folder / last.id, structs.replace(last, complete=False, metrics=ManifestMetrics()))
+    assert re.search(rf"(?m)^{suite.id} .* failed: ", command(capsys, "runs")[1])
+    assert command(capsys, f"runs show {suite.id}")[1].startswith("failed")
+    assert "❌ failed" in command(capsys, f"report {suite.id} --format markdown")[1].splitlines()[0]
+    assert "<failure" in command(capsys, f"report {suite.id} --format junit")[1]
+    assert next(row for row in list_runs(store).rows if row.suite).marker is RunMarker.FAILED
+
+
+async def test_a_label_wins_over_a_part_of_a_suites_id(store, capsys):
+    async with SimulatedCluster() as cluster:
+        await run_command("--duration 1 --scenario read-1u --label suite", cluster)
+        cluster.begin_anew(None)
+        await run_command("--duration 1 --scenario read-1u --label other", cluster)
+        await run_command("--duration 1 --scenario read-1u --scenario read-10u", cluster)
+    code, text = command(capsys, "compare suite other")
+    assert code == 0, text
+    assert "old: suite, 1 run" in text
 
 
 async def test_one_scenario_or_a_series_is_no_suite(store):

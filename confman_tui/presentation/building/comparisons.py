@@ -79,9 +79,8 @@ def _below_overview(section: Section, comparison: RunComparison) -> Section:
 
 
 def _new_nodes_notes(comparisons: Sequence[RunComparison]) -> list[Remark]:
-    """Return one note at most: the first scenario's nodes are the youngest."""
-    texts = (new_nodes_text(comparison.old.manifests, comparison.new.manifests) for comparison in comparisons[:1])
-    return [Remark("new nodes", "note", text) for text in texts if text]
+    texts = (new_nodes_text(comparison.old.manifests, comparison.new.manifests) for comparison in comparisons)
+    return [Remark("new nodes", "note", text) for text in texts if text][:1]
 
 
 def _headline(badge: Badge, clauses: Sequence[str]) -> Headline:

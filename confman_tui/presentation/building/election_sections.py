@@ -71,7 +71,7 @@ def leader_change_notes(labelled: Sequence[tuple[str, Election]], names: NodeNam
         text = "; ".join(filter(None, (election_outcome_text(election, names), election_cause_text(election, names))))
         notes.append(Remark("election", "note", f"{label}: {names.resolve(text)}"))
     if left_out := len(labelled) - len(notes):
-        notes.append(Remark("election", "note", f"and {counted(left_out, 'shorter election')}"))
+        notes.append(Remark("election", "note", f"and {counted(left_out, 'other election')}"))
     return notes
 
 

@@ -186,8 +186,10 @@ def _find_by_id_or_label(store: RunStore, text: str, *, label_first: bool = Fals
     if labelled and label_first:
         return labelled
     try:
-        return store.find_all(text)
+        return (store.find(text),)
     except UsageError as error:
         if labelled:
             return labelled
+        if (suite := store.find_suite(text)) is not None:
+            return store.stored(suite.runs)
         raise UsageError(f"{error}; no run has such a label either") from None

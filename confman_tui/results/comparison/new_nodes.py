@@ -9,15 +9,12 @@ from typing import Literal
 from confman_tui.results.manifest import Manifest
 
 NEW_FOR_S = 60.0
-_SAME_START_S = 2.0
-"""The start of one process is known only this well."""
 
 
 def side_on_new_nodes(old: Sequence[Manifest], new: Sequence[Manifest]) -> Literal["old", "new"] | None:
-    """Return the side with a run that began on new nodes, if the other side is not known to have one too. A run that
-    follows the other side's run on the same nodes does not count: that run has warmed them."""
-    old_is_new = any(_began_on_new_nodes(run, new) for run in old)
-    new_is_new = any(_began_on_new_nodes(run, old) for run in new)
+    """Return the side with a run that began on new nodes, if the other side is not known to have one too."""
+    old_is_new = any(age_s < NEW_FOR_S for age_s in _known_ages_s(old))
+    new_is_new = any(age_s < NEW_FOR_S for age_s in _known_ages_s(new))
     if old_is_new == new_is_new:
         return None
     return "old" if old_is_new else "new"
@@ -34,21 +31,11 @@ def new_nodes_text(old: Sequence[Manifest], new: Sequence[Manifest]) -> str:
     return f"{text}: such nodes can be several times slower for a minute"
 
 
-def _began_on_new_nodes(run: Manifest, other_side: Sequence[Manifest]) -> bool:
-    is_young = any(age_s < NEW_FOR_S for age_s in _known_ages_s([run]))
-    return is_young and not any(other.started < run.started and _on_same_nodes(run, other) for other in other_side)
-
-
 def _known_ages_s(runs: Sequence[Manifest]) -> list[float]:
-    """Return how old the nodes were when each run began to measure."""
+    """Return how old the nodes were when each run began to measure. All runs of a suite get the age at the suite's
+    start, so that they agree on whether it began on new nodes."""
     return [
-        max(0.0, run.started + run.warmup_s - run.cluster.nodes_started)
+        max(0.0, (run.suite_started or run.started) + run.warmup_s - run.cluster.nodes_started)
         for run in runs
         if run.cluster.nodes_started is not None
     ]
-
-
-def _on_same_nodes(run: Manifest, other: Manifest) -> bool:
-    if run.cluster.nodes_started is None or other.cluster.nodes_started is None:
-        return False
-    return abs(run.cluster.nodes_started - other.cluster.nodes_started) < _SAME_START_S

@@ -162,8 +162,10 @@ def _size_of_change(compared: MetricComparison) -> float:
 def legend_lines(comparisons: Sequence[RunComparison]) -> list[str]:
     """Explain how the verdicts of these comparisons were reached."""
     lines = list(LEGEND) if any(one.is_tested for one in comparisons) else []
-    unweighed = (ComparisonVerdict.TOO_FEW, ComparisonVerdict.KEYS_DIFFER)
-    drifting = any(not one.is_tested and _common_verdict(one) not in unweighed for one in comparisons)
+    without_verdict = (ComparisonVerdict.TOO_FEW, ComparisonVerdict.KEYS_DIFFER)
+    drifting = any(
+        not comparison.is_tested and _common_verdict(comparison) not in without_verdict for comparison in comparisons
+    )
     return [*lines, DRIFT_LEGEND] if drifting else lines
 
 

@@ -58,8 +58,8 @@ class MoreIncidents(Note, frozen=True):
     count: int
 
 
-class ShorterIncidents(Note, frozen=True):
-    kind = "shorter_incidents"
+class OtherIncidents(Note, frozen=True):
+    kind = "other_incidents"
     count: int
 
 
@@ -71,7 +71,7 @@ def between_runs_finding(timeline: RunTimeline, runs: Sequence[ScenarioResult], 
         incidents = [incident for incident in incidents if not isinstance(incident, RecoveryBetweenRuns)] or incidents
     if len(incidents) > _MAX_LISTED:
         worst_last = sorted(range(len(incidents)), key=lambda index: _downtime_s(incidents[index]))
-        more = ShorterIncidents(count=len(incidents) - _MAX_LISTED)
+        more = OtherIncidents(count=len(incidents) - _MAX_LISTED)
         incidents = [*(incidents[index] for index in sorted(worst_last[-_MAX_LISTED:])), more]
     return Finding.of_check(CHECK, FindingStatus.WARNING, *incidents) if incidents else None
 

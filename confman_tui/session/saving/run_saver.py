@@ -127,7 +127,12 @@ class RunSaver:
         if folder is not None and self._is_in_suite and kind == "scenario":
             first = self._first_run_of_suite or folder.manifest
             self._first_run_of_suite = first
-            self._update_manifest(folder, suite=suite_id_for(first), suite_entries_before=first.entries_before)
+            self._update_manifest(
+                folder,
+                suite=suite_id_for(first),
+                suite_entries_before=first.entries_before,
+                suite_started=first.started,
+            )
         run.writer.folder = folder
         self._run_recording = self._start_recording(folder)
 

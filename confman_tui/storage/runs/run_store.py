@@ -201,11 +201,6 @@ class RunStore:
         """Find a suite by a unique part of its ID that has the word ``suite``, unless that names a run."""
         return _suite_among(self.runs(), reference) if SUITE in reference and not os.path.isdir(reference) else None  # noqa: PTH112
 
-    def find_all(self, reference: str) -> tuple[StoredRun, ...]:
-        """Return the runs of a suite, or the one run that `find` returns. Raises UsageError."""
-        suite = self.find_suite(reference)
-        return (self.find(reference),) if suite is None else self.stored(suite.runs)
-
     def stored(self, manifests: Iterable[Manifest]) -> tuple[StoredRun, ...]:
         return tuple(map(self._to_stored_run, manifests))
 
@@ -254,7 +249,8 @@ class RunStore:
 
     def set_label(self, id: str, text: str) -> None:
         """Set the label of a run or of all runs of a suite, or remove it if ``text`` is empty. Raises UsageError."""
-        for run in self.find_all(id):
+        suite = self.find_suite(id)
+        for run in self.stored(suite.runs) if suite else [self.find(id)]:
             write_manifest(run.folder, msgspec.structs.replace(read_manifest(run.folder), label=text))
 
     def remove(self, ids: Iterable[str]) -> tuple[str, ...]:

@@ -125,7 +125,7 @@ async def render_asciicast(
             if cast.byte_count > MAX_BYTES:
                 break
     if app.crash is not None:
-        raise ResultsError(f"the screen could not be drawn: {app.bug_text}") from app.crash
+        raise ResultsError(f"the dashboard could not be drawn: {app.bug_text}") from app.crash
     return cast.finish(passed)
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from dataclasses import replace
 
 from confman_tui.presentation.building.headline import badge_of
@@ -133,18 +132,14 @@ def both_key_counts_text(result: ScenarioResult | None) -> str:
 
 
 def baseline_text(result: ScenarioResult | None, now: float) -> str:
-    """Say when the run that the change is from has ended; empty without a change."""
+    """Say when the run that the change is from has ended, and which was on new nodes; empty without a change."""
     if result is None or (comparison := shown_comparison(result)) is None:
         return ""
     is_today = clock_time(comparison.kept_at, "%F") == clock_time(now, "%F")
-    return f"change since {clock_time(comparison.kept_at, '%H:%M' if is_today else '%m-%d %H:%M')}"
-
-
-def new_nodes_warning(rows: Iterable[Row]) -> str:
-    """Say whether one of the shown changes is between new nodes and older ones."""
-    comparisons = (shown_comparison(row.result) for row in rows if row.result is not None)
-    side = next((comparison.new_nodes for comparison in comparisons if comparison and comparison.new_nodes), None)
-    return "" if side is None else f"{'then' if side == 'old' else 'now'} on new nodes"
+    text = f"change since {clock_time(comparison.kept_at, '%H:%M' if is_today else '%m-%d %H:%M')}"
+    if comparison.new_nodes is None:
+        return text
+    return f"{text} ({'that' if comparison.new_nodes == 'old' else 'this'} run had new nodes)"
 
 
 def format_change(change: Change) -> str:

@@ -38,7 +38,6 @@ from confman_tui.tui.widgets.row_fields import (
     baseline_text,
     both_key_counts_text,
     change_style,
-    new_nodes_warning,
     pace_text,
     row_fields,
     throughput_change_of,
@@ -93,7 +92,7 @@ class ScenarioTable(FrameLines, can_focus=True):
         row = self._selection.at_cursor(state)
         parts = _warning_parts(state, row) if isinstance(row, Row) else []
         if isinstance(row, Row) and (baseline := baseline_text(row.result, frame.now)):
-            parts.append(Part(", ".join(filter(None, (baseline, new_nodes_warning(state.shown_rows)))), rank=1))
+            parts.append(Part(baseline, rank=1))
         if isinstance(row, Row) and row.is_paced_by_think_time:
             parts.append(Part(f"req/s: {pace_text(state, row)}", rank=1, short="req/s: think time"))
         hint = fit_line(width - 2, parts, gap=" · ").plain

@@ -97,7 +97,7 @@ def run_on_nodes(started_s, nodes_started_s, **changes):
     [
         pytest.param((0, -500), (300, 290), "new", id="restarted in between"),
         pytest.param((0, -10), (300, -10), "old", id="the first suite after a start"),
-        pytest.param((0, -10), (30, -10), "old", id="the first suite has warmed the nodes"),
+        pytest.param((0, -10), (30, -10), None, id="both within the first minute of the same nodes"),
         pytest.param((0, None), (300, 290), "new", id="one age is unknown"),
         pytest.param((0, -10), (300, 290), None, id="both are new"),
         pytest.param((0, -500), (300, 200), None, id="neither is new"),
@@ -110,6 +110,14 @@ def test_which_side_began_on_new_nodes(old, new, side):
     text = new_nodes_text(*sides)
     assert (f"the {side} side began on new nodes, 10 s after their start" in text) == (side is not None)
     assert text.startswith("only") == (side is not None and old[1] is not None)
+
+
+@pytest.mark.parametrize(("new_age_s", "side"), [(20, None), (90, "old")])
+@pytest.mark.parametrize("into_suite_s", [0, 45, 80])
+def test_all_runs_of_two_suites_agree_on_new_nodes(into_suite_s, new_age_s, side):
+    old = run_on_nodes(into_suite_s, -8, suite_started=START)
+    new = run_on_nodes(300 + into_suite_s, 300 - new_age_s, suite_started=START + 300)
+    assert side_on_new_nodes([old], [new]) == side
 
 
 def test_a_minute_of_warm_up_makes_nodes_old():
