@@ -14,10 +14,9 @@ from dataclasses import dataclass
 from math import inf
 from time import monotonic, sleep
 
-import psutil
-
 from confman_tui.core.child_process.inside import STDIN, STDOUT
 from confman_tui.core.child_process.pipes import receive_all, send
+from confman_tui.core.machine.processes import still_runs
 from confman_tui.core.secret import remember
 from confman_tui.faults.guard import Begin, Deadline, Done, Ping, Report, Task, Undo, UndoBegan, UndoFailed
 from confman_tui.faults.guard_commands import run_command
@@ -198,14 +197,7 @@ class _NodeGuard:
 
 def _is_running(undo: Undo) -> bool:
     """Return whether the process that was signalled is known, and has not ended."""
-    if not undo.pid:
-        return False
-    try:
-        process = psutil.Process(undo.pid)
-        is_same = abs(process.create_time() - undo.created) < _CREATION_TIME_TOLERANCE_S
-        return bool(is_same and process.status() != psutil.STATUS_ZOMBIE)
-    except psutil.Error:
-        return False
+    return bool(undo.pid) and still_runs(undo.pid, undo.created, _CREATION_TIME_TOLERANCE_S) is not False
 
 
 def _needs_no_restart(fault: _LastingFault) -> bool:

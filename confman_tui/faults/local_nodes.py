@@ -10,6 +10,7 @@ from dataclasses import dataclass
 import psutil
 
 from confman_tui.clients.addresses import host_of, is_loopback, port_of
+from confman_tui.core.machine.processes import PROCESS_ERRORS
 from confman_tui.faults.local_process import WILDCARD_ADDRESSES, listening_sockets, strip_ipv4_mapped_prefix
 
 _FORWARDERS = frozenset(
@@ -34,12 +35,14 @@ def _resolve_host(node: str) -> frozenset[str]:
 
 def local_nodes(nodes: Iterable[str]) -> tuple[str, ...]:
     """Return the nodes at a loopback or local address. Blocks on DNS lookups, so not for an event loop."""
-    own = {
-        address.address.partition("%")[0]
-        for addresses in psutil.net_if_addrs().values()
-        for address in addresses
-        if address.family in (socket.AF_INET, socket.AF_INET6)
-    }
+    own: set[str] = set()
+    with suppress(*PROCESS_ERRORS):
+        own = {
+            address.address.partition("%")[0]
+            for addresses in psutil.net_if_addrs().values()
+            for address in addresses
+            if address.family in (socket.AF_INET, socket.AF_INET6)
+        }
     return tuple(node for node in nodes if is_loopback(node) or _resolve_host(node) & own)
 
 
@@ -47,7 +50,7 @@ def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
     """Return the process that listens at each node's address, where visible. Blocks for up to a few hundred ms."""
     try:
         sockets = listening_sockets()
-    except (psutil.Error, OSError):
+    except PROCESS_ERRORS:
         return {}
     found: dict[str, psutil.Process] = {}
     for node in nodes:
@@ -61,7 +64,7 @@ def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
         pids = exact or {pid for address, pid in here if address in WILDCARD_ADDRESSES}
         if not pids:
             continue
-        with suppress(psutil.Error):
+        with suppress(*PROCESS_ERRORS):
             process = psutil.Process(min(pids))
             if process.name() not in _FORWARDERS:
                 found[node] = process
@@ -98,7 +101,7 @@ def _nodes_themselves(processes: Mapping[str, psutil.Process]) -> set[str]:
     pids = [process.pid for process in processes.values()]
     sockets = {}
     for node, process in processes.items():
-        with suppress(psutil.Error, OSError):
+        with suppress(*PROCESS_ERRORS):
             if pids.count(process.pid) == 1:
                 sockets[node] = _Sockets.of(process)
     owners = {link: node for node, own in sockets.items() for link in own.links}
@@ -134,6 +137,6 @@ class _Sockets:
 
 def _writes_a_file(process: psutil.Process) -> bool:
     """Return whether the process has a file open for writing besides its standard streams. Only Linux tells."""
-    with suppress(psutil.Error, OSError):
+    with suppress(*PROCESS_ERRORS):
         return any(file.fd > 2 and getattr(file, "mode", "r") != "r" for file in process.open_files())
     return False

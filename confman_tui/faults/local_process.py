@@ -14,12 +14,14 @@ import psutil
 
 from confman_tui.clients.addresses import host_of, is_loopback, port_of
 from confman_tui.clients.http_failures import printable_line
+from confman_tui.core.machine.processes import PROCESS_ERRORS, still_runs
 from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.faults.control import FaultRefusedError
 
 WILDCARD_ADDRESSES = frozenset({"0.0.0.0", "::", ""})
 _LOCALHOST = frozenset({"127.0.0.1", "::1"})
 _MAX_COMMAND_CHARS = 160
+_CREATION_TIME_TOLERANCE_S = 0.02
 
 
 def format_command(arguments: Sequence[str]) -> str:
@@ -46,8 +48,11 @@ class ListeningProcess:
                     handle = os.pidfd_open(self.pid)
                     opened.callback(os.close, handle)
                     send = partial(signal.pidfd_send_signal, handle)
-                if not self.alive():
+                runs = still_runs(self.pid, self.created, _CREATION_TIME_TOLERANCE_S)
+                if runs is False:
                     return False
+                if runs is None and signal_number != signal.SIGCONT:  # which harms no other process
+                    raise FaultRefusedError(f"pid {self.pid} can't be inspected, so it may not be the node any more")
                 send(signal_number)
         except ProcessLookupError:
             return False
@@ -56,10 +61,7 @@ class ListeningProcess:
         return True
 
     def alive(self) -> bool:
-        with suppress(psutil.Error):
-            process = psutil.Process(self.pid)
-            return abs(process.create_time() - self.created) < 0.02 and process.status() != psutil.STATUS_ZOMBIE
-        return False
+        return still_runs(self.pid, self.created, _CREATION_TIME_TOLERANCE_S) is not False
 
 
 def _host_addresses(node: str) -> frozenset[str]:
@@ -76,15 +78,15 @@ def listening_sockets() -> list[tuple[str, int, int | None]]:
             if connection.status == psutil.CONN_LISTEN and connection.laddr:
                 found.append((connection.laddr.ip, connection.laddr.port, connection.pid))
         return found
-    except psutil.AccessDenied:
-        pass  # macOS shows all sockets only to root, but each user's own processes to that user
-    except OSError:
+    except FileNotFoundError:
         return []  # without /proc
-    for process in psutil.process_iter():
-        with suppress(psutil.Error):
-            for own in process.net_connections(kind="tcp"):
+    except PROCESS_ERRORS:
+        pass  # macOS shows all sockets only to root, and only if every process can be read
+    for pid in psutil.pids():  # `process_iter` would end at the first process that raises
+        with suppress(*PROCESS_ERRORS):
+            for own in psutil.Process(pid).net_connections(kind="tcp"):
                 if own.status == psutil.CONN_LISTEN and own.laddr:
-                    found.append((own.laddr.ip, own.laddr.port, process.pid))
+                    found.append((own.laddr.ip, own.laddr.port, pid))
     return found
 
 
@@ -125,10 +127,10 @@ def find_listener(node: str) -> ListeningProcess:
 def _relatives_listening(pid: int, port: int) -> set[int]:
     """Return the pids of ancestors and descendants that also listen on the port; the OS names only one per socket."""
     found: set[int] = set()
-    with suppress(psutil.Error):
+    with suppress(*PROCESS_ERRORS):
         process = psutil.Process(pid)
         for relative in (*process.parents(), *process.children(recursive=True)):
-            with suppress(psutil.Error):
+            with suppress(*PROCESS_ERRORS):
                 if any(
                     connection.status == psutil.CONN_LISTEN and connection.laddr and connection.laddr.port == port
                     for connection in relative.net_connections(kind="tcp")
@@ -156,6 +158,8 @@ def _validated_listener(pid: int, port: int) -> ListeningProcess:
         raise FaultRefusedError(
             f"the process that listens on port {port} (pid {pid}) can't be inspected: it belongs to another user"
         ) from error
+    except PROCESS_ERRORS as error:
+        raise FaultRefusedError(f"the process that listens on port {port} (pid {pid}) can't be inspected") from error
 
 
 def strip_ipv4_mapped_prefix(address: str) -> str:

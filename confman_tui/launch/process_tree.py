@@ -11,6 +11,8 @@ from pathlib import Path
 
 import psutil
 
+from confman_tui.core.machine.processes import PROCESS_ERRORS
+
 FOLDER_VARIABLE = "CONFMAN_TUI_NODE_DIR"
 """Holds the folder of the node that a process belongs to."""
 _STOP_POLL_INTERVAL_S = 0.001
@@ -37,7 +39,7 @@ def _processes_of_trees(
     """Look at each process of the machine once. Under load that is slow, as each system call gives up the GIL."""
     found: list[list[psutil.Process]] = [[] for _ in trees]
     for pid in psutil.pids():
-        with suppress(psutil.Error, OSError):
+        with suppress(*PROCESS_ERRORS):
             own_group = os.getpgid(pid)  # 0 for a thread of the kernel
             is_in_a_group = any(own_group == group for _, group in trees)
             if not is_in_a_group and (not own_group or (pid, own_group) in strangers):
@@ -51,17 +53,14 @@ def _processes_of_trees(
 
 
 def _folder_of(process: psutil.Process) -> Path | None:
-    try:
-        folder = process.environ().get(FOLDER_VARIABLE)
-    except SystemError:  # psutil on macOS, for a process that may not be read or is exiting
-        return None
+    folder = process.environ().get(FOLDER_VARIABLE)
     return None if folder is None else Path(folder)
 
 
 def is_alive(process: psutil.Process) -> bool:
     try:
         return process.is_running() and process.status() != psutil.STATUS_ZOMBIE
-    except psutil.Error:
+    except PROCESS_ERRORS:
         return False
 
 
@@ -82,7 +81,7 @@ def signal_trees(
     found = _processes_of_trees(trees, strangers)
     for processes, (_, group) in zip(found, trees, strict=True):
         for process in processes:
-            with suppress(psutil.Error, OSError):
+            with suppress(*PROCESS_ERRORS):
                 if os.getpgid(process.pid) != group:
                     process.send_signal(number)
     return found
@@ -106,12 +105,16 @@ def _has_stopped(pid: int) -> bool:
     try:
         # only Linux has a status for each thread
         threads = [thread.id for thread in psutil.Process(pid).threads()] if psutil.LINUX else [pid]
-    except psutil.Error:
+    except PROCESS_ERRORS:
         return not psutil.pid_exists(pid)
     for thread in threads:
-        with suppress(psutil.NoSuchProcess):
+        try:
             if psutil.Process(thread).status() not in _NOT_RUNNING:
                 return False
+        except psutil.NoSuchProcess:
+            continue
+        except PROCESS_ERRORS:
+            return False
     return True
 
 
@@ -119,7 +122,7 @@ def program_with_hidden_sockets(folder: Path, group: int | None) -> str:
     """Return the name of a node's process whose sockets this user may not list; empty if there is none. Linux hides
     those of a program that has a file capability or is setuid, even from the user who has started it."""
     for process in processes_of(folder, group):
-        with suppress(psutil.Error, OSError):
+        with suppress(*PROCESS_ERRORS):
             try:
                 process.net_connections("tcp")
             except psutil.AccessDenied:
@@ -148,7 +151,7 @@ class SocketOwners:
         owners: dict[tuple[int, int], str] = {}
         for node, processes in self._processes.items():
             for process in filter(is_alive, processes):
-                with suppress(psutil.Error, OSError):
+                with suppress(*PROCESS_ERRORS):
                     owners |= {
                         (one.laddr[1], one.raddr[1]): node for one in process.net_connections("tcp") if one.raddr
                     }

@@ -18,6 +18,7 @@ from confman_tui.cluster.node_logs import LOG_POLL_INTERVAL_S, NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import receive, send
+from confman_tui.core.machine.processes import PROCESS_ERRORS
 from confman_tui.core.secret import Secret, remember
 from confman_tui.core.text.log_lines import LOG_FILE
 from confman_tui.observer.cluster_logs import ClusterLogs
@@ -98,12 +99,12 @@ class _NodeMeter:
     def _memory_bytes(self, pid: int) -> int | None:
         if not self._processes or self._processes[0].pid != pid or time.monotonic() >= self._search_due_at:
             self._processes, self._search_due_at = [], time.monotonic() + _CHILD_SEARCH_INTERVAL_S
-            with suppress(psutil.Error, OSError):
-                parent = psutil.Process(pid)
-                self._processes = [parent, *parent.children(recursive=True)]
+            with suppress(*PROCESS_ERRORS):
+                self._processes = [psutil.Process(pid)]
+                self._processes += self._processes[0].children(recursive=True)
         total = 0
         for process in self._processes:
-            with suppress(psutil.Error, OSError):
+            with suppress(*PROCESS_ERRORS):
                 total += process.memory_info().rss
         return total or None
 

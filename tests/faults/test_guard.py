@@ -238,7 +238,7 @@ def test_a_signal_that_is_too_late_or_not_allowed(monkeypatch):
 def test_where_only_root_sees_all_sockets_the_users_processes_are_asked(monkeypatch):
     with listener() as (node, process):
         monkeypatch.setattr(psutil, "net_connections", raising(psutil.AccessDenied()))
-        monkeypatch.setattr(psutil, "process_iter", lambda: [psutil.Process(), process])
+        monkeypatch.setattr(psutil, "pids", lambda: [os.getpid(), process.pid])
         assert find_listener(node).pid == process.pid
 
 
@@ -246,7 +246,7 @@ def test_a_system_that_shows_no_sockets(monkeypatch):
     monkeypatch.setattr(psutil, "net_connections", raising(FileNotFoundError()))
     assert local_process.listening_sockets() == []
     monkeypatch.setattr(psutil, "net_connections", raising(psutil.AccessDenied()))
-    monkeypatch.setattr(psutil, "process_iter", raising(FileNotFoundError(errno.ENOENT, "No such file", "/proc")))
+    monkeypatch.setattr(psutil, "pids", raising(FileNotFoundError(errno.ENOENT, "No such file", "/proc")))
     with listener() as (node, _):
         with pytest.raises(FaultRefusedError, match=r"doesn't show which process listens on port \d+: /proc"):
             find_listener(node)

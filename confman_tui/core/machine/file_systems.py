@@ -10,6 +10,7 @@ from typing import NamedTuple
 import platformdirs
 import psutil
 
+from confman_tui.core.machine.processes import PROCESS_ERRORS
 from confman_tui.core.paths import APP_NAME
 
 _TYPES_IN_MEMORY = ("tmpfs", "ramfs", "devtmpfs", "mfs")
@@ -28,7 +29,7 @@ def file_system_of(path: Path) -> FileSystem:
     real = Path(os.path.realpath(path))
     try:
         mounts = [one for one in psutil.disk_partitions(all=True) if real.is_relative_to(one.mountpoint)]
-    except (OSError, psutil.Error):
+    except PROCESS_ERRORS:
         mounts = []
     # of two mounts on one folder, the later hides the earlier
     mount = max(reversed(mounts), key=lambda one: len(one.mountpoint), default=None)

@@ -16,6 +16,7 @@ import psutil
 
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
+from confman_tui.core.machine.processes import PROCESS_ERRORS
 from confman_tui.faults.local_nodes import NodeIdentifier, local_nodes, processes_of
 from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
 from confman_tui.load.metrics.saturation import GeneratorSample
@@ -127,7 +128,7 @@ class CpuMeter:
             processes = self._identifier.nodes_among(processes, at)
         starts = {}
         for node, process in processes.items():
-            with suppress(psutil.Error):
+            with suppress(*PROCESS_ERRORS):
                 starts[node] = process.create_time()
         return starts
 
@@ -144,7 +145,7 @@ class CpuMeter:
     def _read_machine_cpu_share(self) -> float | None:
         try:
             times = psutil.cpu_times()
-        except (psutil.Error, OSError):
+        except PROCESS_ERRORS:
             return None
         # As in psutil's cpu_percent: a guest's time is also included in the user's.
         whole = sum(times) - getattr(times, "guest", 0.0) - getattr(times, "guest_nice", 0.0)
@@ -160,7 +161,7 @@ class CpuMeter:
         self._last_node_search_at = -math.inf
 
     def _find_child_processes(self) -> None:
-        with suppress(psutil.Error, OSError):
+        with suppress(*PROCESS_ERRORS):
             self._children_of_nodes = {
                 (node, child.pid): child
                 for node, process in (self._node_processes if self._get_demo_pids is not None else {}).items()
@@ -178,7 +179,7 @@ class CpuMeter:
             for node, pid in pids.items():
                 if node not in self._node_processes or self._node_processes[node].pid != pid:
                     self._node_processes.pop(node, None)
-                    with suppress(psutil.Error):
+                    with suppress(*PROCESS_ERRORS):
                         self._node_processes[node] = psutil.Process(pid)
             for node in set(self._node_processes) - set(pids):
                 del self._node_processes[node]
@@ -214,7 +215,7 @@ def _cpu_s(process: psutil.Process) -> float | None:
             if process.status() == psutil.STATUS_ZOMBIE:
                 return None
             times = process.cpu_times()
-    except (psutil.Error, OSError):
+    except PROCESS_ERRORS:
         return None
     return float(times.user + times.system)
 
