@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from math import inf
 
@@ -14,7 +15,14 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.settings.faults.injection import FaultInjectionMethods
-from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, UNDONE_BY, FaultKind, fault_kind_of_drill
+from confman_tui.settings.faults.kinds import (
+    PAST_TENSE,
+    POWER_CUT,
+    ROLLING_RESTART,
+    UNDONE_BY,
+    FaultKind,
+    fault_kind_of_drill,
+)
 from confman_tui.settings.faults.schedule import ALL, REVIVE, FaultStep, Schedule, waits_for_events
 from confman_tui.settings.faults.waits import STEP_PREFIX
 
@@ -43,7 +51,19 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
     elif rounds > 1:
         lines.append(f"# then {rounds - 1} more time{plural_s(rounds - 1)}, for the leader at that time:")
         lines += [_command_template(injector.fault_methods, action) for action in (kind, UNDONE_BY[kind])]
-    return replace(plans[0], commands=tuple(lines))
+    warning = plans[0].warning
+    if kind.ends_process and injector.fault_methods.why_unsupported(FaultKind.RESTART):
+        warning += f" The {PAST_TENSE[kind]} node stays down, and the drill ends, unless something else starts it."
+    return replace(plans[0], commands=tuple(lines), warning=warning)
+
+
+def preview_undo_all(injector: FaultInjector) -> list[FaultPlan]:
+    """Return the plan of each undo that is possible now. `FaultInjector.undo_all` says why the others are not."""
+    plans = []
+    for kind, node in injector.open_undos():
+        with suppress(FaultRefusedError):
+            plans.append(injector.preview(kind, node, by_key=True))
+    return plans
 
 
 def schedule_commands(

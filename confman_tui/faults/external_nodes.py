@@ -26,6 +26,8 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.guard import Deadline, Done, Guard, Task, Undo, UndoFailed
 from confman_tui.faults.lifecycle import EFFECT_WITHIN_S, SHUTDOWN_WITHIN_S
 from confman_tui.faults.local_process import ListeningProcess, accepts_connections, find_listener
+from confman_tui.faults.own_processes.forwarders import refuse_known_forwarder, require_node_itself
+from confman_tui.faults.own_processes.restarter import Restarter, why_not_startable
 from confman_tui.faults.shutdown import track_shutdown
 from confman_tui.settings.faults.injection import (
     REQUIRED_UNDO,
@@ -56,6 +58,12 @@ _MIN_FALLBACK_MARGIN_S = 2.0
 def lasting_fault_of(kind: FaultKind) -> FaultKind:
     """Return the name under which the guard knows a fault. Faults with the same undo share one."""
     return _FAULT_ENDED_BY[UNDONE_BY[kind]]
+
+
+def _find_process(node: str) -> ListeningProcess:
+    found = find_listener(node)
+    refuse_known_forwarder(node, found.pid)
+    return found
 
 
 class ExternalNodes:
@@ -93,6 +101,7 @@ class ExternalNodes:
         self._paused: dict[str, ListeningProcess] = {}
         self._next_fault_s: dict[str, float | None] = {}
         self._restarted_by_guard: set[str] = set()
+        self._restarter = Restarter(clock)
         self.guard = Guard()
         self._lock = RLock()
         atexit.register(self.close)
@@ -109,15 +118,31 @@ class ExternalNodes:
                 else ""
             )
         with self._lock:
-            self._shown_processes[node] = found = self._paused.get(node) or find_listener(node)
+            self._shown_processes[node] = found = self._paused.get(node) or _find_process(node)
             return f"pid {found.pid}: {found.command}"
+
+    def check_shown_process(self, node: str, endpoints: Sequence[str], *, may_be_alias: bool) -> None:
+        """Raise FaultRefusedError if the process that `describe` has shown is a tunnel or proxy or, without
+        ``--allow-faults``, may be one."""
+        if node not in self._paused:
+            pid = self._shown_processes[node].pid
+            require_node_itself(node, pid, endpoints, needs_proof=not self._methods.signals, may_be_alias=may_be_alias)
+
+    def why_shown_process_is_not_startable(self, node: str) -> str:
+        """Return a clause that says why the process that `describe` has shown could not be started again, or ""."""
+        return why_not_startable(self._shown_processes[node].pid)
+
+    def check_start_as_it_ran(self, node: str) -> None:
+        """Raise FaultRefusedError unless the node's killed process can be started again now."""
+        if why := self._restarter.why_not(node):
+            raise FaultRefusedError(f"nothing was started on port {port_of(node)}: {why}")
 
     def prepare(self, node: str) -> None:
         """Start the guard and find the node's process, which together take up to a few hundred ms."""
         with self._lock, suppress(FaultRefusedError):
             self.guard.start()
-            if self._methods.signals:
-                self._cached_lookups[node] = (monotonic(), find_listener(node))
+            if self._methods.signals or node in self._shown_processes:
+                self._cached_lookups[node] = (monotonic(), _find_process(node))
 
     def limit_next_fault(self, node: str, seconds: float | None) -> None:
         """Say how long the node's next fault may last; None: until it is undone, and a kill is not undone at exit."""
@@ -202,10 +227,14 @@ class ExternalNodes:
 
     def restart(self, node: str) -> FaultCommand:
         """Start the node again; it outlives this program."""
+        if self._methods.starts_as_it_ran:
+            self.check_start_as_it_ran(node)
+            return self._restarter.start(node)
         by_signal = node in self._ended_processes or not any(kind.ends_process for kind in self._methods.commands)
+        must_be_down = by_signal or self._methods.is_shared(FaultKind.RESTART)
         was_restarted = node in self._restarted_by_guard
         self._restarted_by_guard.discard(node)
-        if by_signal and not was_restarted and accepts_connections(node):
+        if must_be_down and not was_restarted and accepts_connections(node):
             raise FaultRefusedError(f"nothing was started: a process listens on port {port_of(node)} already")
         return self._run_command(FaultKind.RESTART, node)
 
@@ -216,6 +245,7 @@ class ExternalNodes:
                 with suppress(FaultRefusedError):
                     self.resume(node)
         atexit.unregister(self.close)
+        self._restarter.close()
         return self.guard.close()
 
     # -- processes
@@ -226,7 +256,7 @@ class ExternalNodes:
             return paused
         since, found = self._cached_lookups.pop(node, (-inf, None))
         if found is None or monotonic() - since > PROCESS_LOOKUP_VALID_S:
-            found = find_listener(node)
+            found = _find_process(node)
         shown = self._shown_processes.pop(node, None)
         if shown is not None and (shown.pid, shown.created) != (found.pid, found.created):
             raise FaultRefusedError(
@@ -235,6 +265,8 @@ class ExternalNodes:
         return found
 
     def _end_process(self, kind: FaultKind, node: str, process: ListeningProcess) -> None:
+        if self._methods.starts_as_it_ran:
+            self._restarter.remember(node, process.pid)
         task = self._task(kind, node, process)
         if task.lasting_fault is not None:
             self.guard.submit(task)
@@ -286,7 +318,10 @@ class ExternalNodes:
         if kind is FaultKind.PAUSE and process is not None:
             return signalled
         log_path = self._restart_log(node) if kind.ends_process else ""
-        return replace(signalled, argv=self._argv(UNDONE_BY[kind], node), log_path=log_path)
+        undo = UNDONE_BY[kind]
+        return replace(
+            signalled, argv=self._argv(undo, node), log_path=log_path, is_shared=self._methods.is_shared(undo)
+        )
 
     def _task(self, kind: FaultKind, node: str, process: ListeningProcess | None = None) -> Task:
         """Return the guard's task for a fault or an undo: its command, unless ``process`` is signalled instead."""
@@ -299,6 +334,7 @@ class ExternalNodes:
                 log_path,
                 ends_fault=_FAULT_ENDED_BY.get(kind),
                 is_undo=kind not in UNDONE_BY,
+                is_shared=self._methods.is_shared(kind),
             )
         seconds = self._next_fault_s.pop(node, None)
         has_planned_restart = kind.ends_process and seconds is not None and FaultKind.RESTART in self._methods.commands

@@ -48,6 +48,8 @@ class Undo(msgspec.Struct, frozen=True):
     """When process `pid` was created, according to psutil. This tells it from a later process with the same pid."""
     log_path: str = ""
     """The output file, if the command is a restart."""
+    is_shared: bool = False
+    """Whether the restart command is the same for all nodes."""
 
 
 class Task(msgspec.Struct, frozen=True, tag=True):
@@ -69,6 +71,8 @@ class Task(msgspec.Struct, frozen=True, tag=True):
     """The fault's deadline, counted from the end of the command, until a `Deadline` replaces it; None: only at exit."""
     is_undo: bool = False
     """Whether the task does nothing but end ``ends_fault``, and so is left out if the guard has done that."""
+    is_shared: bool = False
+    """Whether the restart command is the same for all nodes."""
 
 
 class Deadline(msgspec.Struct, frozen=True, tag=True):

@@ -19,7 +19,7 @@ from confman_tui.core.child_process.pipes import receive_all, send
 from confman_tui.core.machine.processes import still_runs
 from confman_tui.core.secret import remember
 from confman_tui.faults.guard import Begin, Deadline, Done, Ping, Report, Task, Undo, UndoBegan, UndoFailed
-from confman_tui.faults.guard_commands import run_command
+from confman_tui.faults.guard_commands import SharedRestart, run_command
 from confman_tui.faults.local_process import accepts_connections
 from confman_tui.settings.faults.kinds import FaultKind
 
@@ -49,8 +49,9 @@ class _NodeGuard:
     """One node's commands and lasting faults. All its work is done in order on one thread, so that no undo overtakes
     its fault, and the program's undo and the guard's own never both run."""
 
-    def __init__(self, report: Callable[[Report], None], ending: threading.Event) -> None:
+    def __init__(self, report: Callable[[Report], None], ending: threading.Event, shared: SharedRestart) -> None:
         self.executor = ThreadPoolExecutor(1)
+        self._shared_restart = shared
         self._report = report
         self._ending = ending
         self._faults: dict[FaultKind, _LastingFault] = {}
@@ -66,7 +67,7 @@ class _NodeGuard:
             self._report(Done(task.number, own_undo.problem, own_undo.at))
         elif task.log_path:
             self._faults.pop(FaultKind.KILL, None)
-            self._restart(task.argv, task.log_path, lambda problem: self._report_done(task, problem))
+            self._restart(task.node, task, lambda problem: self._report_done(task, problem))
         else:
             self._report_done(task, self._inject_or_undo(task))
         self._set_timer()
@@ -171,7 +172,9 @@ class _NodeGuard:
         undo = task.undo
         if undo.log_path:
             problems: list[str] = []
-            self._restart(undo.argv, undo.log_path, problems.append).join(COMMAND_TIMEOUT_AT_EXIT_S)
+            self._restart(task.node, undo, problems.append).join(COMMAND_TIMEOUT_AT_EXIT_S)
+            if self._ending.is_set() and task.node in self._shared_restart.waiting:
+                return "was not run, since it has just been run for another node"
             return "".join(problems)
         if not undo.argv:
             with suppress(ProcessLookupError, PermissionError):
@@ -188,9 +191,15 @@ class _NodeGuard:
     def _run_command(self, argv: Sequence[str]) -> str:
         return run_command(argv, lambda: COMMAND_TIMEOUT_AT_EXIT_S if self._ending.is_set() else COMMAND_TIMEOUT_S)
 
-    def _restart(self, argv: Sequence[str], log_path: str, on_end: Callable[[str], None]) -> threading.Thread:
+    def _restart(self, node: str, command: Task | Undo, on_end: Callable[[str], None]) -> threading.Thread:
         """Run a restart command on another thread and without a timeout, since it may be the node itself."""
-        thread = threading.Thread(target=lambda: on_end(run_command(argv, lambda: inf, log_path)), daemon=True)
+
+        def run() -> str:
+            if command.is_shared:
+                return self._shared_restart.run(node, command.argv, command.log_path)
+            return run_command(command.argv, lambda: inf, command.log_path)
+
+        thread = threading.Thread(target=lambda: on_end(run()), daemon=True)
         thread.start()
         return thread
 
@@ -215,6 +224,7 @@ class GuardProcess:
         self._nodes: dict[str, _NodeGuard] = {}
         self._ending = threading.Event()
         self._send_lock = threading.Lock()
+        self._shared_restart = SharedRestart()
 
     def serve(self) -> None:
         for message in receive_all(STDIN, Begin | Task | Deadline | Ping):
@@ -240,7 +250,7 @@ class GuardProcess:
 
     def _guard_of(self, node: str) -> _NodeGuard:
         if node not in self._nodes:
-            self._nodes[node] = _NodeGuard(self._report, self._ending)
+            self._nodes[node] = _NodeGuard(self._report, self._ending, self._shared_restart)
         return self._nodes[node]
 
     def _report(self, message: Report) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from threading import RLock
@@ -16,7 +16,7 @@ from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle, FaultDuration
 from confman_tui.faults.quorum import quorum_risk
-from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.settings.faults.injection import SHARED_RESTART_WARNING, FaultInjectionMethods
 from confman_tui.settings.faults.kinds import (
     PAST_TENSE,
     UNDONE_BY,
@@ -26,6 +26,9 @@ from confman_tui.settings.faults.kinds import (
 _HANGING_CLIENTS_WARNING = (
     "This can hurt the cluster's other clients far more than a kill: their connections stay open, so they keep "
     "sending requests to this node until they time out."
+)
+_OUTLIVES_US_TEXT = (
+    "It gets the folder and environment that it had, appends to its output files, and keeps running after you quit."
 )
 
 
@@ -91,30 +94,58 @@ class FaultInjector:
     def active_faults(self) -> tuple[Fault, ...]:
         return tuple(cycle.fault for cycle in self.log.awaiting_undo())
 
-    def preview(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
+    def preview(self, kind: FaultKind, node: str, peer: str = "", *, by_key: bool = False) -> FaultPlan:
+        """``by_key``: the user asks for just this one in the dashboard, and will confirm it if the plan says so."""
         with self._lock:
             node, peer = self._node_and_peer(kind, node, peer)
-            self._check(kind, node, peer)
-            hurts = kind in UNDONE_BY
+            self._check(kind, node, peer, by_key=by_key)
+            if kind not in UNDONE_BY:
+                return self._preview_undo(kind, node)
             risk = self.quorum_risk(kind, node, peer)
-            target = self._control_for(kind).describe(node, kind, peer) if hurts else self.short_name(node)
+            target = self._control_for(kind).describe(node, kind, peer)
+            signalled = self._nodes_without_command(kind) if by_key else None
+            if signalled is not None:
+                self._refuse_forwarder(signalled, node)
             effect = "Writes may fail" if kind.takes_amount else "No write will succeed"
             warnings = [f"{effect} until a node is back: {risk}."] if risk else []
-            if kind.ends_process and (why := self.fault_methods.why_unsupported(FaultKind.RESTART)):
-                warnings.append(f"This can't be undone from here: {why}.")
+            undo_line, undo_warning = self._describe_undo(UNDONE_BY[kind], node, peer, signalled)
+            warnings += filter(None, [undo_warning])
             if kind in (FaultKind.PAUSE, FaultKind.ISOLATE) and not self.fault_methods.demo:
                 warnings.append(_HANGING_CLIENTS_WARNING)
             by_command = kind in self.fault_methods.commands
-            confirm = hurts and (bool(risk) or not self.fault_methods.demo or by_command)
-            lines = (
-                (
-                    self.confirmation_line(kind, node, target, peer),
-                    self.confirmation_line(UNDONE_BY[kind], node, peer=peer),
-                )
-                if hurts
-                else ()
-            )
+            confirm = bool(risk) or not self.fault_methods.demo or by_command
+            lines = (self.confirmation_line(kind, node, target, peer), undo_line)
             return FaultPlan(node, kind, confirm, " ".join(warnings), bool(risk), lines)
+
+    def _nodes_without_command(self, kind: FaultKind) -> ExternalNodes | None:
+        """Return the user's nodes if the dashboard does this to their processes itself."""
+        methods = self.fault_methods
+        return self.external_nodes if methods.asks_user and kind not in methods.commands else None
+
+    def _refuse_forwarder(self, external: ExternalNodes, node: str) -> None:
+        view = self.log.view
+        if node in view.membership.proxies:
+            raise FaultRefusedError(f"{self.short_name(node)} is a proxy: faults need the members' own addresses")
+        may_be_alias = bool(self.log.health.assess(view).contradictions)
+        external.check_shown_process(node, view.membership.endpoints, may_be_alias=may_be_alias)
+
+    def _describe_undo(self, undo: FaultKind, node: str, peer: str, signalled: ExternalNodes | None) -> tuple[str, str]:
+        """Return (the undo's confirmation line, a warning or ""). ``signalled`` has shown the process for a key."""
+        line = self.confirmation_line(undo, node, peer=peer)
+        why = self.fault_methods.why_unsupported(undo) if undo is FaultKind.RESTART else ""
+        if not why:
+            return line, SHARED_RESTART_WARNING if self.fault_methods.is_shared(undo) else ""
+        if signalled is not None and not (why := signalled.why_shown_process_is_not_startable(node)):
+            return f"{undo} {self.short_name(node)} as it ran", ""
+        return line, f"This can't be undone from here: {why}."
+
+    def _preview_undo(self, kind: FaultKind, node: str) -> FaultPlan:
+        """Return an undo's plan. Only a start without a command needs a confirmation."""
+        if kind is not FaultKind.RESTART or (external := self._nodes_without_command(kind)) is None:
+            return FaultPlan(node, kind, False, "", commands=(self.confirmation_line(kind, node),))
+        external.check_start_as_it_ran(node)
+        line = f"{kind} {self.short_name(node)} as it ran: {external.describe(node, kind)}"
+        return FaultPlan(node, kind, True, _OUTLIVES_US_TEXT, commands=(line,))
 
     def quorum_risk(self, kind: FaultKind, node: str, peer: str = "") -> str:
         """Return why the fault may leave no quorum, or "". A partition is safe if either end can safely be isolated."""
@@ -138,13 +169,14 @@ class FaultInjector:
 
     def confirmation_line(self, kind: FaultKind, node: str, process: str = "", peer: str = "") -> str:
         """Return the confirmation line for a fault or an undo. ``process`` describes the process to be signalled."""
-        if why := self.fault_methods.why_unsupported(kind):
+        if why := self.fault_methods.once_confirmed.why_unsupported(kind):
             return f"# no {kind}: {why}"
         if kind in self.fault_methods.commands:
             return self._control.describe(node, kind, peer)
         if peer:
             return format_fault(kind, self.short_name(node), None, self.short_name(peer))
-        return f"{kind} {self.short_name(node)}" + (f" ({process})" if process else "")
+        signal = f" with SIG{kind.traits.signal}" if kind.traits.signal and not self.fault_methods.demo else ""
+        return f"{kind} {self.short_name(node)}{signal}" + (f" ({process})" if process else "")
 
     def check_commands(self, kind: FaultKind, node: str, peer: str = "") -> None:
         """Raise FaultRefusedError if the command for this fault or its undo is incomplete or could hit another node
@@ -153,7 +185,7 @@ class FaultInjector:
         if kind.affects_links and self.local is not None and kind not in self.fault_methods.commands:
             self.local.check_links(node)
         for action in (kind, UNDONE_BY[kind]):
-            if action not in self.fault_methods.commands:
+            if action not in self.fault_methods.commands or self.fault_methods.is_shared(action):
                 continue
             line = self._control.describe(node, action, peer)  # also resolves {member} while it is still a member
             for other in self.log.view.membership.endpoints:
@@ -181,12 +213,15 @@ class FaultInjector:
         keep_quorum: bool = True,
         peer: str = "",
         time_limit: FaultDuration | None = None,
+        by_key: bool = False,
     ) -> Fault:
         """Inject a fault or an undo. ``by`` names the requester; ``amount`` is a delay in seconds or a loss fraction
-        (None: the default). Pass ``keep_quorum=False`` only if the user chose to lose the quorum."""
+        (None: the default). Pass ``keep_quorum=False`` only if the user chose to lose the quorum, and
+        ``by_key`` only if the user has accepted the `preview` for a key."""
         with self._lock:
             node, peer = self._node_and_peer(kind, node, peer)
-            self._check(kind, node, peer, may_take_last=self.fault_methods.demo and by != BY_USER and not keep_quorum)
+            may_take_last = self.fault_methods.demo and by != BY_USER and not keep_quorum
+            self._check(kind, node, peer, may_take_last=may_take_last, by_key=by_key)
             if keep_quorum and (risk := self.quorum_risk(kind, node, peer)):
                 raise FaultRefusedError(f"{self.short_name(node)} was not {PAST_TENSE[kind]}: {risk}")
             if self.external_nodes is not None and self.is_guarded(kind):
@@ -220,17 +255,25 @@ class FaultInjector:
             with self._lock, suppress(FaultRefusedError):  # the guard tries again at the end
                 cycle.undo = self._apply(UNDONE_BY[cycle.fault.kind], cycle.node, cycle.fault.by, None)
 
-    def undo_all(self, by: str = BY_USER) -> tuple[tuple[Fault, ...], tuple[str, ...]]:
-        """Undo all faults and restart nodes that exited by themselves; return (undos requested, error messages)."""
-        done: list[Fault] = []
-        failed: list[str] = []
+    def open_undos(self) -> list[tuple[FaultKind, str]]:
+        """Return (undo, node) for each fault, and for each local node that has exited by itself."""
         ended = self._exited_nodes()
         undoing = dict.fromkeys(
             (UNDONE_BY[fault.kind], fault.node) for fault in self.active_faults() if fault.node not in ended
         )
-        for kind, node in (*undoing, *((FaultKind.RESTART, node) for node in ended)):
+        return [*undoing, *((FaultKind.RESTART, node) for node in ended)]
+
+    def undo_all(self, by: str = BY_USER, confirmed: Collection[str] = ()) -> tuple[tuple[Fault, ...], tuple[str, ...]]:
+        """Request the `open_undos`, and return (undos requested, error messages). ``confirmed`` are the nodes that the
+        user has agreed to start as they ran."""
+        done: list[Fault] = []
+        failed: list[str] = []
+        for kind, node in self.open_undos():
             try:
-                done.append(self.inject(kind, node, by))
+                if node not in confirmed and self.preview(kind, node, by_key=True).needs_confirmation:
+                    failed.append(f"{self.short_name(node)} was not {PAST_TENSE[kind]}: that needs your confirmation")
+                else:
+                    done.append(self.inject(kind, node, by, by_key=True))
             except FaultRefusedError as error:
                 failed.append(str(error))
         return tuple(done), tuple(failed)
@@ -285,7 +328,9 @@ class FaultInjector:
         }
         return actions[kind](node)
 
-    def _check(self, kind: FaultKind, node: str, peer: str, *, may_take_last: bool = False) -> None:
+    def _check(
+        self, kind: FaultKind, node: str, peer: str, *, may_take_last: bool = False, by_key: bool = False
+    ) -> None:
         """Raise FaultRefusedError unless this fault or undo is possible on the node now."""
         view = self.log.view
         if node not in view.membership.endpoints:
@@ -294,7 +339,7 @@ class FaultInjector:
                 raise FaultRefusedError(f"{who} is not in --nodes: add it, or use --discover")
             known = ", ".join(view.membership.endpoints)
             raise FaultRefusedError(f"{node} is not one of this cluster's nodes ({known})")
-        if why := self.fault_methods.why_unsupported(kind):
+        if why := self._why_not_allowed(kind, node, by_key):
             raise FaultRefusedError(f"{self.short_name(node)}: {why}")
         is_fault = kind in UNDONE_BY
         if (
@@ -309,6 +354,15 @@ class FaultInjector:
             raise FaultRefusedError(f"{self.short_name(node)} is partitioned from {self.short_name(peer)} already")
         if kind in UNDONE_BY:
             self.check_commands(kind, node, peer)
+
+    def _why_not_allowed(self, kind: FaultKind, node: str, by_key: bool) -> str:
+        methods = self.fault_methods
+        if by_key and kind is FaultKind.RESTART and methods.starts_as_it_ran:
+            kinds = (cycle.fault.kind for cycle in self.log.awaiting_undo(node))
+            was_ended_by_command = any(each.ends_process and each in methods.commands for each in kinds)
+            return methods.why_unsupported(kind) if was_ended_by_command else ""
+        # Whoever ends a key's pause, such as the program's exit, needs no permission of its own.
+        return (methods.once_confirmed if by_key or kind is FaultKind.RESUME else methods).why_unsupported(kind)
 
     def _why_undo_refused(self, kind: FaultKind, node: str) -> str:
         cycles = [cycle for cycle in self.log.awaiting_undo(node) if UNDONE_BY[cycle.fault.kind] is kind]

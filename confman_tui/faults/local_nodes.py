@@ -1,8 +1,9 @@
-"""Finds the nodes that run on this machine, and their processes, for their CPU use and age (never to signal them)."""
+"""Finds the nodes that run on this machine, and their processes, and tells those from tunnels and proxies."""
 
 from __future__ import annotations
 
 import socket
+import sys
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -66,9 +67,22 @@ def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:
             continue
         with suppress(*PROCESS_ERRORS):
             process = psutil.Process(min(pids))
-            if process.name() not in _FORWARDERS:
+            if not is_known_forwarder(process):
                 found[node] = process
     return found
+
+
+def is_known_forwarder(process: psutil.Process) -> bool:
+    return process.name() in _FORWARDERS
+
+
+def only_relays(process: psutil.Process) -> bool:
+    """Return whether the process is seen to have opened connections to others, and to store nothing."""
+    with suppress(*PROCESS_ERRORS):
+        sockets = _Sockets.of(process)
+        has_connected = bool(sockets.links) and not sockets.has_only_clients
+        return has_connected and sys.platform == "linux" and not _writes_a_file(process)
+    return False
 
 
 class NodeIdentifier:

@@ -84,9 +84,13 @@ class SessionCommands(Protocol):
         """Inject a fault. The caller must have asked the user first if `preview_fault` requires confirmation. ``peer``
         is the node at the other end of a partition. The node ``all`` is a power cut."""
 
-    def revive(self, *, if_any: bool = False) -> None:
+    def preview_revive(self) -> Sequence[FaultPlan]:
+        """Return the undos that `revive` would make. Blocks and raises as `preview_fault` does."""
+
+    def revive(self, *, if_any: bool = False, confirmed: Sequence[str] = ()) -> None:
         """Resume, heal or restart every node that this program faulted, and demo nodes that exited by themselves.
-        That there is none is a refusal, unless ``if_any`` is set."""
+        That there is none is a refusal, unless ``if_any`` is set. An undo that needs a confirmation is made only on
+        the ``confirmed`` nodes."""
 
     def drill(self, kind: str, rounds: int) -> None:
         """Start an election drill: inject a fault of this ``kind`` (as in ``--fault``) ``rounds`` times under load."""
@@ -130,6 +134,9 @@ class RefusingSession:
         """Do nothing: no run takes it."""
 
     def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
+        raise FaultRefusedError(self.refusal_text)
+
+    def preview_revive(self) -> Sequence[FaultPlan]:
         raise FaultRefusedError(self.refusal_text)
 
     def preview_drill(self, kind: str, rounds: int) -> FaultPlan:

@@ -14,7 +14,7 @@ from typing import Any, TypeVarTuple
 from confman_tui.cluster.elections import BY_USER, FaultKind
 from confman_tui.core import event_loop
 from confman_tui.core.clock import now
-from confman_tui.faults.confirmation import preview_drill
+from confman_tui.faults.confirmation import preview_drill, preview_undo_all
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.power_cut import preview_power_cut
@@ -284,12 +284,12 @@ class SessionThread:
         self._fault_previewed_as_losing_quorum = None
         self._post(ActivityRunner.cause_fault, kind, node, not warned, peer)
 
-    def revive(self, *, if_any: bool = False) -> None:
+    def revive(self, *, if_any: bool = False, confirmed: Sequence[str] = ()) -> None:
         """Undo all injected faults."""
 
         def undo(session: Session) -> None:
             if session.connection is not None or not if_any:
-                session.cluster.incidents.fault_tracker.undo_all(by=BY_USER, if_any=if_any)
+                session.cluster.incidents.fault_tracker.undo_all(by=BY_USER, if_any=if_any, confirmed=confirmed)
 
         self._post_beside_current_activity(undo)
 
@@ -307,9 +307,12 @@ class SessionThread:
     def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
         """Return what a fault would do, without injecting it. Blocks; raises FaultRefusedError."""
         injector = self._injector()
-        plan = preview_power_cut(injector, kind) if node == ALL else injector.preview(kind, node, peer)
+        plan = preview_power_cut(injector, kind) if node == ALL else injector.preview(kind, node, peer, by_key=True)
         self._fault_previewed_as_losing_quorum = (kind, node) if plan.removes_quorum else None
         return plan
+
+    def preview_revive(self) -> Sequence[FaultPlan]:
+        return preview_undo_all(self._injector())
 
     def preview_drill(self, kind: str, rounds: int) -> FaultPlan:
         return preview_drill(self._injector(), kind, rounds)

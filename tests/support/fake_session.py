@@ -21,6 +21,7 @@ class FakeSession:
         self.needs_confirmation = False
         self.warning = ""
         self.refusal = ""
+        self.undos: list[FaultPlan] = []
         self.behind = ""
         self.notice_at_end = ""
         """What it says while it ends."""
@@ -100,8 +101,11 @@ class FakeSession:
     def cause_fault(self, kind: FaultKind, node: str, *peer: str) -> None:
         self.calls.append(("cause_fault", kind, node, *peer))
 
-    def revive(self, *, if_any: bool = False) -> None:
-        self.calls.append(("revive",))
+    def preview_revive(self) -> Sequence[FaultPlan]:
+        return self.undos
+
+    def revive(self, *, if_any: bool = False, confirmed: Sequence[str] = ()) -> None:
+        self.calls.append(("revive", *confirmed))
 
     def drill(self, kind: str, rounds: int) -> None:
         self.calls.append(("drill", kind, rounds))

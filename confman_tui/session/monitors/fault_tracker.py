@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 
 from confman_tui.cluster.downtime.part_lists import latest_parts
@@ -76,11 +76,12 @@ class FaultTracker:
         keep_quorum: bool = True,
         peer: str = "",
         time_limit: FaultDuration | None = None,
+        by_key: bool = False,
     ) -> Fault:
         """Request a fault or an undo. ``amount`` is a delay in seconds or a loss fraction, and ``peer`` the other end
         of a partition. With ``keep_quorum``, a fault that would cost the quorum is refused."""
         request = self.injector.inject(
-            kind, node, by, amount, keep_quorum=keep_quorum, peer=peer, time_limit=time_limit
+            kind, node, by, amount, keep_quorum=keep_quorum, peer=peer, time_limit=time_limit, by_key=by_key
         )
         if self._deadlines is not None and time_limit is not None and self.injector.is_guarded(kind):
             self._deadlines.add(self.log.cycles[-1])
@@ -95,10 +96,10 @@ class FaultTracker:
             self._on_fault_requested(cycle.fault)
         return cycles
 
-    def undo_all(self, *, by: str, if_any: bool = False) -> None:
+    def undo_all(self, *, by: str, if_any: bool = False, confirmed: Collection[str] = ()) -> None:
         """Undo all faults that can be undone. Raises FaultRefusedError if an undo fails or, without ``if_any``, if
         there is none."""
-        done, failed = self.injector.undo_all(by)
+        done, failed = self.injector.undo_all(by, confirmed)
         for request in done:
             self._on_fault_requested(request)
         if failed:

@@ -205,7 +205,7 @@ class ActivityRunner:
             if node == ALL:
                 tracker.cut_power(kind, BY_USER)
             else:
-                tracker.inject(kind, node, BY_USER, keep_quorum=keep_quorum, peer=peer)
+                tracker.inject(kind, node, BY_USER, keep_quorum=keep_quorum, peer=peer, by_key=True)
         except (FaultRefusedError, ConfmanTuiError) as error:
             self._emit_notice(str(error), Level.WARNING)
 

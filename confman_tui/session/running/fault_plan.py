@@ -63,7 +63,7 @@ def _check_fault_commands(settings: Settings, fault_methods: FaultInjectionMetho
             for at, node in enumerate(nodes, 1)
         ]
         lines = [shlex.join(redact_secrets(fault_methods.command_line(kind, target, targets[0]))) for target in targets]
-        if len(set(lines)) < len(lines):
+        if len(set(lines)) < len(lines) and not fault_methods.is_shared(kind):
             raise UsageError(f"the command for {kind} would be the same for several nodes: {lines[-1]}")
 
 

@@ -21,6 +21,7 @@ from confman_tui.session.running.schedule.targets import peer_of_step, target_no
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import volume
+from confman_tui.settings.faults.injection import SHARED_RESTART_WARNING
 from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
 from confman_tui.settings.faults.schedule import ALL, MAJORITY, FaultStep, Schedule
 from confman_tui.settings.payload_kinds import PayloadKind
@@ -66,6 +67,7 @@ async def preflight(
         warnings[_check_connections(session, plan, faults)] = None
     if any(schedules) and cluster.incidents.injector.fault_methods.injects_by_command and not settings.yes:
         raise _unconfirmed_commands_error(session, schedules)
+    warnings[_shared_restart_warning(cluster.incidents.injector, schedules)] = None
     if not settings.read_only:
         writing = [plan for plan in plans if not plan.workload.read_only]
         await _check_quota(session, writing)
@@ -137,6 +139,11 @@ def _unconfirmed_commands_error(session: Session, schedules: Sequence[Schedule])
             lines.append(f"# run {number}")
         lines += schedule_commands(schedule, injector.fault_methods, commands_of)
     return confirmation_required_error("This schedule", lines, "--yes" if seed is None else f"--yes --seed {seed}")
+
+
+def _shared_restart_warning(injector: FaultInjector, schedules: Sequence[Schedule]) -> str:
+    ends_a_process = any(step.kind is not None and step.kind.ends_process for steps in schedules for step in steps)
+    return SHARED_RESTART_WARNING if ends_a_process and injector.fault_methods.is_shared(FaultKind.RESTART) else ""
 
 
 def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:

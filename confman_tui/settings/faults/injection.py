@@ -6,7 +6,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final, Protocol
 
 from confman_tui.settings.faults.kinds import (
@@ -31,6 +31,7 @@ _KINDS_WITH_CMD_FLAG: Final = (*FAULT_CMD_KINDS, FaultKind.PARTITION)
 COMMAND_FLAGS: Final = ("fault-cmd", *(f"{kind}-cmd" for kind in _KINDS_WITH_CMD_FLAG))
 LINK_COMMAND_KINDS: Final = (FaultKind.ISOLATE, FaultKind.PARTITION, FaultKind.HEAL)
 """The kinds whose commands also work with ``--launch``."""
+SHARED_RESTART_WARNING: Final = "--restart-cmd names no node, so it may affect every node."
 REQUIRED_UNDO: Final = {kind: UNDONE_BY[kind] for kind in (FaultKind.PAUSE, FaultKind.PARTITION, FaultKind.ISOLATE)}
 """Maps each kind of fault that would stay in effect after the program exits to the kind that undoes it."""
 _NODE_PLACEHOLDERS: Final = ("host", "port", "number", "index", "name", "member")
@@ -43,6 +44,11 @@ _SAFE_NAME: Final = re.compile(r"(?a)[A-Za-z0-9][A-Za-z0-9._-]{0,252}")
 def parse_node_command(value: str) -> str:
     """Validate a command for one node. Raise ValueError if it is malformed or has no node placeholder."""
     return _parse_command(value, _NODE_PLACEHOLDERS)
+
+
+def parse_restart_command(value: str) -> str:
+    """Validate a command for one node or, without any placeholder, one that starts whichever node is down."""
+    return parse_node_command(value) if _ANY_PLACEHOLDER.search(value) else _splittable(value)
 
 
 def parse_link_command(value: str) -> str:
@@ -58,12 +64,19 @@ def check_link_command(kind: FaultKind, command: str, launch_placeholders: Seque
         raise ValueError(f"must also say which node is the other end: {', '.join(f'{{peer_{n}}}' for n in names)}")
 
 
-def _parse_command(value: str, placeholders: Sequence[str]) -> str:
+def _splittable(value: str) -> str:
     command = text(value)
     try:
-        shlex.split(command)
+        words = shlex.split(command)
     except ValueError:
         raise ValueError("has a quote that is never closed") from None
+    if not any(words):
+        raise ValueError("must name a program")
+    return command
+
+
+def _parse_command(value: str, placeholders: Sequence[str]) -> str:
+    command = _splittable(value)
     if not set(_ANY_PLACEHOLDER.findall(command)).intersection(placeholders):
         which = ", ".join(f"{{{name}}}" for name in placeholders)
         raise ValueError(f"must say which node is meant: {which}, such as 'systemctl restart node@{{port}}'")
@@ -148,6 +161,9 @@ class FaultInjectionMethods:
     """False for launched nodes that connect to each other directly, so that a link fault needs a command."""
     guards_quorum: bool = True
     """False if a schedule may remove the quorum without asking for that, which only a local cluster allows."""
+    asks_user: bool = field(default=False, kw_only=True)
+    """Whether this is the dashboard on the user's own cluster. There a confirmation takes the place of
+    ``--allow-faults`` for one signal, and of ``--restart-cmd`` for one start."""
 
     @classmethod
     def from_settings(cls, settings: FaultSettings, *, demo: bool | None = None) -> FaultInjectionMethods:
@@ -178,6 +194,20 @@ class FaultInjectionMethods:
     def injects_by_command(self) -> bool:
         """Whether commands inject faults, rather than only restarting nodes that a signal has killed."""
         return bool(self.commands.keys() - {FaultKind.RESTART})
+
+    @property
+    def once_confirmed(self) -> FaultInjectionMethods:
+        """The methods for a fault that the user has asked for with a key, and confirms."""
+        return replace(self, signals=True) if self.asks_user else self
+
+    @property
+    def starts_as_it_ran(self) -> bool:
+        """Whether the user may have a signalled node started again with its own command line."""
+        return self.asks_user and FaultKind.RESTART not in self.commands
+
+    def is_shared(self, kind: FaultKind) -> bool:
+        """Return whether the command for ``kind`` names no node, which only a restart command may do."""
+        return kind is FaultKind.RESTART and kind in self.commands and not _PLACEHOLDER.search(self.commands[kind])
 
     @property
     def names_nodes_by_position(self) -> bool:

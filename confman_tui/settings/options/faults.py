@@ -27,7 +27,9 @@ class FaultOptions:
     drill injects ``fault`` in each of its ``rounds``, and fails if write downtime exceeds ``max_unavailable_s``."""
 
     allow_faults: bool = _option(
-        "--allow-faults", BENCH_OR_DRILL, "allow signals that kill, stop and pause your own cluster's nodes on loopback"
+        "--allow-faults",
+        BENCH_OR_DRILL,
+        "let drills and schedules kill, stop and pause your own cluster's nodes on loopback",
     )
     fault_cmd: str | None = _option(
         "--fault-cmd CMD",
@@ -44,8 +46,13 @@ class FaultOptions:
     stop_cmd: str | None = _command_option(
         "stop", "command that stops a node gracefully and waits for its exit: 'ssh {host} sudo systemctl stop etcd'"
     )
-    restart_cmd: str | None = _command_option(
-        "restart", "command that starts a killed or stopped node: 'docker start etcd{number}'"
+    restart_cmd: str | None = _option(
+        "--restart-cmd CMD",
+        BENCH_OR_DRILL,
+        "command that starts a killed or stopped node: 'docker start etcd{number}'; without a placeholder, whichever "
+        "node is down",
+        injection.parse_restart_command,
+        repr=False,
     )
     pause_cmd: str | None = _command_option("pause", "command that pauses a node; needs --resume-cmd")
     resume_cmd: str | None = _command_option("resume", "command that resumes a paused node; also run on exit")

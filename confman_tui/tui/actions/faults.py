@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
 from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART
+from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, UNDONE_BY
 from confman_tui.settings.faults.schedule import ALL
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import applicable_faults, followers
@@ -21,6 +21,9 @@ from confman_tui.tui.screens.forms import DrillDialog
 
 if TYPE_CHECKING:
     from confman_tui.faults.injector import FaultPlan
+
+_Preview = TypeVar("_Preview")
+_RESTART_TEXT = "There is no --restart-cmd, so this would run:"
 
 
 class FaultActions(BaseApp):
@@ -76,12 +79,28 @@ class FaultActions(BaseApp):
 
     def action_revive(self) -> None:
         """Undo all injected faults: restart, resume or reconnect the nodes."""
-        self.session.revive()
+
+        def confirm(plans: Sequence[FaultPlan]) -> None:
+            asking = [plan for plan in plans if plan.needs_confirmation]
+            if not asking:
+                self.session.revive()
+                return
+            nodes = [plan.node for plan in asking]
+            title = f"restart {', '.join(name_of(node, self.state.names) for node in nodes)}?"
+            lines = (_RESTART_TEXT, *(line for plan in plans for line in plan.commands))
+            dialog = ConfirmDialog(title, lines, asking[0].warning, "restart")
+            self.push_screen(dialog, lambda sure: self.session.revive(confirmed=nodes) if sure else None)
+
+        if self.state.config is not None and self.state.config.demo:
+            self.session.revive()
+        else:
+            self._preview(self.session.preview_revive, confirm)
 
     def action_drill(self) -> None:
         assert self.state.config is not None
         # the usual faults, and the one given with --fault
-        kinds: list[str] = [kind for kind in self.state.config.faults if kind.is_common or kind == self.drill_plan[0]]
+        possible = self.state.config.drill_faults
+        kinds: list[str] = [kind for kind in possible if kind.is_common or kind == self.drill_plan[0]]
         if FaultKind.STOP in kinds:
             kinds.append(ROLLING_RESTART)
         if self.state.config.demo:
@@ -114,23 +133,32 @@ class FaultActions(BaseApp):
         what = f"{kind.value} {' from '.join(name_of(node, self.state.names) for node in nodes)}"
         cause = partial(self.session.cause_fault, kind, *nodes)
         preview = partial(self.session.preview_fault, kind, *nodes)
-        self._preview_and_confirm(preview, cause, f"{what}?", "The fault, and its undo for later:", f"{kind.value} it")
+        description = "The fault, and its undo for later:" if kind in UNDONE_BY else _RESTART_TEXT
+        self._preview_and_confirm(preview, cause, f"{what}?", description, f"{kind.value} it")
 
     def _preview_and_confirm(
         self, dry_run: Callable[[], FaultPlan], inject: Callable[[], None], title: str, description: str, yes_label: str
     ) -> None:
-        """Call ``dry_run`` on a thread (finding a process is slow), confirm its plan if required, then ``inject``."""
+        """Confirm the plan of ``dry_run`` if required, then ``inject``."""
+
+        def confirm(preview: FaultPlan) -> None:
+            if preview.needs_confirmation:
+                dialog = ConfirmDialog(title, (description, *preview.commands), preview.warning, yes_label)
+                self.push_screen(dialog, lambda sure: inject() if sure else None)
+            else:
+                inject()
+
+        self._preview(dry_run, confirm)
+
+    def _preview(self, dry_run: Callable[[], _Preview], on_done: Callable[[_Preview], None]) -> None:
+        """Call ``dry_run`` on a thread, because finding a process is slow. A refusal becomes a toast."""
 
         async def work() -> None:
             try:
                 preview = await in_daemon_thread(dry_run, "fault preview")
             except FaultRefusedError as refusal:
                 self.toast(str(refusal), "warning")
-                return
-            if preview.needs_confirmation:
-                dialog = ConfirmDialog(title, (description, *preview.commands), preview.warning, yes_label)
-                self.push_screen(dialog, lambda sure: inject() if sure else None)
             else:
-                inject()
+                on_done(preview)
 
         self.run_worker(work(), group="fault", exclusive=True)

@@ -22,10 +22,7 @@ from confman_tui.tui.text import clean
 MIN_DRILL_VOTERS = 3
 """With fewer voters, no majority is left once the leader is gone."""
 
-FAULTS_NOT_ALLOWED_TEXT = (
-    "This is not the demo cluster: start with --allow-faults to do this to nodes on this machine, or with --fault-cmd "
-    "to those elsewhere."
-)
+FAULTS_NOT_ALLOWED_TEXT = "Signals reach only a cluster on this machine's loopback: start with --fault-cmd."
 
 
 _TIME_ACTIONS = frozenset(
@@ -238,6 +235,9 @@ def _why_drill_unavailable(state: UiState) -> str | None:
     config = state.config
     if config is not None and not config.faults:
         return f"A drill injects faults. {FAULTS_NOT_ALLOWED_TEXT}"
+    if config is not None and not config.drill_faults:
+        kill = shown_key("kill", state.keymap)
+        return f"A drill repeats its fault without asking: start with --allow-faults. {kill} kills the leader once."
     voters = state.view.membership.voter_count if state.view is not None else MIN_DRILL_VOTERS
     if voters < MIN_DRILL_VOTERS:
         return f"A drill needs at least three voters, not {voters}: losing the leader would lose quorum."

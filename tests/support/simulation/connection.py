@@ -42,6 +42,7 @@ class SimulatedMonitoring(MonitoredCluster):
 
 
 class SimulatedConnection(ClusterConnection):
+    has_real_ports = False
     start_child = staticmethod(_start_task)
 
     def __init__(self, settings, *arguments):

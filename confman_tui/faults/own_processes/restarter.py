@@ -1,0 +1,119 @@
+"""Starts a killed node again as it ran, if the user has no ``--restart-cmd``."""
+
+from __future__ import annotations
+
+import os
+import threading
+from contextlib import suppress
+from pathlib import Path
+
+from confman_tui.clients.http_failures import printable_line
+from confman_tui.cluster.fault_command import FaultCommand
+from confman_tui.core.child_process.pipes import receive
+from confman_tui.core.child_process.start import start
+from confman_tui.core.clock import Clock
+from confman_tui.core.machine.processes import started_at, still_runs
+from confman_tui.faults.local_process import accepts_connections
+from confman_tui.faults.own_processes.recording import NotStartableError, check_startable, find_twin, record_start
+from confman_tui.faults.own_processes.start_record import StartOutcome, StartRecord
+
+STARTER_MODULE = "confman_tui.faults.own_processes.starter"
+_STARTER_TIMEOUT_S = 10.0
+_WATCH_EVERY_S = 0.2
+_CREATION_TIME_TOLERANCE_S = 2.0
+
+
+def why_not_startable(pid: int) -> str:
+    """Return a clause that says why this process could not be started again after a kill; empty if it could."""
+    try:
+        record_start(pid)
+    except NotStartableError as error:
+        return printable_line(str(error))
+    return ""
+
+
+class Restarter:
+    """Remembers how each killed node ran. The nodes that it starts are the user's, and outlive this program."""
+
+    def __init__(self, clock: Clock) -> None:
+        self._clock = clock
+        self._records: dict[str, StartRecord | str] = {}
+        """By node: how its last killed process ran, or why that can't be repeated."""
+        self._starts: list[threading.Thread] = []
+        self._closed = threading.Event()
+
+    def remember(self, node: str, pid: int) -> None:
+        """Read how the node's process runs. Call this before the signal."""
+        try:
+            self._records[node] = record_start(pid)
+        except NotStartableError as error:
+            self._records[node] = str(error)
+
+    def why_not(self, node: str) -> str:
+        """Return a clause that says why the node can't be started now; empty if it can."""
+        if accepts_connections(node):
+            return "a process listens there already"
+        record = self._records.get(node, "it is not known how it ran")
+        if isinstance(record, str):
+            return printable_line(record)
+        try:
+            check_startable(record)
+        except NotStartableError as error:
+            return printable_line(str(error))
+        twin = find_twin(record)
+        return "" if twin is None else f"it runs already, as pid {twin}"
+
+    def start(self, node: str) -> FaultCommand:
+        """Start the node, which `why_not` must have allowed. The command returns only if the start fails. Its line
+        has no arguments, because it is saved with a run."""
+        record = self._records[node]
+        assert isinstance(record, StartRecord)
+        command = FaultCommand(f"{printable_line(Path(os.fsdecode(record.program)).name)}, as it ran before")
+        thread = threading.Thread(target=self._run, args=(record, command), name=f"start of {node}", daemon=True)
+        self._starts.append(thread)
+        thread.start()
+        return command
+
+    def close(self) -> None:
+        """Wait until the nodes that were asked for have been started, and forget how they ran."""
+        self._closed.set()
+        for thread in self._starts:
+            thread.join(_STARTER_TIMEOUT_S)
+        self._records.clear()
+
+    def _run(self, record: StartRecord, command: FaultCommand) -> None:
+        outcome = _run_starter(record)
+        if outcome.problem:
+            command.problem = f"can't be run: {printable_line(outcome.problem)}"
+        elif self._ends_unseen(outcome.pid, command):
+            # The log is not quoted: it may hold secrets that we don't know.
+            log = os.fsdecode(record.streams[2].path)
+            where = "" if log == os.devnull else f"; see {printable_line(log)}"
+            command.problem = f"ended before the node responded{where}"
+        else:
+            return
+        command.returned = self._clock()
+
+    def _ends_unseen(self, pid: int, command: FaultCommand) -> bool:
+        """Wait, and return True if the process ends before polls have seen the node respond."""
+        with suppress(ProcessLookupError):
+            created = started_at(pid)
+            while created is None or still_runs(pid, created, _CREATION_TIME_TOLERANCE_S) is not False:
+                if self._closed.wait(_WATCH_EVERY_S) or command.seen is not None:
+                    return False
+        return True
+
+
+def _run_starter(record: StartRecord) -> StartOutcome:
+    try:
+        starter = start(STARTER_MODULE, own_session=True)
+    except OSError as error:
+        return StartOutcome(problem=str(error.strerror))
+    try:
+        assert starter.stdout is not None
+        starter.send(record)
+        return receive(starter.stdout.fileno(), StartOutcome, _STARTER_TIMEOUT_S)
+    except (OSError, EOFError, ValueError):
+        return StartOutcome(problem=f"the process that starts it has failed ({starter.exit_status_text()})")
+    finally:
+        starter.end(1.0)
