@@ -89,6 +89,7 @@ def _poll_from_status(node: str, sent: float, received: float, said: Status) -> 
         reaches_members=said.reaches_members,
         intended_voters=said.intended_voters,
         has_only_role=said.has_only_role,
+        omits_leader=said.omits_leader,
     )
 
 

@@ -101,6 +101,8 @@ class Poll:
     """A new report of the leader on its followers, whichever node was polled."""
     has_only_role: bool = False
     """Whether the node named no leader. A follower's ``leader`` and ``ready`` then follow from the others' roles."""
+    omits_leader: bool = False
+    """Whether it is a follower of a store whose nodes never name their leader."""
 
     @property
     def reached_member(self) -> bool:

@@ -86,6 +86,7 @@ class Reason(StrEnum):
     RESULTS_INVALID = "figures invalid"
     FILES_NOT_WRITTEN = "files not written"
     NO_LEADER = "no leader"
+    LEADER_NOT_LISTED = "leader not listed"
     NO_ROUND_CHECKED = "no round checked"
     ROUNDS_NOT_CHECKED = "rounds not checked"
     HALTED = "halted"

@@ -31,7 +31,7 @@ class RoleOnlyPolls:
         if not poll.has_only_role:
             return poll
         if self._nodes_name_leaders or not self._has_seen_claim:
-            return replace(poll, has_only_role=False)
+            return replace(poll, has_only_role=False, omits_leader=poll.omits_leader and not self._nodes_name_leaders)
         if poll.role == "leader":
             return poll
         claims = [claim for claim in self._claims.values() if claim and (claim.term or 0) >= (poll.term or 0)]

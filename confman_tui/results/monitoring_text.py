@@ -27,6 +27,8 @@ def monitoring_headline_text(summary: WatchSummary, now: float) -> str:
     causes = f" ({', '.join(f'{count} {cause}' for cause, count in counts.items())})" if many else ""
     without = summary.total_leaderless_s(now)
     leaderless = f"{seconds(without)} without a leader" if without else "never without a leader"
+    if not without and any(seen.finding.kind is Problem.LEADER_NOT_LISTED for seen in summary.health.seen):
+        leaderless = "never seen without a leader"
     if unobserved := summary.unobserved_s(now):
         leaderless = f"{leaderless if without else 'never seen without a leader'}, {seconds(unobserved)} not observed"
     when = since_text(summary.started_at, now) if summary.started_at is not None else "so far"

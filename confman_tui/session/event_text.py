@@ -408,6 +408,7 @@ def _drill_round_line(round_: DrillRound, node_name: NodeNamer, now: float) -> E
 _PROBLEMS_LOGGED_BY_OTHER_EVENTS = (
     Problem.NO_QUORUM,
     Problem.NO_LEADER,
+    Problem.LEADER_NOT_LISTED,
     Problem.MEMBER_DOWN,
     Problem.MEMBER_NOT_READY,
     Problem.MIXED_VERSIONS,

@@ -87,6 +87,7 @@ def resolve(
         overridden=frozenset(
             name for name in flags if name in file.texts or environ.get(BY_NAME[name].env_variable or "")
         ),
+        typed_flags={name: "" if BY_NAME[name].secret else value for name, value in flags.items()},
         clean_tier=None,
         workload_scenario=None,
         locustfile_scenarios=(),

@@ -160,6 +160,8 @@ class Status:
     """False for a proxy that gets no response from any member, and so knows nothing about the leader."""
     intended_voters: int | None = field(default=None, compare=False)
     """How many voters the cluster is configured to have; None if the node does not say."""
+    omits_leader: bool = field(default=False, compare=False, kw_only=True)
+    """Whether a follower left the leader out, which is not the same as giving an empty one."""
     has_only_role: bool = field(default=False, compare=False)
     """Whether the node said if it leads, but named no leader: it knows none, or its system never names one."""
 

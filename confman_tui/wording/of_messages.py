@@ -18,6 +18,7 @@ ON_MESSAGES = (
     Advice(Reason.FILES_NOT_WRITTEN, "free some space, or choose another --output-dir"),
     Advice(Reason.LIMIT_NOT_FOUND, SEARCH_AGAIN),
     Advice(Reason.NO_LEADER, "start a majority of the voters"),
+    Advice(Reason.LEADER_NOT_LISTED, "list every member in --nodes"),
     Advice(Reason.POLLS_REFUSED, "check the credentials, and the rate limit for this client"),
     Advice("alarms", "free space in the cluster, and disarm the alarm"),
     Advice.to_look_at_nodes("end state"),

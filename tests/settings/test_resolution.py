@@ -11,6 +11,7 @@ from confman_tui.settings.options import SETTINGS
 
 _SECRET = "s3cret-of-the-test"
 _DERIVED = {
+    "typed_flags",
     "demo_relay",
     "launch_spec",
     "overridden",
@@ -177,6 +178,7 @@ _TEXTS = {
 """A text for each setting that the environment and the file can hold."""
 
 _AS_THE_DEFAULT = {
+    "typed_flags",
     *("launch", "launch_env", "launch_spec", "demo_relay", "lose_unsynced"),
     "vary",
     "watch_s",

@@ -179,7 +179,8 @@ async def test_a_leader_that_was_not_given_is_named(tmp_path):
         )
         await board.emit(screen_story.configuration(two, demo=False), PhaseChanged(Phase.FINDING, now))
         await board.emit(ClusterChanged(named, 0.0))
-        assert "no leader (leader :7613 is not among --nodes)" in board.lines()[1]
+        assert "leader :7613 is not among --nodes" in board.lines()[1]
+        assert "no leader" not in board.text().lower()
         assert "electing" not in board.text()
         assert board.text().count("leader :7613 is not among --nodes") == 2, "in the middle too"
         at_odds = (named.nodes[0], replace(named.nodes[1], names_leader="http://127.0.0.1:7614"))

@@ -38,17 +38,24 @@ def assess(
     may_serve: bool = False,
     other_findings: Iterable[HealthFinding] = (),
     counted_voters: int | None = None,
+    unlisted_leader: HealthFinding | None = None,
 ) -> ClusterHealth:
     """Return the cluster's health from the evidence about all members, including those that are not polled.
     ``may_serve``: a request has succeeded since the members' states last changed, or the first check is still pending.
-    Unreachable members are then no evidence of an outage. ``counted_voters`` is the size of a list without IDs."""
+    Unreachable members are then no evidence of an outage. ``counted_voters`` is the size of a list without IDs.
+    ``unlisted_leader`` says that a member without an endpoint may lead; only a known lack of quorum outweighs it."""
     known = ClusterHealth(at, tuple(members), tuple(other_findings), counted_voters=counted_voters)
     failures = list(_split_brain_and_divergence_findings(members))
-    if (outage := _outage_finding(known, has_leader, may_serve)) is not None:
+    outage = _outage_finding(known, has_leader, may_serve)
+    lacks_quorum = outage is not None and outage.kind is Problem.NO_QUORUM and not known.size_assumed
+    if unlisted_leader is not None and outage is not None and not lacks_quorum:
+        outage = unlisted_leader
+    if outage is not None:
         failures.append(outage)
+    follows_unlisted = unlisted_leader is not None and any(member.role is Role.FOLLOWER for member in members)
     findings = [
         *failures,
-        *(finding for member in members for finding in _member_findings(member, has_leader)),
+        *(finding for member in members for finding in _member_findings(member, has_leader or follows_unlisted)),
         *(_broken_link_findings(members) if has_leader else ()),
         *known.findings,
     ]

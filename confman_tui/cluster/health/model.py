@@ -12,6 +12,8 @@ from confman_tui.cluster.states import NO_NODE_RESPONDS
 
 HEALTH_SIGNALS: Final = ("responds", "serves", "progresses", "connected", "agrees")
 """The fields of `MemberEvidence` that are true, false or unknown."""
+MIN_ENDPOINTS_OF_A_CLUSTER: Final = 3
+"""Without a member list, fewer endpoints than this are probably only a part of their cluster."""
 
 
 class Health(StrEnum):
@@ -79,6 +81,8 @@ class Problem(StrEnum):
     """Some members have no vote, and the member list does not say which."""
     LEADER_UNKNOWN = "leader_unknown"
     """The leader that the nodes name matches no endpoint and no member."""
+    LEADER_NOT_LISTED = "leader_not_listed"
+    """No endpoint leads, but a member whose address was not given may, so the cluster's state is unknown."""
     UNREACHABLE = "unreachable"
     """No member responds, so nothing is known of any."""
     VOTERS_MISSING = "voters_missing"
@@ -102,6 +106,13 @@ class HealthFinding:
     """``subject`` by `MemberHealth.own_name`, if it is a member that has one."""
     timed_out: bool = False
     """Whether a member that ``text`` calls down only timed out."""
+    command: str = ""
+    """A command line that carries out the advice; empty if there is none."""
+
+    @property
+    def advice_with_command(self) -> str:
+        """The advice, ending with the command, so that nothing follows what is to be pasted."""
+        return f"{self.advice} Run: {self.command}" if self.command else self.advice
 
     @property
     def shown_text(self) -> str:
@@ -283,6 +294,15 @@ class ClusterHealth:
         return Health.DEGRADED if Severity.DEGRADED in severities else Health.HEALTHY
 
     @property
+    def why_unknown(self) -> HealthFinding | None:
+        """The worst finding, if it means that nothing can be said of the cluster. People then don't see `state`."""
+        worst = next(iter(self.findings), None)
+        kinds = [Problem.LEADER_NOT_LISTED]
+        if self.size_in_doubt:
+            kinds.append(Problem.LEADER_UNKNOWN)
+        return worst if worst is not None and worst.kind in kinds else None
+
+    @property
     def alarms(self) -> tuple[str, ...]:
         return tuple(finding.subject for finding in self.findings if finding.kind is Problem.ALARM)
 
@@ -328,6 +348,11 @@ class ClusterHealth:
     def size_unknown(self) -> bool:
         """Whether the system has a member list that could not be read."""
         return any(finding.kind is Problem.MEMBERSHIP_UNKNOWN for finding in self.findings)
+
+    @property
+    def size_in_doubt(self) -> bool:
+        """Whether the cluster may well have more voters than are known."""
+        return self.size_unknown or (self.size_assumed and self.voter_count < MIN_ENDPOINTS_OF_A_CLUSTER)
 
     @property
     def voter_count(self) -> int:

@@ -38,6 +38,7 @@ from confman_tui.cluster.health.model import (
 )
 from confman_tui.cluster.health.peer_links import with_links
 from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, CommitCounter, EndpointReports
+from confman_tui.cluster.health.unlisted_leader import CommandWithNode, unlisted_leader_finding
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import (
     FAILED_STATES,
@@ -83,6 +84,7 @@ class HealthTracker:
         self.certificate_expiries: Sequence[Expiry] = ()
         self.advice_on: Callable[[str], str] = lambda reason: ""
         """Returns the system's advice for a node's reason for not being ready."""
+        self.command_with_node: CommandWithNode = lambda node: ("", ())
         self.chosen_names: Mapping[str, str] = {}
         """By endpoint, the names that this program gave its own nodes. They replace any other name."""
         self._own_names: dict[str, str] = {}
@@ -170,6 +172,7 @@ class HealthTracker:
             may_serve=service.is_possible,
             other_findings=findings,
             counted_voters=counted_voters,
+            unlisted_leader=self.unlisted_leader(view),
         )
         return replace(
             health,
@@ -178,6 +181,12 @@ class HealthTracker:
             settled=not service.is_pending and self._is_settled(view, health, reachability),
             data_comparison=self.hash_comparison_text,
         )
+
+    def unlisted_leader(self, view: ClusterView) -> HealthFinding | None:
+        """Return a finding if no endpoint leads, but a member whose address was not given may."""
+        with self._lock:
+            polls = [self._reports[node.node].poll for node in view.present]
+        return unlisted_leader_finding(view, polls, self.command_with_node)
 
     def _assess_members(
         self, view: ClusterView, responding: Sequence[EndpointReports], commits: CommitCounter, *, may_serve: bool

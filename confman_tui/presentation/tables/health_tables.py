@@ -9,6 +9,7 @@ from confman_tui.cluster.health.model import (
     HEALTH_SIGNALS,
     ClusterHealth,
     Health,
+    HealthFinding,
     MemberHealth,
     Problem,
     Role,
@@ -28,6 +29,8 @@ SEVERITY_TONES: dict[Severity, Tone] = {
     Severity.WARNING: "warn",
     Severity.INFO: "plain",
 }
+COMMAND_LABEL = "run"
+"""The label of a row that is a command line."""
 _FAILED_SIGNALS = {
     "responds": "no response",
     "serves": "reads fail",
@@ -46,14 +49,14 @@ _UNKNOWN_SIGNALS = {
 
 def health_headline(health: ClusterHealth, *, with_cause: bool = False) -> str:
     """Return the state and the voters that are up; ``with_cause``, also what makes the cluster degraded."""
-    if health.state is Health.UNAVAILABLE:
-        return f"{health.state}: {health.findings[0].shown_text}"
+    if health.state is Health.UNAVAILABLE or health.why_unknown:
+        return f"{health_word(health)}: {health.findings[0].shown_text}"
     works = [member.works for member in health.members if member.voter]
     voters = f"{works.count(True)} of {len(works)} voters up"
     if health.unidentified_non_voters:
         up = health.certain_voters([member for member in health.members if member.works])
         voters = f"{'at least ' if up < health.voter_count else ''}{up} of {health.voter_count} voters up"
-    elif health.size_unknown or (health.size_assumed and len(works) < 3):
+    elif health.size_in_doubt:
         voters = f"{works.count(True)} up, cluster size unknown"
     unknown = f", {works.count(None)} not observed" if None in works else ""
     cause = f" ({text})" if with_cause and (text := _degradation_text(health)) else ""
@@ -74,12 +77,18 @@ def _degradation_text(health: ClusterHealth) -> str:
 
 def health_word(health: ClusterHealth) -> str:
     """Return the cluster's state, with a caveat if nodes count as up without having answered a read."""
+    if health.why_unknown:
+        return "unknown"
     unchecked = health.serving_not_checked and health.state is not Health.UNAVAILABLE
     return f"{health.state} (serving not checked)" if unchecked else str(health.state)
 
 
+def health_tone(health: ClusterHealth) -> Tone:
+    return "warn" if health.why_unknown else HEALTH_TONES[health.state]
+
+
 def failure_tolerance_text(health: ClusterHealth) -> str:
-    if health.size_unknown:
+    if health.size_in_doubt:
         return "failure tolerance unknown"
     count = health.tolerates_at_most
     return f"tolerates {'at most ' if count > health.tolerates else ''}{count} more failure{plural_s(count)}"
@@ -145,11 +154,21 @@ def _member_row_tone(member: MemberHealth, health: ClusterHealth) -> Tone:
     return "good" if member.role is Role.LEADER else "plain"
 
 
+def _severity_text(finding: HealthFinding) -> str:
+    return "unknown" if finding.kind is Problem.LEADER_NOT_LISTED else finding.severity
+
+
+def _tone_of(finding: HealthFinding) -> Tone:
+    return "warn" if finding.kind is Problem.LEADER_NOT_LISTED else SEVERITY_TONES[finding.severity]
+
+
 def health_findings_table(health: ClusterHealth) -> Table:
     causes = findings_by_cause(health.findings)
-    pairs = [
-        (one.severity, f"{one.text}. {in_present_words(one.advice)}", SEVERITY_TONES[one.severity]) for one in causes
-    ]
+    pairs: list[tuple[str, str, Tone]] = []
+    for cause in causes:
+        pairs.append((_severity_text(cause), f"{cause.text}. {in_present_words(cause.advice)}", _tone_of(cause)))
+        if cause.command:
+            pairs.append((COMMAND_LABEL, cause.command, "plain"))
     if health.not_checked:
         pairs.append((Severity.INFO, f"not checked: {'; '.join(health.unknown_labels(_UNKNOWN_SIGNALS))}.", "plain"))
     return Table.of_pairs("", *pairs)
@@ -161,7 +180,7 @@ def findings_history_table(record: HealthRecord) -> Table:
     rows = [
         (
             clock_time(sighting.first_at, "%Y-%m-%d %H:%M:%S"),
-            sighting.finding.severity,
+            _severity_text(sighting.finding),
             sighting.finding.shown_text,
             "active" if sighting.active else "cleared" if sighting.cleared else "not seen to clear",
             str(sighting.times),
@@ -173,9 +192,9 @@ def findings_history_table(record: HealthRecord) -> Table:
         "Health findings",
         ("first seen", "severity", "finding", "at the end", "times", "total duration"),
         rows,
-        notes=[f"{cause.text}: {in_present_words(cause.advice)}" for cause in lasting],
+        notes=[f"{cause.text}: {in_present_words(cause.advice_with_command)}" for cause in lasting],
         texts=4,
-        tones=[SEVERITY_TONES[sighting.finding.severity] for sighting in seen],
+        tones=[_tone_of(sighting.finding) for sighting in seen],
         optional_columns=("times", "first seen", "total duration"),
         long_columns=("finding",),
     )

@@ -22,6 +22,10 @@ LOGIN_TIMEOUT_S = 2.0
 """Time limit of the credentials check, because a login hangs while there is no leader."""
 
 
+class LeaderNotListedError(ClusterError):
+    """The nodes respond, but the leader's address was not given. The message may end with a command to paste."""
+
+
 def ignored_variables_hint(settings: Settings) -> str:
     """Return a hint to use ``--from-env`` if environment variables of etcdctl or consul were ignored, else ""."""
     names = () if settings.from_env or settings.demo else present_variable_names(os.environ)
@@ -33,6 +37,8 @@ def environment_hint(settings: Settings) -> Iterator[None]:
     """Append the ``--from-env`` hint to any ClusterError raised inside the block."""
     try:
         yield
+    except LeaderNotListedError:
+        raise
     except ClusterError as error:
         if hint := ignored_variables_hint(settings):
             error.args = (f"{error}{hint}",)

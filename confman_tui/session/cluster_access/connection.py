@@ -23,7 +23,7 @@ from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultTimeLimits
 from confman_tui.history.finding import Finding
 from confman_tui.load.engine import Engine
-from confman_tui.session.cluster_access.connect_errors import why_no_leader
+from confman_tui.session.cluster_access.connect_errors import LeaderNotListedError, why_no_leader
 from confman_tui.session.cluster_access.connection_limit import ConnectionLimit
 from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.cluster_access.existing_data import ExistingData
@@ -223,6 +223,8 @@ class ClusterConnection(MonitoredCluster):
                 monitor.reject_wrong_nodes()
             waited = self._clock() - began
             if waited >= wait_s:
+                if unknown := monitor.describe_unlisted_leader():
+                    raise LeaderNotListedError(unknown)
                 more = await why_no_leader(self._settings, self.system, monitor.view) if phase is Phase.FINDING else ""
                 raise ClusterError(f"{monitor.describe_missing_leader(wait_s)}{more}")
             if waited > PROGRESS_EVERY_S:

@@ -29,6 +29,7 @@ from confman_tui.session.cluster_access.connect_errors import check_access, reje
 from confman_tui.session.cluster_access.demo_start import chosen_node_names
 from confman_tui.session.cluster_access.identify import IdentifiedCluster, api_key_for
 from confman_tui.session.cluster_access.one_cluster import require_one_cluster
+from confman_tui.session.cluster_access.wider_command import command_with_node
 from confman_tui.session.monitor_events import Level, NoticeGiven
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings import Settings
@@ -92,6 +93,8 @@ class MonitoredCluster:
         """The client for seeding, removal and hashing, with a longer timeout than `client`."""
         self.monitor = Monitor(self._observer_options(), emit, self.on_view, clock, self.start_child)
         self.monitor.health.tracker.chosen_names = chosen_node_names(settings, demo)
+        if demo is None:
+            self.monitor.health.tracker.command_with_node = partial(command_with_node, settings, found.nodes)
         self._expiry_reader = ExpiryReader(self.monitor, tls_options, clock)
         if demo is not None and settings.sets_raft_timing:
             longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)

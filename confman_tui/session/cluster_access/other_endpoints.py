@@ -45,7 +45,10 @@ def with_endpoints(settings: Settings, text: str) -> Settings:
     for name in _OF_OLD_ENDPOINTS:
         defaults |= _default_fields(name)
     overridden = settings.overridden.difference(_OF_OLD_ENDPOINTS)
-    return replace(settings, **defaults, nodes=",".join(nodes), host_given=False, overridden=overridden)
+    typed = {name: value for name, value in settings.typed_flags.items() if name not in _OF_OLD_ENDPOINTS}
+    return replace(
+        settings, **defaults, nodes=",".join(nodes), host_given=False, overridden=overridden, typed_flags=typed
+    )
 
 
 def _parse(settings: Settings, text: str) -> tuple[str, ...]:

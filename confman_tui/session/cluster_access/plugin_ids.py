@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from confman_tui.cluster.health.model import MIN_ENDPOINTS_OF_A_CLUSTER
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import UsageError
 
@@ -19,6 +20,8 @@ def require_matching_ids(view: ClusterView, own_ids: Mapping[str, str], leader_i
             f"the plug-in's IDs don't match: expected the id in the status of {unmatched[0]} to be one of members() "
             f"({listed}), got {given}"
         )
+    if membership.is_assumed and len(view.nodes) < MIN_ENDPOINTS_OF_A_CLUSTER:
+        return  # the leader is probably a member that is not listed
     # A node that is not ready may be the leader, or an election may be under way.
     if view.unidentified_leader and view.ready == membership.endpoints and len(own_ids) == len(view.nodes):
         raise UsageError(

@@ -18,7 +18,7 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.observation import LeaderLossFilter, Observation
 from confman_tui.cluster.polling_mode import MonitoringLoad
-from confman_tui.cluster.states import STATE_TEXT, ClusterView, Fact, NodeState, Poll, PollKind
+from confman_tui.cluster.states import STATE_TEXT, ClusterView, Fact, FactKind, NodeState, Poll, PollKind
 from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.core.child_process.start import StartChild, start
@@ -242,7 +242,16 @@ class Monitor:
         advice = {self.facts.advice_on(one.detail) for one in view.nodes if one.state is NodeState.NOT_READY} - {""}
         return "; ".join((f"{local_limit}{term}{', '.join(parts)}{stranger}{slow}", *sorted(advice)))
 
+    def describe_unlisted_leader(self) -> str:
+        """Say that the state is unknown without the leader's address, and how to give it; "" if that is not so."""
+        finding = self.health.tracker.unlisted_leader(self.view)
+        return (
+            "" if finding is None else f"the cluster's state is unknown: {finding.text}. {finding.advice_with_command}"
+        )
+
     def describe_missing_leader(self, waited_s: float) -> str:
+        if unknown := self.describe_unlisted_leader():
+            return unknown
         unreachable = self.view.blindness is Blindness.UNREACHABLE
         what = f"{self.view.why_no_leader}, so no leader was seen" if unreachable else "no leader"
         return f"{what} within {waited_s:g} s: {self.describe_cluster_state()}"
@@ -345,6 +354,8 @@ class Monitor:
         for fact in facts:
             self._emit(FactObserved(fact))
             self.listener.on_fact(fact)
+            if fact.kind is FactKind.LEADER_ELSEWHERE and (unknown := self.describe_unlisted_leader()):
+                self._emit(NoticeGiven(Level.INFO, unknown, self._clock()))
         if not poll.kind.is_refusal:
             self.listener.on_poll(poll)
         if self.view_machine.changed or view.at - self._view_emitted_at >= UNCHANGED_VIEW_EMIT_INTERVAL_S:

@@ -12,9 +12,10 @@ from confman_tui.core.errors import EXIT_UNHEALTHY, ClusterError, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.health_tables import (
-    HEALTH_TONES,
+    COMMAND_LABEL,
     health_findings_table,
     health_headline,
+    health_tone,
     members_table,
 )
 from confman_tui.presentation.tables.terminal import PLAIN, Terminal
@@ -87,8 +88,11 @@ async def _poll_until_health_known(session: StatusSession, cluster: MonitoredClu
 def status_text(health: ClusterHealth, width: int, terminal: Terminal = PLAIN) -> str:
     table = health_findings_table(health)
     findings = [
-        terminal.paint(wrap_for_terminal(f"{severity}: {text}", min(width, 100)), tone)
+        # a command is not wrapped, so that it can be pasted
+        f"    {text}"
+        if severity == COMMAND_LABEL
+        else terminal.paint(wrap_for_terminal(f"{severity}: {text}", min(width, 100)), tone)
         for (severity, text), tone in zip(table.rows, table.tones, strict=True)
     ]
-    headline = terminal.paint(health_headline(health, with_cause=True), HEALTH_TONES.get(health.state, "warn"))
+    headline = terminal.paint(health_headline(health, with_cause=True), health_tone(health))
     return "\n\n".join(filter(None, (headline, members_table(health).text(width, terminal), "\n".join(findings))))

@@ -82,7 +82,7 @@ def _problem_findings(problems: Iterable[SeenFinding], *, has_gaps: bool) -> Ite
         finding = seen.finding
         word = Reason(seen.finding.kind.replace("_", " "))
         brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
-        passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY)
+        passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY, Problem.LEADER_NOT_LISTED)
         said = has_gaps and finding.kind is Problem.UNREACHABLE
         unchecked = finding.kind is Problem.NOT_CHECKED and finding.severity is Severity.WARNING
         text = finding.shown_text + (", since cleared" if seen.cleared else "")
@@ -145,9 +145,10 @@ class WatchSession(Session):
     @property
     def verdict(self) -> Verdict:
         """The verdict on the cluster's health and on the election thresholds. Thresholds about load are ignored."""
-        return verdict_of_reasons(
-            reasons_of((*self._threshold_findings(), *health_findings(self.watched, self.clock())))
-        )
+        failures = list(self._threshold_findings())
+        said = {failure.word for failure in failures} & {Reason.LEADER_NOT_LISTED}
+        others = (finding for finding in health_findings(self.watched, self.clock()) if finding.word not in said)
+        return verdict_of_reasons(reasons_of((*failures, *others)))
 
     @property
     def verdict_of_command(self) -> Verdict:
@@ -161,15 +162,7 @@ class WatchSession(Session):
             text = f"the nodes refuse the polls: {self.cluster.monitor.describe_cluster_state()}"
             yield Finding.of_reason(EXIT_NO_CLUSTER, Reason.POLLS_REFUSED, text)
         elif view.leader is None and (thresholds_for_watch(self.settings) or not self.watched.leader_ever_seen):
-            hint = "" if self.watched.leader_ever_seen else ignored_variables_hint(self.settings)
-            what = "no leader"
-            word = Reason.NO_LEADER
-            if view.blindness is not None:
-                what = view.why_no_leader
-                word = Reason(Problem.UNREACHABLE)
-            yield Finding.of_reason(
-                EXIT_NO_CLUSTER, word, f"{what}: {self.cluster.monitor.describe_cluster_state()}{hint}"
-            )
+            yield self._missing_leader_finding()
         elections = self.cluster.incidents.elections
         for threshold in thresholds_for_watch(self.settings):
             value = election_value(threshold, elections)
@@ -179,6 +172,18 @@ class WatchSession(Session):
             if result.state is not ThresholdState.PASSED:
                 finding = Finding.of_statement(EXIT_THRESHOLD, threshold_statement(result))
                 yield replace(finding, brief=Reason.THRESHOLD_FAILED)  # a watch saves this word without data too
+
+    def _missing_leader_finding(self) -> Finding:
+        monitor = self.cluster.monitor
+        if unknown := monitor.describe_unlisted_leader():
+            return Finding.of_reason(EXIT_NO_CLUSTER, Reason.LEADER_NOT_LISTED, unknown)
+        hint = "" if self.watched.leader_ever_seen else ignored_variables_hint(self.settings)
+        what = "no leader"
+        word = Reason.NO_LEADER
+        if monitor.view.blindness is not None:
+            what = monitor.view.why_no_leader
+            word = Reason(Problem.UNREACHABLE)
+        return Finding.of_reason(EXIT_NO_CLUSTER, word, f"{what}: {monitor.describe_cluster_state()}{hint}")
 
     def requests_sent(self) -> int:
         """Return the number of requests sent to all nodes so far: polls, scrapes and liveness checks."""

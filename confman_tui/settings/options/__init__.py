@@ -3,7 +3,7 @@ variables, file keys, ``--help`` and ``--print-config`` are all derived from the
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
 from typing import Any
@@ -44,6 +44,7 @@ _NOT_STORED = (
     "locust_arguments",
     "payload_given",
     "host_given",
+    "typed_flags",
     "wait_given",
     "overridden",
     "launch_spec",
@@ -81,6 +82,8 @@ class Settings(
     """Whether the user set ``--wait``, even if to its default value."""
     overridden: frozenset[str] = field(default=frozenset(), compare=False)
     """The names of the flags that replace a value from the environment or the settings file."""
+    typed_flags: Mapping[str, str | bool | Sequence[str]] = field(default_factory=dict, compare=False, repr=False)
+    """The command line's flags by name, as they were typed. That of a secret has no value."""
 
     @property
     def traits(self) -> CommandTraits:

@@ -26,6 +26,7 @@ def health_finding_document(finding: HealthFinding) -> dict[str, Any]:
     return {
         **copied_fields(finding, "kind", "severity", "text", "advice"),
         "subject": finding.own_subject or finding.subject or None,
+        "command": finding.command or None,
     }
 
 

@@ -372,5 +372,15 @@ def _convert_status(reported: public.NodeStatus) -> Status:
     identity = tuple(filter(None, [line(reported.cluster_id)]))
     ready = leads or leader is not None
     return Status(
-        leads, ready, term, leader, own, version, identity, vitals=vitals, detail=detail, has_only_role=has_only_role
+        leads,
+        ready,
+        term,
+        leader,
+        own,
+        version,
+        identity,
+        vitals=vitals,
+        detail=detail,
+        has_only_role=has_only_role,
+        omits_leader=has_only_role and not leads and reported.leader is None,
     )

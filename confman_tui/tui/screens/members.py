@@ -10,9 +10,9 @@ from textual.binding import Binding, BindingType
 from textual.widgets import Static
 
 from confman_tui.presentation.tables.health_tables import (
-    HEALTH_TONES,
     health_findings_table,
     health_headline,
+    health_tone,
     members_table,
 )
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
@@ -50,6 +50,6 @@ class MembersDialog(ResultDialog):
 
     def update_content(self) -> None:
         if (health := self._state.health) is not None:
-            headline = text_block((health_headline(health), HEALTH_TONES[health.state]))
+            headline = text_block((health_headline(health), health_tone(health)))
             comparison = text_block((health.data_comparison or _COMPARE_HINT, "plain"))
             self.write("health", headline, members_table(health), comparison, health_findings_table(health))

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from textual.content import Content
 
 from confman_tui.cluster.health.model import ClusterHealth, Health, Problem
-from confman_tui.presentation.tables.health_tables import HEALTH_TONES, failure_tolerance_text, health_word
+from confman_tui.presentation.tables.health_tables import failure_tolerance_text, health_tone, health_word
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.numbers import counted
@@ -68,8 +68,10 @@ def _step_parts(runner: RunnerStatus, width: int, look: ThemeStyles) -> list[Par
 def _health_parts(health: ClusterHealth | None, look: ThemeStyles) -> list[Part]:
     if health is None:
         return []
+    if health.why_unknown:
+        return [Part(f"▲ health {health_word(health)}", look.warn)]
     glyph = {Health.HEALTHY: "●", Health.DEGRADED: "▲", Health.UNAVAILABLE: "✕"}[health.state]
-    word, style = f"{glyph} {health_word(health)}", look.tone(HEALTH_TONES[health.state])
+    word, style = f"{glyph} {health_word(health)}", look.tone(health_tone(health))
     if health.state is Health.UNAVAILABLE:
         return [Part(word, style)]
     return [Part(f"{word}, {failure_tolerance_text(health)}", style, 0, word, 6)]
@@ -77,7 +79,8 @@ def _health_parts(health: ClusterHealth | None, look: ThemeStyles) -> list[Part]
 
 def _unavailable_badge(health: ClusterHealth, look: ThemeStyles) -> Part | None:
     """Return a badge if the cluster is unavailable although it has a leader, else None."""
-    if health.state is not Health.UNAVAILABLE or health.findings[0].kind in (Problem.NO_LEADER, Problem.NO_QUORUM):
+    leaderless = (Problem.NO_LEADER, Problem.NO_QUORUM, Problem.LEADER_NOT_LISTED)
+    if health.state is not Health.UNAVAILABLE or health.findings[0].kind in leaderless:
         return None
     if (kind := health.findings[0].kind) is not Problem.ALARM:
         return Part(f" ✕ {kind.replace('_', ' ').upper()} ", look.badge(look.alarm))

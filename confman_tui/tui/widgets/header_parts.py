@@ -130,6 +130,8 @@ def leader_badge(summary: WatchSummary, frame: Frame, look: ThemeStyles) -> Part
         return Part(f" ▲ {NO_NODE_RESPONDS} ", look.badge(look.warn), 0)
     if view.leader is None and view.blindness is not None and not view.member_lacks_leader:
         return Part(f" ▲ leader unknown: {_UNREACHABLE} ", look.badge(look.warn), 0, " ▲ leader unknown ", 4)
+    if unlisted := _why_leader_is_unknown(view, state):
+        return Part(f" ▲ {unlisted} ", look.badge(look.warn), 0, " ▲ leader not listed ", 4)
     if view.leader is None:
         seconds = numbers.short_seconds(summary.current_leaderless_s(frame.now))
         text = f" ✕ NO LEADER for {seconds} ({no_leader_reason(view, state)}) "
@@ -165,6 +167,8 @@ def leader_status(state: UiState, look: ThemeStyles) -> Part:
         return Part("leader unknown", look.warn, 1)
     if view.blindness is not None and not view.member_lacks_leader:
         return Part(f"leader unknown: {_UNREACHABLE}", look.warn, 1, "leader unknown", 4)
+    if unlisted := _why_leader_is_unknown(view, state):
+        return Part(unlisted, f"bold {look.warn}", 1, "leader not listed", 4)
     reason = no_leader_reason(view, state)
     return Part(f"no leader ({reason})", f"bold {look.alarm}", 1, "no leader", 4)
 
@@ -186,9 +190,15 @@ def unlisted_leader_text(leader: str, state: UiState) -> str:
     return f"leader {clean(name, 60)} is not among --nodes"
 
 
-def no_leader_reason(view: ClusterView, state: UiState) -> str:
+def _why_leader_is_unknown(view: ClusterView, state: UiState) -> str:
+    """Return a text if no endpoint leads, but a member without one may; else ""."""
     if view.unconfigured_leader is not None:
         return unlisted_leader_text(view.unconfigured_leader, state)
+    is_unknown = view.leader is None and state.health is not None and state.health.why_unknown
+    return "no node among --nodes leads" if is_unknown else ""
+
+
+def no_leader_reason(view: ClusterView, state: UiState) -> str:
     term = f"term {view.term}" if view.term is not None else "term unknown"
     away = [node for node in view.nodes if node.state in UNREACHABLE_STATES]
     membership = view.membership

@@ -86,6 +86,8 @@ def _paragraphs(state: UiState, look: ThemeStyles) -> Iterator[tuple[str, str]]:
         yield clean(state.phase_detail), look.text
     if view is not None and view.unconfigured_leader is not None and state.phase is not Phase.OFFLINE:
         yield unlisted_leader_text(view.unconfigured_leader, state), f"bold {look.warn}"
+        if state.health is not None and (finding := state.health.why_unknown) is not None:
+            yield clean(finding.advice_with_command), look.text
     alike: dict[tuple[NodeState, str], list[str]] = {}
     for node in view.nodes if view is not None else ():
         alike.setdefault((node.state, clean(node.detail, 200)), []).append(name_of(node.node, state.names))
