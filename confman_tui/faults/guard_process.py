@@ -18,8 +18,9 @@ from confman_tui.core.child_process.inside import STDIN, STDOUT
 from confman_tui.core.child_process.pipes import receive_all, send
 from confman_tui.core.machine.processes import still_runs
 from confman_tui.core.secret import remember
+from confman_tui.faults.commands.running import run_command
+from confman_tui.faults.commands.shared_restart import SharedRestart
 from confman_tui.faults.guard import Begin, Deadline, Done, Ping, Report, Task, Undo, UndoBegan, UndoFailed
-from confman_tui.faults.guard_commands import SharedRestart, run_command
 from confman_tui.faults.local_process import accepts_connections
 from confman_tui.settings.faults.kinds import FaultKind
 

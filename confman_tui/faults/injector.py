@@ -16,6 +16,7 @@ from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.lifecycle import FaultCycle, FaultDuration
 from confman_tui.faults.quorum import quorum_risk
+from confman_tui.faults.refusals import why_fault_refused, why_not_allowed, why_undo_refused
 from confman_tui.settings.faults.injection import SHARED_RESTART_WARNING, FaultInjectionMethods
 from confman_tui.settings.faults.kinds import (
     PAST_TENSE,
@@ -339,13 +340,13 @@ class FaultInjector:
                 raise FaultRefusedError(f"{who} is not in --nodes: add it, or use --discover")
             known = ", ".join(view.membership.endpoints)
             raise FaultRefusedError(f"{node} is not one of this cluster's nodes ({known})")
-        if why := self._why_not_allowed(kind, node, by_key):
+        if why := why_not_allowed(self.log, self.fault_methods, kind, node, by_key):
             raise FaultRefusedError(f"{self.short_name(node)}: {why}")
         is_fault = kind in UNDONE_BY
         if (
-            why := self._why_fault_refused(kind, node, may_take_last)
+            why := why_fault_refused(self.log, kind, node, self._own_silent_nodes(), may_take_last)
             if is_fault
-            else self._why_undo_refused(kind, node)
+            else why_undo_refused(self.log, kind, node, self._exited_nodes())
         ):
             raise FaultRefusedError(f"{self.short_name(node)} {why}")
         if kind is FaultKind.PARTITION and (peer == node or peer not in view.responding):
@@ -354,41 +355,3 @@ class FaultInjector:
             raise FaultRefusedError(f"{self.short_name(node)} is partitioned from {self.short_name(peer)} already")
         if kind in UNDONE_BY:
             self.check_commands(kind, node, peer)
-
-    def _why_not_allowed(self, kind: FaultKind, node: str, by_key: bool) -> str:
-        methods = self.fault_methods
-        if by_key and kind is FaultKind.RESTART and methods.starts_as_it_ran:
-            kinds = (cycle.fault.kind for cycle in self.log.awaiting_undo(node))
-            was_ended_by_command = any(each.ends_process and each in methods.commands for each in kinds)
-            return methods.why_unsupported(kind) if was_ended_by_command else ""
-        # Whoever ends a key's pause, such as the program's exit, needs no permission of its own.
-        return (methods.once_confirmed if by_key or kind is FaultKind.RESUME else methods).why_unsupported(kind)
-
-    def _why_undo_refused(self, kind: FaultKind, node: str) -> str:
-        cycles = [cycle for cycle in self.log.awaiting_undo(node) if UNDONE_BY[cycle.fault.kind] is kind]
-        if not all(cycle.can_undo for cycle in cycles):
-            return f"is still being {PAST_TENSE[cycles[-1].fault.kind]}: try again in a moment"
-        if cycles or (kind is FaultKind.RESTART and node in self._exited_nodes()):
-            return ""
-        hurt = next(PAST_TENSE[fault] for fault, undo in UNDONE_BY.items() if undo is kind)
-        return f"was not {hurt} from here, so there is nothing to undo"
-
-    def _why_fault_refused(self, kind: FaultKind, node: str, may_take_last: bool) -> str:
-        for active in (cycle.fault.kind for cycle in self.log.awaiting_undo(node)):
-            if active.ends_process:
-                return f"was {PAST_TENSE[active]} already: bring it back first"
-            if active is kind:
-                return f"is {PAST_TENSE[kind]} already" + (
-                    ": name it as the second node" if kind is FaultKind.PARTITION else ""
-                )
-            if active is FaultKind.PAUSE and kind is FaultKind.STOP:
-                return "is paused and can't shut down: resume it first"
-        away = {fault.node for fault in self.active_faults() if fault.kind.removes_node}
-        if node in away:
-            return ""
-        serving = {*self.log.view.responding, *self._own_silent_nodes()} - away
-        if node not in serving:
-            return "does not answer like a node of the cluster, so the process there is left alone"
-        if len(serving) == 1 and kind.removes_node and not may_take_last:
-            return "is the last live node, and a cluster without any can't be measured"
-        return ""

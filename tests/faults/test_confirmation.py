@@ -29,7 +29,7 @@ async def test_later_rounds_show_the_command_for_any_leader():
 
 async def test_an_undo_that_is_impossible_is_named():
     kill, restart = preview_drill(await injector_with(FaultInjectionMethods(signals=True)), "kill", 1).commands
-    assert kill.startswith("kill :6100 (")
+    assert kill.startswith("kill :6100 with SIGKILL (")
     assert restart == "# no restart: no --restart-cmd says how to start a node again"
 
 

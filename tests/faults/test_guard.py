@@ -16,12 +16,12 @@ from confman_tui.core.child_process.pipes import receive, send
 from confman_tui.faults import (
     external_nodes,
     guard,
-    guard_commands,
     guard_process,
     local_nodes,
     local_process,
     shutdown,
 )
+from confman_tui.faults.commands import running
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.external_nodes import ExternalNodes
 from confman_tui.faults.guard import Done, Guard, Task, Undo
@@ -90,7 +90,7 @@ def test_how_a_command_ends(monkeypatch, tmp_path, argv, problem, logged):
 
 def test_a_command_that_hangs_is_ended_and_its_fault_is_undone_all_the_same(monkeypatch, tmp_path):
     began, undone = tmp_path / "began", tmp_path / "undone"
-    monkeypatch.setattr(guard_commands, "monotonic", lambda: 30.0 if began.exists() else 0.0)
+    monkeypatch.setattr(running, "monotonic", lambda: 30.0 if began.exists() else 0.0)
     hangs = shell(f"echo $$ > {began}.new; mv {began}.new {began}; exec sleep 60")
     task = Task("a", hangs, lasting_fault=FaultKind.ISOLATE, undo=Undo(("touch", str(undone))))
     with served(monkeypatch, tmp_path) as pipes:

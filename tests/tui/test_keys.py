@@ -303,13 +303,20 @@ async def test_e_asks_for_fault_and_rounds(tmp_path):
         assert board.app.screen.query_one(OptionList).highlighted == 2
 
 
+_SIGNALS = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.STOP)
+
+
 @pytest.mark.parametrize(
     ("change", "why"),
     [
-        (replace(screen_story.configuration(), demo=False, faults=()), "start with --allow-faults"),
+        (replace(screen_story.configuration(), demo=False, faults=()), "start with --fault-cmd"),
+        (
+            replace(screen_story.configuration(), demo=False, faults=_SIGNALS, key_only_faults=_SIGNALS),
+            "start with --allow-faults",
+        ),
         (ClusterChanged(view_of("Lfl", screen_story.START + 3), 0.0), "at least three voters, not 2"),
     ],
-    ids=["no demo", "two"],
+    ids=["remote", "only by key", "two"],
 )
 async def test_the_drill_is_not_offered_where_it_is_refused(change, why, tmp_path):
     async with open_screen(tmp_path) as board:

@@ -1,0 +1,1 @@
+"""Runs the user's fault commands, in the guard process."""

@@ -1,0 +1,54 @@
+"""Why a fault or an undo is not allowed, or not possible on a node as it is now. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from confman_tui.faults.fault_log import FaultLog
+from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.settings.faults.kinds import PAST_TENSE, UNDONE_BY, FaultKind
+
+
+def why_not_allowed(log: FaultLog, methods: FaultInjectionMethods, kind: FaultKind, node: str, by_key: bool) -> str:
+    """Return a clause that names the missing flag, or "". ``by_key``: the user confirms it in the dashboard."""
+    if by_key and kind is FaultKind.RESTART and methods.starts_as_it_ran:
+        kinds = (cycle.fault.kind for cycle in log.awaiting_undo(node))
+        was_ended_by_command = any(each.ends_process and each in methods.commands for each in kinds)
+        return methods.why_unsupported(kind) if was_ended_by_command else ""
+    # Whoever ends a key's pause, such as the program's exit, needs no permission of its own.
+    return (methods.once_confirmed if by_key or kind is FaultKind.RESUME else methods).why_unsupported(kind)
+
+
+def why_undo_refused(log: FaultLog, kind: FaultKind, node: str, exited: Collection[str]) -> str:
+    """Return words that follow the node's name, or "". The ``exited`` nodes may always be restarted."""
+    cycles = [cycle for cycle in log.awaiting_undo(node) if UNDONE_BY[cycle.fault.kind] is kind]
+    if not all(cycle.can_undo for cycle in cycles):
+        return f"is still being {PAST_TENSE[cycles[-1].fault.kind]}: try again in a moment"
+    if cycles or (kind is FaultKind.RESTART and node in exited):
+        return ""
+    hurt = next(PAST_TENSE[fault] for fault, undo in UNDONE_BY.items() if undo is kind)
+    return f"was not {hurt} from here, so there is nothing to undo"
+
+
+def why_fault_refused(
+    log: FaultLog, kind: FaultKind, node: str, own_silent: Collection[str], may_take_last: bool
+) -> str:
+    """Return words that follow the node's name, or "". The ``own_silent`` nodes count as if they responded."""
+    for active in (cycle.fault.kind for cycle in log.awaiting_undo(node)):
+        if active.ends_process:
+            return f"was {PAST_TENSE[active]} already: bring it back first"
+        if active is kind:
+            return f"is {PAST_TENSE[kind]} already" + (
+                ": name it as the second node" if kind is FaultKind.PARTITION else ""
+            )
+        if active is FaultKind.PAUSE and kind is FaultKind.STOP:
+            return "is paused and can't shut down: resume it first"
+    away = {cycle.node for cycle in log.awaiting_undo() if cycle.fault.kind.removes_node}
+    if node in away:
+        return ""
+    serving = {*log.view.responding, *own_silent} - away
+    if node not in serving:
+        return "does not answer like a node of the cluster, so the process there is left alone"
+    if len(serving) == 1 and kind.removes_node and not may_take_last:
+        return "is the last live node, and a cluster without any can't be measured"
+    return ""
