@@ -319,7 +319,7 @@ def test_wrong_values_name_the_flag_or_the_variable():
         ("bench", {"headless": True, "demo-nodes": "5"}, "--demo-nodes needs --demo"),
         ("bench", {"demo": True, "demo-nodes": "3", "demo-ports": "7001,7002"}, "2 ports, but there are 3"),
         ("bench", {"headless": True, "rounds": "3"}, "--rounds is for drills: the drill command, or the dashboard"),
-        ("bench", {"restart-cmd": "x {port}"}, "--restart-cmd needs --allow-faults"),
+        ("bench", {"restart-cmd": "x {port}", "headless": True}, "--restart-cmd needs --allow-faults"),
         ("bench", {"users": "1,10", "payload": "1KB,2KB"}, "--users and --payload both name several values"),
         ("bench", {"users": "1,10", "rate": "50"}, "--users names several values and --rate a rate"),
         ("bench", {"users": "1,10", "step": "5", "duration": "5"}, "leave one of the two out"),

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 
 from confman_tui.clients.addresses import is_loopback, parse_node
@@ -56,6 +57,8 @@ class ClusterConnection(MonitoredCluster):
     start_child = staticmethod(start)
     """Starts the processes that poll the nodes, and that read their memory, disk and logs."""
     reads_data = True
+    has_real_ports = True
+    """Whether the process that listens on a node's port on this machine has anything to do with that node."""
 
     def __init__(
         self,
@@ -141,6 +144,8 @@ class ClusterConnection(MonitoredCluster):
         clock = self._clock
         demo = self.demo
         means = FaultInjectionMethods.from_settings(self._settings, demo=demo is not None)
+        is_dashboard = self._settings.traits.offers_every_run and not self._settings.headless
+        means = replace(means, asks_user=is_dashboard and demo is None and self.has_real_ports)
         limits = FaultTimeLimits(
             self._settings.wait_s,
             monitor.facts.longest_election_timeout_s,
@@ -278,8 +283,7 @@ class ClusterConnection(MonitoredCluster):
             ]
         return {**summary, "insecure": True} if self.insecure else summary
 
-    def _possible_faults(self) -> tuple[FaultKind, ...]:
-        means = self.incidents.injector.fault_methods
+    def _possible_faults(self, means: FaultInjectionMethods) -> tuple[FaultKind, ...]:
         near = all(map(is_loopback, self.nodes))
         return tuple(
             kind for kind in ALL_FAULTS if not means.why_unsupported(kind) and (near or kind in means.commands)
@@ -289,6 +293,8 @@ class ClusterConnection(MonitoredCluster):
         """Build the event that tells the TUI or headless output about this cluster and the next runs' settings."""
         tier = self.dataset.tier
         ours = self.demo is not None
+        means = self.incidents.injector.fault_methods
+        faults = self._possible_faults(means.once_confirmed)
         return ConfigurationChanged(
             **settings.next_runs(),
             tier=tier.name,
@@ -297,7 +303,8 @@ class ClusterConnection(MonitoredCluster):
             entry=self.first_endpoint,
             nodes=self.nodes,
             demo=ours,
-            faults=self._possible_faults(),
+            faults=faults,
+            key_only_faults=tuple(kind for kind in faults if means.why_unsupported(kind)),
             link_faults_end_with_process=self.incidents.injector.log.link_faults_end_with_process,
             fsync=ours and settings.demo_fsync,
             rtt_ms=settings.demo_rtt_ms if ours else 0,
