@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from msgspec import structs
 
 from confman_tui.cluster.downtime.part_lists import parts_text
 from confman_tui.cluster.elections import DowntimePart, DowntimeReason
-from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Problem, Role, Severity
+from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Problem, Role
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.cluster.unobserved import Blindness
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
-from confman_tui.faults.statements import WritesDidNotResume
+from confman_tui.faults.statements import DownAgain, FaultNotUndone, WritesDidNotResume
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.history.statement import Quote, Statement, without_repetitions
+from confman_tui.history.statement import NodeCondition, Quote, SavedStatement, Statement, without_repetitions
 
 CHECK = "end state"
 NODES_CHECK = "nodes"
@@ -22,17 +25,17 @@ MIN_FINAL_OUTAGE_S = 2.0
 _ALSO_CAUSED_BY_FAULTS = (Problem.VOTERS_MISSING, Problem.UNREACHABLE)
 
 
-class NodeDown(Statement, frozen=True):
+class NodeDown(NodeCondition, frozen=True):
     kind = "node_down"
     timed_out: bool = False
 
 
-class NodeNotServing(Statement, frozen=True):
+class NodeNotServing(NodeCondition, frozen=True):
     kind = "node_not_serving"
     why: str
 
 
-class NodeOutOfService(Statement, frozen=True):
+class NodeOutOfService(NodeCondition, frozen=True):
     kind = "node_out_of_service"
     down_s: float
     not_ready_s: float
@@ -41,6 +44,18 @@ class NodeOutOfService(Statement, frozen=True):
     is_lasting: bool
     timed_out: bool = False
     """Whether its polls only timed out during ``down_s``."""
+
+
+def as_of_run_end(finding: Finding) -> Finding:
+    """Return the finding for a run's result, where the conditions of nodes are those of that moment."""
+    return replace(finding, statements=tuple(map(_as_of_run_end, finding.statements)))
+
+
+def _as_of_run_end(saved: SavedStatement) -> SavedStatement:
+    for condition in (NodeDown, NodeNotServing, NodeOutOfService, FaultNotUndone, DownAgain):
+        if (found := condition.read(saved)) is not None:
+            return structs.replace(found, at_run_end=True).saved()
+    return saved
 
 
 def _is_known_to_fail(member: MemberHealth) -> bool:
@@ -83,10 +98,10 @@ def member_problems(
 
 def _cluster_problems(health: ClusterHealth, *, had_faults: bool) -> Iterator[Statement]:
     for finding in health.contradictions:
-        yield Quote(finding.text, Reason("members contradict each other"))
+        yield Quote(finding.past_text, Reason("members contradict each other"))
     for finding in health.findings:
         if finding.kind is Problem.LEADER_UNKNOWN or (finding.kind in _ALSO_CAUSED_BY_FAULTS and not had_faults):
-            yield Quote(finding.text, Reason(finding.kind.replace("_", " ")))
+            yield Quote(finding.past_text, Reason(finding.kind.replace("_", " ")))
 
 
 def _is_excused(member: MemberHealth, node: NodeView, now: float, load_start: float, disturbed: bool) -> bool:
@@ -106,10 +121,11 @@ def gray_failures(record: HealthRecord) -> Iterator[Statement]:
     member that refused its polls, so that an election may have been missed."""
     for seen in record.seen:
         kind = seen.finding.kind
-        text = seen.finding.text + ("" if seen.active else ", since cleared")
+        text = seen.finding.past_text + ("" if seen.active else ", since cleared")
         if kind is Problem.NOT_OBSERVED and seen.finding.subject:
-            is_polled = seen.finding.severity is Severity.INFO
-            yield Quote(text, Reason("serving not checked") if is_polled else Reason.POLLS_REFUSED)
+            yield Quote(
+                text, Reason("serving not checked") if seen.finding.is_serving_unchecked else Reason.POLLS_REFUSED
+            )
         elif kind is Problem.LINK_DOWN or (not seen.active and kind in (Problem.MEMBER_STALLED, Problem.NOT_SERVING)):
             yield Quote(text, Reason(kind.replace("_", " ")))
 

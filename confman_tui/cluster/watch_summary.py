@@ -6,6 +6,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping
 from copy import copy
+from typing import NamedTuple
 
 from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.health.model import Problem
@@ -16,6 +17,8 @@ from confman_tui.cluster.unobserved import Blindness, Unobserved, UnobservedTime
 
 MAX_MEMBER_CHANGES = 1000
 MAX_RESTARTS = 1000
+MAX_LEADERLESS_PERIODS = 1000
+MIN_LEADERLESS_S = 1.0
 PROBLEMS_OF_A_RESTART = frozenset(
     {
         Problem.UNREACHABLE,
@@ -31,6 +34,16 @@ PROBLEMS_OF_A_RESTART = frozenset(
 """What any cluster shows while its nodes stop and start."""
 
 
+class LeaderlessPeriod(NamedTuple):
+    """A past period in which a member had no leader, or the leader changed. ``seconds`` is its observed time."""
+
+    start: float
+    end: float
+    seconds: float
+    ended_by_election: bool
+    """False if the old leader was back in its old term."""
+
+
 class WatchSummary:
     """Accumulates cluster snapshots, observed changes (`Fact`) and elections, in order, on the program's clock."""
 
@@ -41,6 +54,8 @@ class WatchSummary:
         self.node_ever_responded = False
         self.longest_leaderless_s = 0.0
         """Counts only the periods without a leader that have ended."""
+        self.leaderless_periods: tuple[LeaderlessPeriod, ...] = ()
+        """The worst of those that lasted `MIN_LEADERLESS_S` or longer."""
         self.last_spurious_evidence = ""
         """The text that says why the latest spurious election was classified as spurious."""
         self.member_changes: tuple[Fact, ...] = ()
@@ -115,10 +130,11 @@ class WatchSummary:
         self.node_ever_responded = self.node_ever_responded or bool(view.responding)
         if view.leader is not None:
             self._is_leaderless |= self._last_leader_and_term not in (None, (view.leader, view.term))
-            self._end_leaderless_period(view.leader_since or view.at)
+            is_elected = self._last_leader_and_term != (view.leader, view.term)
+            self._end_leaderless_period(view.leader_since or view.at, by_election=is_elected)
             self.leader_ever_seen, self._last_leader_and_term = True, (view.leader, view.term)
         elif self._is_leaderless and view.unconfigured_leader is not None:
-            self._end_leaderless_period(view.at)
+            self._end_leaderless_period(view.at, by_election=True)
         # The leader may refuse its polls, or not have been polled yet.
         elif not (view.leader_is_hidden or any(node.state is NodeState.UNKNOWN for node in view.nodes)):
             if self._leaderless_since is None:
@@ -129,8 +145,12 @@ class WatchSummary:
             is_starting = not self.leader_ever_seen and _reports_leader_without_endpoint(view)
             self._is_leaderless |= view.member_lacks_leader and not is_starting
 
-    def _end_leaderless_period(self, at: float) -> None:
+    def _end_leaderless_period(self, at: float, *, by_election: bool) -> None:
         seconds = self.current_leaderless_s(at)
+        if self._leaderless_since is not None and seconds >= MIN_LEADERLESS_S:
+            periods = [*self.leaderless_periods, LeaderlessPeriod(self._leaderless_since, at, seconds, by_election)]
+            periods.sort(key=lambda period: (period.ended_by_election, -period.seconds))
+            self.leaderless_periods = tuple(periods[:MAX_LEADERLESS_PERIODS])
         # first, so that Prometheus' thread never counts this period twice
         self._leaderless_since, self._is_leaderless = None, False
         self._past_leaderless_s += seconds

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from confman_tui.cluster.elections import DowntimeKind
 from confman_tui.core.errors import Reason
-from confman_tui.history.statement import Note, Statement
+from confman_tui.history.statement import NodeCondition, Note, Statement
 from confman_tui.settings.faults.kinds import FaultKind
 
 _NO_LEADER = Reason("no leader after the fault")
@@ -72,7 +72,7 @@ class FaultAfterLoad(Statement, frozen=True):
     fault: FaultKind
 
 
-class FaultNotUndone(Statement, frozen=True):
+class FaultNotUndone(NodeCondition, frozen=True):
     kind = "fault_not_undone"
     fault: FaultKind
     advice: str
@@ -139,7 +139,7 @@ class RecoveryNotObserved(Statement, frozen=True):
     advice: str
 
 
-class DownAgain(Statement, frozen=True):
+class DownAgain(NodeCondition, frozen=True):
     kind = "down_again"
     word = Reason.NOT_RECOVERED
     advice: str

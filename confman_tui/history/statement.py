@@ -86,6 +86,13 @@ class Note(Statement, frozen=True):
     word = Reason.NONE
 
 
+class NodeCondition(Statement, frozen=True, kw_only=True):
+    """A statement on the condition that a node is in, which may change."""
+
+    at_run_end: bool = False
+    """Whether it is part of a run's result. That is shown long afterwards too, so it is worded in the past tense."""
+
+
 class Quote(Statement, frozen=True):
     """A sentence that was recorded, such as a health finding."""
 

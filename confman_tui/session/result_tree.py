@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from math import inf
 from typing import TypeVar
 
 from confman_tui.core.clock import Clock
+from confman_tui.faults.fault_log import FaultLog
 from confman_tui.history.finding import Finding
 from confman_tui.results.command import CommandResult, Part
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.between_runs import CHECK as BETWEEN_RUNS
-from confman_tui.results.timeline.between_runs import between_runs_finding
+from confman_tui.results.timeline.between_runs import between_runs_finding, long_downtime_between_runs
+from confman_tui.results.timeline.long_outages import CHECK as LONG_OUTAGE
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.tree import AnyResult, runs_in, with_run
 from confman_tui.session.events import (
@@ -22,6 +25,7 @@ from confman_tui.session.events import (
     FaultCaused,
     HealthChanged,
     ReturnMeasured,
+    TimeNotObserved,
     WindowClosed,
     WindowRevised,
     WritesAcknowledged,
@@ -40,6 +44,13 @@ class ResultTree:
         self._amended_runs: dict[float, ScenarioResult] = {}
         self._timeline = RunTimeline()
         """Of the whole session, to find what happened outside its runs."""
+        self._fault_logs: list[FaultLog] = []
+        self._usual_election_s = 0.0
+
+    def add_cluster(self, faults: FaultLog, usual_election_s: float) -> None:
+        """Take what may explain write downtime on a cluster that the session has connected to."""
+        self._fault_logs.append(faults)
+        self._usual_election_s = usual_election_s
 
     def add_part(self, part: Part) -> None:
         """Add a run as soon as it has ended, so that no error can lose it. A parent takes its runs' place later."""
@@ -68,16 +79,22 @@ class ResultTree:
 
     def record_event(self, event: Event, *, is_in_run: bool) -> None:
         is_news = isinstance(event, ClusterChanged | HealthChanged) and event.news
-        if is_news or isinstance(event, (*_INCIDENTS, FaultCaused, WritesAcknowledged)):
+        if is_news or isinstance(event, (*_INCIDENTS, FaultCaused, TimeNotObserved, WritesAcknowledged)):
             self._timeline.add_event(event)
         if isinstance(event, _INCIDENTS) and not is_in_run:
             self.update_incidents()
 
     def update_incidents(self) -> None:
         """Give the command the elections, write downtime and recoveries that none of its runs has."""
-        findings = [finding for finding in self.result.own_findings if finding.check != BETWEEN_RUNS]
-        if (between := between_runs_finding(self._timeline, self.result.runs, self._clock())) is not None:
-            findings.append(between)
+        findings = [finding for finding in self.result.own_findings if finding.check not in (BETWEEN_RUNS, LONG_OUTAGE)]
+        runs = self.result.runs
+        now = self._clock()
+        cycles = (cycle for log in self._fault_logs for cycle in log.cycles if not cycle.no_effect_reason)
+        faults = [(cycle.fault.at, cycle.recovered_at or inf) for cycle in cycles]
+        findings += filter(None, [between_runs_finding(self._timeline, runs, now)])
+        findings += filter(
+            None, [long_downtime_between_runs(self._timeline, runs, now, faults, self._usual_election_s)]
+        )
         names = {**self.result.node_names, **self._timeline.node_names.by_url}
         self.result = replace(self.result, own_findings=tuple(findings), node_names=names)
 

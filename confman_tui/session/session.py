@@ -364,6 +364,7 @@ class Session:
     def _add_checks_between_runs(self, cluster: ClusterConnection) -> None:
         late_check = self.late_check = LateWriteCheck(cluster, self)
         restart_check = self.restart_check = RestartCheck(cluster, self)
+        self.tree.add_cluster(cluster.incidents.injector.log, cluster.monitor.facts.usual_election_s)
 
         async def before_removing() -> None:
             await restart_check.run_if_due()

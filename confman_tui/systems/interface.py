@@ -253,6 +253,8 @@ class Facts:
     """Whether the system treats names that differ only in case as the same."""
     longest_election_timeout_s: float
     """The max election timeout in the system's default configuration."""
+    timeouts_per_election: float = field(default=3.0, kw_only=True)
+    """How many of those timeouts an ordinary failover takes at most, from the leader's loss to the next write."""
     remarks: Mapping[int, str] = field(default_factory=dict)
     """Caveats on a run's results, by the minimum size of written values in bytes; 0: for every run."""
     compresses: bool = False
@@ -282,6 +284,11 @@ class Facts:
         """Return the server's reason for a refusal and the advice for it; empty if there is no advice."""
         advice = self.advice_on(outcome.text) or self.advice.get(outcome.meaning, "")
         return f"{outcome.text}; {advice}" if advice and outcome.text else advice
+
+    @property
+    def usual_election_s(self) -> float:
+        """The longest time that an ordinary failover takes. Polls and a busy machine allow no less than 2 s."""
+        return max(2.0, self.timeouts_per_election * self.longest_election_timeout_s)
 
     def advice_on(self, reason: str) -> str:
         """Return the advice for a server's error text or its reason for not being ready; empty if there is none."""

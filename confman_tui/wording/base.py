@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, Generic, TypeVar, get_args
 
-from confman_tui.history.statement import Note, Statement
+from confman_tui.history.statement import NodeCondition, Note, Statement
 from confman_tui.results.formatting import name_list
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.shown_names import NodeNames
@@ -15,6 +15,7 @@ from confman_tui.results.shown_names import NodeNames
 _Statement = TypeVar("_Statement", bound=Statement)
 _Note = TypeVar("_Note", bound=Note)
 
+AT_RUN_END = "at the end of the run"
 RUN_AGAIN = "run it again to its end"
 MEASURE_PRECISELY = "measure more precisely, with more writes on an idle machine, or raise the limit"
 REMOVE_THE_CAUSE = "remove the cause that it names, and run it again"
@@ -108,6 +109,11 @@ def nodes_text(statement: Statement, names: NodeNames) -> str:
     return (
         name_list(names.by_url.get(node) or statement.subject or node for node in statement.nodes) or statement.subject
     )
+
+
+def is_text(found: NodeCondition, condition: str) -> str:
+    """Return a text such as "is down", or "was down at the end of the run"."""
+    return f"was {condition} {AT_RUN_END}" if found.at_run_end else f"is {condition}"
 
 
 def in_brackets(text: object) -> str:

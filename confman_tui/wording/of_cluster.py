@@ -22,7 +22,8 @@ from confman_tui.results.timeline.between_runs import (
     RecoveryBetweenRuns,
     RestartBetweenRuns,
 )
-from confman_tui.wording.base import Advice, NoteWording, Wording, in_brackets, look_at, nodes_text
+from confman_tui.results.timeline.long_outages import LongDowntime, TimeWithoutLeader
+from confman_tui.wording.base import AT_RUN_END, Advice, NoteWording, Wording, in_brackets, is_text, look_at, nodes_text
 
 _CRASH_BY_PHASE = {
     CrashPhase.START: "crashed while the cluster started",
@@ -43,14 +44,15 @@ class NodeDownWording(Wording[NodeDown]):
     advice = Advice.to_look_at_nodes(Reason.NODE_DOWN)
 
     def sentence(self, found: NodeDown, names: NodeNames) -> str:
-        return f"{nodes_text(found, names)} is {'unresponsive' if found.timed_out else 'down'}"
+        return f"{nodes_text(found, names)} {is_text(found, 'unresponsive' if found.timed_out else 'down')}"
 
 
 class NodeNotServingWording(Wording[NodeNotServing]):
     advice = Advice.to_look_at_nodes("node not serving")
 
     def sentence(self, found: NodeNotServing, names: NodeNames) -> str:
-        return f"{nodes_text(found, names)} responds, but serves nothing ({found.why})"
+        what = f"responded, but served nothing {AT_RUN_END}" if found.at_run_end else "responds, but serves nothing"
+        return f"{nodes_text(found, names)} {what} ({found.why})"
 
 
 class NodeOutOfServiceWording(Wording[NodeOutOfService]):
@@ -60,7 +62,8 @@ class NodeOutOfServiceWording(Wording[NodeOutOfService]):
         absent = "unresponsive" if found.timed_out else "down"
         seconds = {absent: found.down_s, "not ready": found.not_ready_s, "behind": found.behind_s}
         spells = name_list(f"{what} for {time_s:.1f} s" for what, time_s in seconds.items() if round(time_s, 1))
-        details = [f"{found.times:,} times" if found.times > 1 else "", "and still is" if found.is_lasting else ""]
+        lasting = "until the end of the run" if found.at_run_end else "and still is"
+        details = [f"{found.times:,} times" if found.times > 1 else "", lasting if found.is_lasting else ""]
         how_often = in_brackets(", ".join(filter(None, details)))
         return f"{nodes_text(found, names)} was {spells} outside any fault or election{how_often}"
 
@@ -70,6 +73,31 @@ class WritesDidNotResumeWording(Wording[WritesDidNotResume]):
 
     def sentence(self, found: WritesDidNotResume, names: NodeNames) -> str:
         return f"no write was accepted in the last {found.seconds:.1f} s{in_brackets(found.why)}"
+
+
+class LongDowntimeWording(Wording[LongDowntime]):
+    advice = Advice("long write downtime", "read the nodes' logs for those seconds, and check the links between them")
+
+    def sentence(self, found: LongDowntime, names: NodeNames) -> str:
+        when = " between runs" if found.is_between_runs else ""
+        what = f"no write was accepted for {found.seconds:.1f} s{when}{in_brackets(found.why)}"
+        return f"{what}, outside any fault; {_usual_election_text(found.usual_s)}{_others_text(found.times)}"
+
+
+class TimeWithoutLeaderWording(Wording[TimeWithoutLeader]):
+    advice = Advice(Reason.NO_LEADER, LongDowntimeWording.advice.text, when="one leads again")
+
+    def sentence(self, found: TimeWithoutLeader, names: NodeNames) -> str:
+        why = _usual_election_text(found.usual_s) if found.ended_by_election else "no election was seen"
+        return f"there was no leader for {found.seconds:.1f} s; {why}{_others_text(found.times)}"
+
+
+def _usual_election_text(usual_s: float) -> str:
+    return f"an election usually takes under {usual_s:g} s"
+
+
+def _others_text(times: int) -> str:
+    return f" (the longest of {times:,} such periods)" if times > 1 else ""
 
 
 class ClusterNotObservedWording(Wording[ClusterNotObserved]):

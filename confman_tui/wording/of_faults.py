@@ -35,6 +35,7 @@ from confman_tui.wording.base import (
     NoteWording,
     Wording,
     in_brackets,
+    is_text,
     nodes_text,
 )
 
@@ -123,7 +124,8 @@ class FaultNotUndoneWording(Wording[FaultNotUndone]):
 
     def sentence(self, found: FaultNotUndone, names: NodeNames) -> str:
         state = "left down" if found.fault.ends_process else f"still {PAST_TENSE[found.fault]}"
-        return f"{nodes_text(found, names)} is {state}{in_brackets(found.advice)}"
+        advice = "" if found.at_run_end else found.advice  # the command repeats it if the node is not back by its end
+        return f"{nodes_text(found, names)} {is_text(found, state)}{in_brackets(advice)}"
 
     def advice_on(self, found: FaultNotUndone, context: AdviceContext) -> Advice:
         return self.of_links if found.fault.takes_amount else self.advice
@@ -193,8 +195,9 @@ class DownAgainWording(Wording[DownAgain]):
     advice = _NOT_RECOVERED.unless("it went down by itself", "read the node's log for why it went down")
 
     def sentence(self, found: DownAgain, names: NodeNames) -> str:
-        state = "unresponsive now" if found.timed_out else "down again"
-        return f"{nodes_text(found, names)} came back, but is {state}{in_brackets(found.advice)}"
+        silent = "unresponsive" if found.at_run_end else "unresponsive now"
+        state = silent if found.timed_out else "down again"
+        return f"{nodes_text(found, names)} came back, but {is_text(found, state)}{in_brackets(found.advice)}"
 
 
 class NodeLostWording(Wording[NodeLost]):

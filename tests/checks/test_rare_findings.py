@@ -49,7 +49,7 @@ def test_only_an_alarm_that_blocked_writes_warns_even_if_it_is_over():
 def test_a_member_that_refused_polls_warns_but_one_that_is_not_listed_does_not():
     refused = HealthFinding(Problem.NOT_OBSERVED, Severity.DEGRADED, "n1 is not checked", "", "n1")
     [said] = gray_failures(record_of(refused))
-    assert (said.word, statement_text(said)) == ("polls refused", "n1 is not checked, since cleared")
+    assert (said.word, statement_text(said)) == ("polls refused", "n1 was not checked, since cleared")
     assert list(gray_failures(record_of(replace(refused, subject="")))) == []
     unchecked = replace(refused, severity=Severity.INFO, subject="serves")
     assert [said.word for said in gray_failures(record_of(unchecked))] == ["serving not checked"]

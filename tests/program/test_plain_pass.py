@@ -34,5 +34,5 @@ def test_a_node_killed_in_the_dashboard_and_left_down_gives_a_warning_in_every_r
         screen.end()
     for summary in (with_the_kill, after_the_kill):
         assert summary["state"] == "marked"
-        assert any("is left down" in one["summary"] for one in summary["findings"])
+        assert any("was left down at the end of the run" in one["summary"] for one in summary["findings"])
         assert all(one["check"] != "failed requests" for one in summary["findings"])

@@ -18,8 +18,9 @@ from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.session.events import FactObserved
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.session.monitors.incidents import IncidentTracker
-from confman_tui.session.watch.watching import health_findings
+from confman_tui.session.watch.watch_findings import watch_findings
 from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.systems import CONFMAN
 
 EPOCH = 1000.0
 """Added to the times of the polls, because the program's clock is never 0."""
@@ -41,7 +42,7 @@ class ReplayedWatch:
 
     @property
     def verdict(self) -> Verdict:
-        return verdict_of_reasons(reasons_of(health_findings(self.summary, self.now)))
+        return verdict_of_reasons(reasons_of(watch_findings(self.timeline, self.now, CONFMAN.facts.usual_election_s)))
 
     @property
     def leaderless_s(self) -> float:

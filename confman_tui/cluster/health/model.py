@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
@@ -14,6 +15,27 @@ HEALTH_SIGNALS: Final = ("responds", "serves", "progresses", "connected", "agree
 """The fields of `MemberEvidence` that are true, false or unknown."""
 MIN_ENDPOINTS_OF_A_CLUSTER: Final = 3
 """Without a member list, fewer endpoints than this are probably only a part of their cluster."""
+
+_PAST_TENSE: Final = {
+    "is": "was",
+    "are": "were",
+    "has": "had",
+    "can't": "couldn't",
+    "fail": "failed",
+    "blocks": "blocked",
+    "claims": "claimed",
+    "follows": "followed",
+    "knows": "knew",
+    "leads": "led",
+    "matches": "matched",
+    "responds": "responded",
+    "hangs": "hung",
+    "serve": "served",
+    "deny": "denied",
+    "disagree": "disagreed",
+}
+_PRESENT_VERB: Final = re.compile(rf"\(.*\)$|(?<= )(?:{'|'.join(_PAST_TENSE)})(?=[ ,]|$)")
+"""Also matches the reason in brackets at a text's end, so that it stays whole: it may be a server's words."""
 
 
 class Health(StrEnum):
@@ -120,6 +142,16 @@ class HealthFinding:
         if not self.timed_out:
             return self.text
         return self.text.replace(" down", " unresponsive" if self.subject else " not responding")
+
+    @property
+    def past_text(self) -> str:
+        """`shown_text` for a finding that has ended, or may have."""
+        return _PRESENT_VERB.sub(lambda found: _PAST_TENSE.get(found[0], found[0]), self.shown_text)
+
+    @property
+    def is_serving_unchecked(self) -> bool:
+        """Whether it says that the nodes deny the read that checks them."""
+        return self.kind is Problem.NOT_OBSERVED and self.severity is Severity.INFO and bool(self.subject)
 
     @property
     def key(self) -> tuple[Problem, Severity, str]:

@@ -22,6 +22,15 @@ class SeenFinding:
     last_at: float = 0.0
     """The time of the latest assessment that had it."""
 
+    @property
+    def text(self) -> str:
+        """The finding for people, in the present tense only while it lasts."""
+        return self.finding.shown_text if self.active else self.finding.past_text
+
+    @property
+    def text_at_end(self) -> str:
+        return self.text + (", since cleared" if self.cleared else "")
+
 
 def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
     """Return whether this assessment, which lacks the finding, is evidence that the problem is gone."""

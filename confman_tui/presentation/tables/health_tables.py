@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 
 from confman_tui.cluster.health.causes import findings_by_cause
 from confman_tui.cluster.health.model import (
@@ -176,12 +177,14 @@ def health_findings_table(health: ClusterHealth) -> Table:
 
 def findings_history_table(record: HealthRecord) -> Table:
     seen = record.seen
-    lasting = findings_by_cause(sighting.finding for sighting in seen if not sighting.cleared)
+    lasting = findings_by_cause(
+        replace(sighting.finding, text=sighting.text, timed_out=False) for sighting in seen if not sighting.cleared
+    )
     rows = [
         (
             clock_time(sighting.first_at, "%Y-%m-%d %H:%M:%S"),
             _severity_text(sighting.finding),
-            sighting.finding.shown_text,
+            sighting.text,
             "active" if sighting.active else "cleared" if sighting.cleared else "not seen to clear",
             str(sighting.times),
             short_seconds(sighting.seconds),

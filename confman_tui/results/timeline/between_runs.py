@@ -1,4 +1,4 @@
-"""The finding on what happened to the cluster outside any run. It belongs to the command, and is only a note."""
+"""The findings on what happened to the cluster outside any run. They belong to the command."""
 
 from __future__ import annotations
 
@@ -8,11 +8,14 @@ from operator import itemgetter
 
 from msgspec import structs
 
+from confman_tui.checks.failed_requests import Period
 from confman_tui.cluster.elections import Election, Fault
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Note, Statement
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.timeline.long_outages import CHECK as LONG_OUTAGE
+from confman_tui.results.timeline.long_outages import long_downtime
 from confman_tui.results.timeline.run_timeline import RunTimeline, elected_at
 from confman_tui.settings.faults.kinds import FaultKind
 
@@ -74,6 +77,17 @@ def between_runs_finding(timeline: RunTimeline, runs: Sequence[ScenarioResult], 
         more = OtherIncidents(count=len(incidents) - _MAX_LISTED)
         incidents = [*(incidents[index] for index in sorted(worst_last[-_MAX_LISTED:])), more]
     return Finding.of_check(CHECK, FindingStatus.WARNING, *incidents) if incidents else None
+
+
+def long_downtime_between_runs(
+    timeline: RunTimeline, runs: Sequence[ScenarioResult], now: float, faults: Sequence[Period], usual_election_s: float
+) -> Finding | None:
+    """Return a warning if write downtime that none of the runs has was not ours, and longer than an election."""
+    outages = (
+        outage for outage in timeline.outages(-inf, inf, now) if not any(_is_in_run(outage, run) for run in runs)
+    )
+    statement = long_downtime(outages, timeline.watched, faults, usual_election_s, is_between_runs=True)
+    return None if statement is None else Finding.of_check(LONG_OUTAGE, FindingStatus.WARNING, statement)
 
 
 def _downtime_s(incident: Statement) -> float:

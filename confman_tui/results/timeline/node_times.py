@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from enum import StrEnum
 from itertools import pairwise
@@ -12,7 +13,7 @@ from confman_tui.checks.end_state import NodeOutOfService
 from confman_tui.checks.failed_requests import Period, election_periods
 from confman_tui.cluster.states import FAILED_STATES, NodeState
 from confman_tui.results.disruptions import NodeTime
-from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.timeline.run_timeline import RunTimeline, elected_at
 
 MIN_OUT_OF_SERVICE_S = 2.0
 """A node is reported if nothing explains this long out of service, or `_MIN_SHARE_OF_RUN` of a short run."""
@@ -21,6 +22,8 @@ _MIN_SILENCE_S = 2.0
 """A shorter silence is a few late polls."""
 _REJOIN_S = 1.0
 """How long a follower may need to find a new leader."""
+REJOIN_AFTER_ELECTION_S = 3.0
+"""An election explains no absence later than this after its winner began to serve, even if not all nodes follow yet."""
 
 
 class Condition(StrEnum):
@@ -55,7 +58,10 @@ def unexplained_absences(
     """Return a statement on each node that was long out of service while the cluster had a leader, outside the periods
     of the faults that affect it."""
     leaderless = [(since, until) for since, until, leader in timeline.roles.leader.between(start, end) if not leader]
-    elections = [(since, until + _REJOIN_S) for since, until in (*leaderless, *election_periods(timeline.elections))]
+    elections = [(since, until + _REJOIN_S) for since, until in leaderless]
+    for election in timeline.elections:
+        latest = elected_at(election) + REJOIN_AFTER_ELECTION_S
+        elections += [(since, min(until + _REJOIN_S, latest)) for since, until in election_periods([election])]
     enough_s = max(_REJOIN_S, min(MIN_OUT_OF_SERVICE_S, _MIN_SHARE_OF_RUN * (end - start)))
     statements = []
     for node in timeline.roles.nodes:
@@ -92,18 +98,39 @@ def _spells(timeline: RunTimeline, node: str, start: float, end: float) -> Itera
             spells = [spell for spell in silences if spell.end - spell.start >= _MIN_SILENCE_S]
         else:
             spells = [_Spell(since, until, condition)]
-        yield from _without(spells, unobserved)
+        yield from _without(spells, unobserved) if spells else ()
+
+
+def seconds_outside(period: Period, others: Iterable[Period]) -> float:
+    """Return how much of the period lies in none of the others."""
+    return sum(end - start for start, end in _parts_outside(period, _merged(others)))
 
 
 def _without(spells: Iterable[_Spell], periods: Iterable[Period]) -> Iterator[_Spell]:
     """Yield the parts of the spells that lie in none of the periods."""
-    periods = sorted(periods)
+    merged = _merged(periods)
     for spell in spells:
-        start = spell.start
-        for since, until in periods:
-            if start < since < spell.end:
-                yield spell._replace(start=start, end=since)
-            if since < spell.end:
-                start = max(start, until)
-        if start < spell.end:
-            yield spell._replace(start=start)
+        yield from (_Spell(*part, spell.condition) for part in _parts_outside((spell.start, spell.end), merged))
+
+
+def _merged(periods: Iterable[Period]) -> list[Period]:
+    merged: list[Period] = []
+    for since, until in sorted(periods):
+        if merged and since <= merged[-1][1]:
+            merged[-1] = (merged[-1][0], max(merged[-1][1], until))
+        elif since < until:
+            merged.append((since, until))
+    return merged
+
+
+def _parts_outside(period: Period, merged: Sequence[Period]) -> Iterator[Period]:
+    start, end = period
+    index = bisect_right(merged, start, key=lambda other: other[1])
+    while index < len(merged) and merged[index][0] < end:
+        since, until = merged[index]
+        if start < since:
+            yield start, since
+        start = until
+        index += 1
+    if start < end:
+        yield start, end

@@ -156,6 +156,10 @@ class RunTimeline:
     def lagging_periods(self, node: str, start: float, end: float) -> list[Period]:
         return _periods_of(self._lagging.get(node), start, end)
 
+    @property
+    def has_acknowledgements(self) -> bool:
+        return bool(self._acknowledging)
+
     def acknowledging_periods(self, node: str, start: float, end: float) -> list[Period]:
         held = _periods_of(self._acknowledging.get(node), start, end + _ACKNOWLEDGEMENT_HOLDS_S)
         periods = ((since, until - _ACKNOWLEDGEMENT_HOLDS_S) for since, until in held)

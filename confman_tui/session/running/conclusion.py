@@ -10,7 +10,13 @@ from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.claim import have_keys_expired, without_accusations
 from confman_tui.checks.crashes import crashes_finding
 from confman_tui.checks.data_location import data_location_finding
-from confman_tui.checks.end_state import absences_finding, end_state_finding, gray_failures, member_problems
+from confman_tui.checks.end_state import (
+    absences_finding,
+    as_of_run_end,
+    end_state_finding,
+    gray_failures,
+    member_problems,
+)
 from confman_tui.checks.failed_requests import AFTERMATH_S, failed_requests_finding
 from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.reads.finding import check_reads, read_promise
@@ -26,7 +32,9 @@ from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.history.statement import Statement
 from confman_tui.load.run_model import RunOutcome, RunPlan
+from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.timeline.long_outages import long_outage_finding
 from confman_tui.results.timeline.node_times import unexplained_absences
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import Dataset
@@ -93,7 +101,9 @@ async def verify_and_build_result(
     await _wait_for_evidence_of_restart(session)
     cluster.monitor.conclude_observation()
     await run.record_downtime(session.stop_verifying)
-    findings += filter(None, _cluster_findings(run, started, outcome.ended, session.clock(), members))
+    of_cluster = filter(None, _cluster_findings(run, started, outcome.ended, session.clock(), members))
+    findings += map(as_of_run_end, of_cluster)
+    findings += filter(None, [_long_outage_finding(run, outcome.ended, cluster.monitor.facts.usual_election_s)])
     findings += filter(None, [failed_requests_finding(run.unexplained_failures(), outcome.requests)])
     findings += filter(None, [restarts_finding(run.timeline.watched.restarts)])
     findings += [finding_on_locustfile(run, outcome)] if run.plan.workload.locustfile else []
@@ -240,15 +250,30 @@ def _cluster_findings(
     ]
 
 
+def _long_outage_finding(run: ScenarioRun, ended: float, usual_election_s: float) -> Finding | None:
+    """Check the downtime that ended during the load, except where a capacity search has overloaded the leader."""
+    if run.has_made_no_progress:
+        return None
+    outages = [outage for outage in run.outages if not (_outlasts_load(outage, ended) or _is_overload(run, outage))]
+    return long_outage_finding(run.timeline, outages, run.faults.periods(), usual_election_s)
+
+
+def _outlasts_load(outage: Outage, ended: float) -> bool:
+    return outage.lasting or outage.latest_end > ended + _LATE_ACK_S
+
+
+def _is_overload(run: ScenarioRun, outage: Outage) -> bool:
+    # A capacity search overloads the cluster on purpose.
+    return run.is_trial and (outage.reason is None or outage.reason.had_leader)
+
+
 def _end_state_finding(run: ScenarioRun, ended: float, members: list[Statement]) -> Finding | None:
     down = run.faults.unexplained_down_nodes()
-    last = next((outage for outage in run.outages if outage.lasting or outage.latest_end > ended + _LATE_ACK_S), None)
+    last = next((outage for outage in run.outages if _outlasts_load(outage, ended)), None)
     if last is None:
         return end_state_finding(down, 0.0, members, unresponsive=run.faults.unresponsive_nodes)
     unpolled = [one for one in run.timeline.unobserved(last.start, ended) if one.cause is Blindness.NOT_POLLED]
     seconds = ended - last.start - sum(one.seconds - one.asleep_s for one in unpolled)
-    # A capacity search overloads the cluster on purpose.
-    overloaded = run.is_trial and (last.reason is None or last.reason.had_leader)
     faulted = any(
         since < ended and not last.began_before(since) and last.start < until + AFTERMATH_S
         for since, until in run.faults.periods()
@@ -259,6 +284,6 @@ def _end_state_finding(run: ScenarioRun, ended: float, members: list[Statement])
         members,
         reason=last.reason,
         parts=fitted(last.parts, ended - last.start),
-        is_ours=faulted or overloaded,
+        is_ours=faulted or _is_overload(run, last),
         unresponsive=run.faults.unresponsive_nodes,
     )

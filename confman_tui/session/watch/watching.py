@@ -3,27 +3,19 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from confman_tui.checks.observed import unobserved_finding
-from confman_tui.checks.restarts import restarts_finding
-from confman_tui.cluster.health.model import CONTRADICTIONS, Problem, Severity
-from confman_tui.cluster.health.record import SeenFinding
+from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
-from confman_tui.cluster.unobserved import Blindness
-from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.errors import (
     EXIT_NO_CLUSTER,
-    EXIT_OK,
     EXIT_THRESHOLD,
-    EXIT_UNHEALTHY,
     Reason,
     UsageError,
 )
 from confman_tui.history.finding import Finding
-from confman_tui.history.statement import Quote
 from confman_tui.presentation.building.saved import watch_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.results.command import WatchResult
@@ -31,27 +23,20 @@ from confman_tui.results.model import ThresholdState
 from confman_tui.results.reasons.own_findings import threshold_statement
 from confman_tui.results.thresholds.evaluation import check_value, election_value
 from confman_tui.results.thresholds.selection import thresholds_for_watch
+from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint
 from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import (
-    ClusterChanged,
-    ClusterRestarted,
-    ElectionMeasured,
     Event,
-    FactObserved,
-    HealthChanged,
     Sink,
-    TimeNotObserved,
 )
 from confman_tui.session.session import CLEANUP_TIMEOUT_S, Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
+from confman_tui.session.watch.watch_findings import watch_findings
 from confman_tui.settings import Settings
 from confman_tui.storage.files.output_folder import check_writable
-
-LONGEST_ELECTION_S = 30.0
-"""An upper bound for one election: Consul takes over 20 s with its default settings."""
 
 
 def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, **options: Any) -> Session:
@@ -61,45 +46,13 @@ def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, **options: 
     return kind(settings, emit, make_demo, **options)
 
 
-def health_findings(watched: WatchSummary, now: float) -> Iterator[Finding]:
-    """Yield failures for critical alarms and for members that contradict each other, and warnings for restarts, other
-    problems and time that was not observed. Brief past leaderless periods, as in a normal election, are ignored."""
-    if (restarts := restarts_finding(watched.restarts)) is not None:
-        yield replace(restarts, check="")
-    unexplained = [
-        gap
-        for gap in watched.unobserved.of_cluster(end=now)
-        if gap.cause is not Blindness.UNREACHABLE or watched.restart_covering(gap.start, gap.end or now) is None
-    ]
-    gaps = unobserved_finding(unexplained, now - (watched.started_at or now))
-    yield from _problem_findings(watched.findings_besides_restarts, has_gaps=gaps is not None)
-    if gaps is not None:
-        yield replace(gaps, check="")
-
-
-def _problem_findings(problems: Iterable[SeenFinding], *, has_gaps: bool) -> Iterator[Finding]:
-    for seen in problems:
-        finding = seen.finding
-        word = Reason(seen.finding.kind.replace("_", " "))
-        brief = not seen.active and seen.seconds < seen.times * LONGEST_ELECTION_S
-        passing = brief and finding.kind in (Problem.NO_LEADER, Problem.MEMBER_NOT_READY, Problem.LEADER_NOT_LISTED)
-        said = has_gaps and finding.kind is Problem.UNREACHABLE
-        unchecked = finding.kind is Problem.NOT_CHECKED and finding.severity is Severity.WARNING
-        text = finding.shown_text + (", since cleared" if seen.cleared else "")
-        if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
-            yield Finding.of_statement(EXIT_UNHEALTHY, Quote(text, Reason(f"{finding.subject} alarm")))
-        elif finding.kind in CONTRADICTIONS:
-            yield Finding.of_statement(EXIT_UNHEALTHY, Quote(text, word))
-        elif unchecked or (finding.severity in (Severity.CRITICAL, Severity.DEGRADED) and not (passing or said)):
-            yield Finding.of_statement(EXIT_OK, Quote(text, word))
-
-
 class WatchSession(Session):
     """A read-only session: `open` only finds the nodes, whether or not any of them leads."""
 
     def __init__(self, settings: Settings, emit: Sink, make_demo: MakeDemo, **options: Any) -> None:
         super().__init__(settings, emit, make_demo, **options)
-        self.watched = WatchSummary()
+        self._timeline = RunTimeline()
+        self.watched = self._timeline.watched
         """A summary of the elections, leaderless time and health observed so far."""
         self.final_page: ResultPage | None = None
         """What the watch has shown, once the session is closed; None if it never began."""
@@ -108,13 +61,7 @@ class WatchSession(Session):
         self._prometheus_endpoint: MetricsEndpoint | None = None
 
     def _record_for_result(self, event: Event) -> None:
-        match event:
-            case ClusterChanged(news) | FactObserved(news) | ElectionMeasured(news) | TimeNotObserved(news):
-                self.watched.add(news)
-            case ClusterRestarted(restart):
-                self.watched.add(restart)
-            case HealthChanged(health):
-                self.watched.health.add(health)
+        self._timeline.add_event(event)
 
     async def open(self, *, demo: bool = False) -> None:
         """Find the nodes and start polling. Raises UsageError for an unusable address, output folder or ``--listen``,
@@ -147,7 +94,8 @@ class WatchSession(Session):
         """The verdict on the cluster's health and on the election thresholds. Thresholds about load are ignored."""
         failures = list(self._threshold_findings())
         said = {failure.word for failure in failures} & {Reason.LEADER_NOT_LISTED}
-        others = (finding for finding in health_findings(self.watched, self.clock()) if finding.word not in said)
+        of_health = watch_findings(self._timeline, self.clock(), self.cluster.monitor.facts.usual_election_s)
+        others = (finding for finding in of_health if finding.word not in said)
         return verdict_of_reasons(reasons_of((*failures, *others)))
 
     @property

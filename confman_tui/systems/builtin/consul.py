@@ -112,6 +112,7 @@ class Consul:
         ignores_case=False,
         transfers_leadership=True,
         longest_election_timeout_s=10.0,
+        timeouts_per_election=2.5,
         connection_limit=200,
         connection_limit_setting="http_max_conns_per_client",
         advice={

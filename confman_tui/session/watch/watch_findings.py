@@ -1,0 +1,113 @@
+"""The warnings and failures of a watch, as a function of what it recorded. It warns of all that a run would."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
+from confman_tui.checks.end_state import NodeOutOfService
+from confman_tui.checks.observed import unobserved_finding
+from confman_tui.checks.restarts import restarts_finding
+from confman_tui.cluster.health.model import CONTRADICTIONS, HealthFinding, Problem, Severity
+from confman_tui.cluster.health.record import SeenFinding
+from confman_tui.cluster.restarts.model import MAX_STARTUP_S
+from confman_tui.cluster.unobserved import Blindness
+from confman_tui.cluster.watch_summary import WatchSummary
+from confman_tui.core.errors import EXIT_OK, EXIT_UNHEALTHY, Reason
+from confman_tui.history.finding import Finding
+from confman_tui.history.statement import Quote
+from confman_tui.results.timeline.long_outages import time_without_leader
+from confman_tui.results.timeline.node_times import MIN_OUT_OF_SERVICE_S, REJOIN_AFTER_ELECTION_S, unexplained_absences
+from confman_tui.results.timeline.run_timeline import RunTimeline
+
+LONGEST_ELECTION_S = 30.0
+"""An upper bound for one election on any system: Consul takes over 20 s with its default settings."""
+_PROBLEMS_OF_AN_ELECTION = (Problem.NO_LEADER, Problem.MEMBER_NOT_READY, Problem.LEADER_NOT_LISTED)
+"""What any cluster may show during an election. Once they have ended, their time decides whether they count."""
+
+
+def watch_findings(timeline: RunTimeline, now: float, usual_election_s: float) -> list[Finding]:
+    watched = timeline.watched
+    findings = list(health_findings(watched, now, usual_election_s))
+    findings += (Finding.of_statement(EXIT_OK, absence) for absence in _absences(timeline))
+    # Only health findings tell of members behind a load balancer, and of a leader that has no majority.
+    kinds = (Problem.LEADER_NOT_LISTED,) if findings else _PROBLEMS_OF_AN_ELECTION
+    for seen in watched.findings_besides_restarts:
+        if seen.finding.kind in kinds and not seen.active and _outlasts_elections(seen, timeline):
+            findings.append(Finding.of_statement(EXIT_OK, _quote(seen)))
+    return findings
+
+
+def health_findings(
+    watched: WatchSummary, now: float, usual_election_s: float = LONGEST_ELECTION_S
+) -> Iterator[Finding]:
+    """Yield failures for critical alarms and for members that contradict each other, and warnings for restarts, other
+    problems, time without a leader that no ordinary election explains, and time that was not observed."""
+    if (restarts := restarts_finding(watched.restarts)) is not None:
+        yield replace(restarts, check="")
+    unexplained = [
+        gap
+        for gap in watched.unobserved.of_cluster(end=now)
+        if gap.cause is not Blindness.UNREACHABLE or watched.restart_covering(gap.start, gap.end or now) is None
+    ]
+    gaps = unobserved_finding(unexplained, now - (watched.started_at or now))
+    yield from _problem_findings(watched.findings_besides_restarts, has_gaps=gaps is not None)
+    if (leaderless := time_without_leader(watched, usual_election_s)) is not None:
+        yield Finding.of_statement(EXIT_OK, leaderless)
+    if gaps is not None:
+        yield replace(gaps, check="")
+
+
+def _problem_findings(problems: Iterable[SeenFinding], *, has_gaps: bool) -> Iterator[Finding]:
+    for seen in problems:
+        finding = seen.finding
+        is_checked_by_time = not seen.active and finding.kind in _PROBLEMS_OF_AN_ELECTION
+        is_said = has_gaps and finding.kind is Problem.UNREACHABLE
+        if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
+            yield Finding.of_statement(EXIT_UNHEALTHY, Quote(seen.text_at_end, Reason(f"{finding.subject} alarm")))
+        elif finding.kind in CONTRADICTIONS:
+            yield Finding.of_statement(EXIT_UNHEALTHY, _quote(seen))
+        elif finding.is_serving_unchecked:
+            yield Finding.of_statement(EXIT_OK, Quote(seen.text_at_end, Reason("serving not checked")))
+        elif _is_warning(finding) and not (is_checked_by_time or is_said):
+            yield Finding.of_statement(EXIT_OK, _quote(seen))
+
+
+def _is_warning(finding: HealthFinding) -> bool:
+    is_unchecked = finding.kind is Problem.NOT_CHECKED and finding.severity is Severity.WARNING
+    return is_unchecked or finding.severity in (Severity.CRITICAL, Severity.DEGRADED)
+
+
+def _quote(seen: SeenFinding) -> Quote:
+    return Quote(seen.text_at_end, Reason(seen.finding.kind.replace("_", " ")))
+
+
+def _absences(timeline: RunTimeline) -> Iterator[NodeOutOfService]:
+    """Yield the nodes that were out of service outside elections and restarts, unless a health finding says as much."""
+    watched = timeline.watched
+    health = watched.health.latest
+    if watched.started_at is None or timeline.roles.known_until is None or health is None:
+        return
+    restarts = [
+        (restart.stopping_at, restart.settled_at or restart.back_at + MAX_STARTUP_S) for restart in watched.restarts
+    ]
+    problems = [seen for seen in watched.findings_besides_restarts if _is_warning(seen.finding)]
+    for absence in unexplained_absences(timeline, watched.started_at, timeline.roles.known_until, lambda _: restarts):
+        member = health.member(absence.nodes[0])
+        own = [seen for seen in problems if member is not None and seen.finding.subject == member.name]
+        was_only_down = absence.not_ready_s + absence.behind_s < MIN_OUT_OF_SERVICE_S
+        is_said = any(seen.active or (was_only_down and seen.finding.kind is Problem.MEMBER_DOWN) for seen in own)
+        if not is_said:
+            yield absence
+
+
+def _outlasts_elections(seen: SeenFinding, timeline: RunTimeline) -> bool:
+    """Return whether a finding clearly outlasted the elections of its time, which are checked by themselves."""
+    leaders = timeline.roles.leader.between(seen.first_at, seen.last_at + REJOIN_AFTER_ELECTION_S)
+    changes = timeline.roles.leader_changes(
+        seen.first_at - REJOIN_AFTER_ELECTION_S, seen.last_at + REJOIN_AFTER_ELECTION_S
+    )
+    explained_s = len(changes) * REJOIN_AFTER_ELECTION_S
+    if seen.finding.kind is not Problem.LEADER_NOT_LISTED:
+        explained_s += sum(end - start for start, end, leader in leaders if leader is None)
+    return seen.seconds - explained_s >= MIN_OUT_OF_SERVICE_S
