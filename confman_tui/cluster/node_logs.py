@@ -1,4 +1,4 @@
-"""The lines of the local nodes' logs, and a store of bounded size in which important lines outlast the others."""
+"""The lines of the nodes' logs, and a store of bounded size in which important lines outlast the others."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ class NodeLogLine:
     text: str
     """Printable, and without our secrets."""
     marked: bool = False
-    """Whether the line matches one of the launch's ``marks``."""
+    """Whether the line matches one of the launch's ``marks``, or else of the system's."""
     uncertainty_s: float = field(default=0.0, compare=False)
     """How much earlier the line may have been logged, if ``at`` is not its own time."""
     relevance: ElectionRelevance = ElectionRelevance.NONE
@@ -55,6 +55,8 @@ class NodeLogLine:
     """Whether the line is not the first of its message, like a stack frame."""
     dropped_repeats: int = field(default=0, compare=False)
     """How many later messages like this one were left out."""
+    may_be_old: bool = False
+    """Whether a log command may have printed the line long after it was logged. It is then no evidence of anything."""
 
     @property
     def text_with_repeats(self) -> str:

@@ -1,4 +1,4 @@
-"""Follows the logs of all local nodes. It finds election events and repeated messages here, in the reader's process, so
+"""Follows the logs of all nodes. It finds election events and repeated messages here, in the reader's process, so
 that the load's interpreter never has to look at a line's text."""
 
 from __future__ import annotations
@@ -6,9 +6,10 @@ from __future__ import annotations
 import hashlib
 import re
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
+from typing import Protocol
 
 from confman_tui.cluster.election_events import LoggedEvent
 from confman_tui.cluster.node_logs import BoundedLog, ElectionRelevance, NodeLogLine
@@ -23,17 +24,47 @@ _NUMBER = re.compile(r"\b[0-9a-f]{4,}\b|[0-9][0-9.]*(?:[nµm]?s\b)?")
 _MESSAGE_ID_BYTES = 6
 
 
+class FollowedLog(Protocol):
+    """See `LogTail`."""
+
+    @property
+    def skipped(self) -> int: ...
+
+    def mark_end(self) -> None: ...
+
+    def read(self, now: float, wall_clock_lead_s: float = 0.0) -> list[NodeLogLine]: ...
+
+
 class ClusterLogs:
     def __init__(self, paths: Mapping[str, Path], marks: Sequence[str], max_chars: int, clock: Clock) -> None:
-        """``paths`` is by base URL, and ``max_chars`` limits what `take_lines` returns at once."""
-        self._tails = [LogTail(node, path, marks, KEYWORDS) for node, path in paths.items()]
+        """``paths``, by base URL, are read from their start. ``max_chars`` limits what `take_lines` returns at once."""
+        self._tails: list[FollowedLog] = [LogTail(node, path, marks, KEYWORDS) for node, path in paths.items()]
         self._reader = RaftLogReader(list(paths))
         self._limit = EventLimit()
         self._clock = clock
         self._max_chars = max_chars
         self._log = BoundedLog(max_chars)
         self._reported_skips = 0
-        self._is_first_poll = True
+        self._is_first_poll = bool(paths)
+        self._without_leader: list[str] = []
+        """The nodes whose logs were joined in the middle, until their parsers have been told the leader."""
+
+    def add(self, node: str, log: FollowedLog) -> None:
+        """Also read a log that begins in the middle."""
+        self._tails.append(log)
+        self._reader.add_node(node)
+        self._without_leader.append(node)
+
+    def set_names(self, names: Mapping[str, Collection[str]]) -> None:
+        self._reader.set_names(names)
+
+    def set_leader(self, leader: str | None) -> None:
+        """Pass on what the polls show to the parsers that have missed the lines about it."""
+        while leader is not None and self._without_leader:
+            self._reader.assume_leader(self._without_leader.pop(), leader)
+
+    def note_missed_lines(self, node: str) -> None:
+        self._reader.assume_leader(node, "")
 
     def poll(self) -> tuple[LoggedEvent, ...]:
         """Read the new lines, and return their events. The first poll only learns the nodes' names and roles: its
@@ -45,7 +76,7 @@ class ClusterLogs:
         lines = [line for tail in self._tails for line in tail.read(now, wall_clock_lead_s)]
         events = []
         relevance: dict[int, ElectionRelevance] = {}
-        for line, event in self._reader.read_with_lines(lines):
+        for line, event in self._reader.read_with_lines(line for line in lines if not line.may_be_old):
             if self._is_first_poll or not self._limit.admits(event, now):
                 continue
             events.append(event)

@@ -80,6 +80,9 @@ DEFAULT_MARKS: Mapping[str, tuple[str, ...]] = {
         r'"level":"(error|panic|fatal)"',
         r'"msg":"(saved snapshot( to disk)?|applied snapshot|sent merged snapshot|compacted Raft logs)"',
         r'"msg":"finished (scheduled compaction|defragmenting directory)"',
+        r"^\S+\t(error|panic|fatal)\t",  # --log-format console
+        r"\t(saved snapshot( to disk)?|applied snapshot|sent merged snapshot|compacted Raft logs)\t",
+        r"\tfinished (scheduled compaction|defragmenting directory)\t",
         r"I \| etcdserver: (saved snapshot|compacted raft log)",  # etcd 3.4 logs plain text
     ),
 }

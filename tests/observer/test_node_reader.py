@@ -42,7 +42,14 @@ def test_confmans_lines_get_their_time_level_and_mark(tmp_path):
         ('{"level":"warn","ts":"2026-12-26T11:54:58.500000Z","msg":"slow","error":"x"}', LogLevel.WARNING, 0.5),
         ("    2026-12-26T13:54:58.750+0200 [ERROR] agent: failed", LogLevel.ERROR, 0.25),
         ("[11:54:58 INF] only a time of day", LogLevel.INFO, 0.0),
-        ("2026-12-26T08:54:58.000Z DEBUG a clock in another zone", LogLevel.DEBUG, 0.0),
+        ("2026-12-26T08:54:58.000Z DEBUG local time with a Z", LogLevel.DEBUG, 1.0),
+        ("2026-12-26T17:39:58.750Z DEBUG in Nepal", LogLevel.DEBUG, 0.25),
+        ("2026-12-26T08:50:00.000Z DEBUG a wrong clock", LogLevel.DEBUG, 0.0),
+        (
+            '{"@level":"warn","@message":"' + "x" * 200 + '","@timestamp":"2026-12-26T11:54:58.5Z"}',
+            LogLevel.WARNING,
+            0.5,
+        ),
         ("2026-13-45T11:54:58.000Z no such date", LogLevel.INFO, 0.0),
     ],
 )

@@ -29,6 +29,11 @@ class DemoParser(LogParser):
         super().__init__()
         self._leader = ""
 
+    def assume_leader(self, leader: str, *, is_self: bool) -> None:
+        self._leader = leader
+        if is_self:
+            self.own_names.add(leader)
+
     def parse(self, line: NodeLogLine) -> Iterator[ParsedEvent]:
         logged = _LINE.match(line.text)
         if logged is None:

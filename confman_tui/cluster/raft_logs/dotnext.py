@@ -46,6 +46,9 @@ class DotNextParser(LogParser):
         self._voting_term: int | None = None
         self._leader = ""
 
+    def assume_leader(self, leader: str, *, is_self: bool) -> None:
+        self._leader = leader
+
     def parse(self, line: NodeLogLine) -> Iterator[ParsedEvent]:
         if self._failed_request is not None and _TIMED_OUT.match(line.text):
             yield self._failed_request

@@ -34,7 +34,10 @@ _TRANSFER_RECEIVED = re.compile(rf"\[term {_TERM}\] received MsgTimeoutNow from 
 _LEADER_CHANGED = re.compile(
     rf"(?:elected leader|(?:lost leader|changed leader from) (?P<old>{_ID})(?: to)?)(?: {_PEER})? at term {_TERM}"
 )
-_SNAPSHOT = re.compile(r"(?:triggering|saved) snapshot: [\w-]+=|start to snapshot \(|saved snapshot at index \d+$")
+_SNAPSHOT = re.compile(r"(?:triggering|saved) snapshot(?: to disk)?$|start to snapshot \(|saved snapshot at index \d+$")
+_GROUP_FIELD = re.compile(r"(?i) [\w.-]*(?:shard|group|range|region|partition|tablet)[\w.-]*=")
+"""A field that says which of a server's several Raft groups a line is about."""
+_TRAILING_FIELDS = re.compile(r'(?:\s+[\w.-]{1,40}=(?:"[^"]*"|[^\s"]*))+$')
 _MAX_TRANSFER_S = 5.0
 
 
@@ -69,8 +72,11 @@ class EtcdParser(LogParser):
         if "etcdserver" in line.text and split.logger in ("", "etcdserver") and _SNAPSHOT.match(split.message):
             yield ParsedEvent(Kind.SNAPSHOT)
         elif split.may_be_from_raft and (found := _MESSAGE.fullmatch(split.message)):
-            events = list(self._parse_message(found["own_id"], found["rest"], line))
-            if events or _BECAME.fullmatch(found["rest"]):
+            if _GROUP_FIELD.search(split.message_with_fields):
+                return
+            message = _TRAILING_FIELDS.sub("", found["rest"])
+            events = list(self._parse_message(found["own_id"], message, line))
+            if events or _BECAME.fullmatch(message):
                 self.note_own_name(found["own_id"])
             yield from events
 

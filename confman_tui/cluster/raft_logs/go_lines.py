@@ -6,6 +6,8 @@ import json
 import re
 from typing import NamedTuple
 
+from confman_tui.core.text.log_lines import without_collector_prefix
+
 _TIME = r"(?:raft)?[0-9]{1,4}[:/-][0-9:/.,TZ+-]{2,40}(?:[AP]M)?"
 _LEVEL = r"(?i:trace|debug?|dbg|info?|warn(?:ing)?|wrn|err(?:or?)?)(?:\[[0-9:.TZ+-]{1,40}\])?|[DINWE] \|"
 _CALLER = r"[\w./@-]{1,100}\.go:[0-9]+"
@@ -14,7 +16,8 @@ _TEXT_LINE = re.compile(
     rf" {{0,8}}(?:\[?(?:{_GLOG_PREFIX}|{_TIME}|{_LEVEL}|{_CALLER}|raft)\]?:?\s+){{1,6}}"
     r"(?:(?!raft\.node:)(?P<logger>[\w.-]{1,60}): )?(?P<message>.*)"
 )
-_LOGFMT_LINE = re.compile(r'(?:time|ts)=\S+ level=\w+ msg="(?P<message>[^"]*)"(?: (?:module|component)=raft)?')
+_LOGFMT_LINE = re.compile(r'(?:time|ts)=\S+ level=\w+ msg="(?P<message>[^"]*)"(?P<fields>(?: [\w.-]+=.*)?)')
+_LOGFMT_LOGGER = re.compile(r" (?:module|component|logger)=(\S+)")
 _JSON_ENVELOPE = frozenset({"level", "ts", "time", "timestamp", "caller", "logger", "module", "msg", "message"})
 
 
@@ -22,36 +25,53 @@ class GoLine(NamedTuple):
     logger: str
     """Empty if the line names none."""
     message: str
-    """With its fields, as in ``election won: term=4 tally=2``, also if the line is JSON."""
+    fields: str = ""
+    """Those that the format keeps apart from the message, each after a space: `` term="4" tally="2"``."""
 
     @property
     def may_be_from_raft(self) -> bool:
         return not self.logger or self.logger.endswith("raft")
 
+    @property
+    def message_with_fields(self) -> str:
+        """As in ``election won: term=4 tally=2``, whatever the line's format."""
+        return f"{self.message}:{self.fields}" if self.fields else self.message
+
 
 def split_go_line(text: str) -> GoLine | None:
     """Return None if the format is unknown."""
+    text = without_collector_prefix(text)
     if text.startswith("{"):
         return _split_json(text)
     if found := _TEXT_LINE.match(text):
-        return GoLine(found["logger"] or "", found["message"])
+        message, tab, fields = found["message"].partition("\t{")  # zap's console format
+        return GoLine(found["logger"] or "", message, _fields_text(_json_object("{" + fields)) if tab else "")
     if found := _LOGFMT_LINE.fullmatch(text):
-        return GoLine("", found["message"])
+        logger = _LOGFMT_LOGGER.search(found["fields"])
+        return GoLine(logger[1] if logger else "", found["message"], found["fields"])
     return None
 
 
 def _split_json(text: str) -> GoLine | None:
-    try:
-        logged = {name.removeprefix("@"): value for name, value in json.loads(text).items()}
-    except (ValueError, RecursionError):
+    logged = _json_object(text)
+    if not logged:
         return None
     message = str(logged.get("msg") or logged.get("message") or "")
+    return GoLine(str(logged.get("logger") or logged.get("module") or ""), message, _fields_text(logged))
+
+
+def _json_object(text: str) -> dict[str, object]:
+    try:
+        return {name.removeprefix("@"): value for name, value in json.loads(text).items()}
+    except (ValueError, RecursionError):
+        return {}
+
+
+def _fields_text(logged: dict[str, object]) -> str:
     fields = []
     for name, value in logged.items():
         if name in _JSON_ENVELOPE:
             continue
         plain = value.get("Address", "") if isinstance(value, dict) else value  # HashiCorp's `Server`
-        fields.append(f'{name}="{plain}"')
-    if fields:
-        message += ": " + " ".join(fields)
-    return GoLine(str(logged.get("logger") or logged.get("module") or ""), message)
+        fields.append(f' {name}="{plain}"')
+    return "".join(fields)

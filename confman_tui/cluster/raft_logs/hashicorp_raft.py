@@ -3,13 +3,14 @@
 "entering candidate state" is a campaign in versions without pre-votes. In the others it is a pre-vote, and the term
 begins only with "pre-vote successful". The line is the same in both, so it is held back until the cluster's logs show
 which it is: by any line about pre-votes, by a win without one, or by wording that is older than pre-votes.
+A follower that becomes a candidate without a timeout is the target of a transfer, and campaigns at once.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
 
 from confman_tui.cluster.election_events import ElectionEventKind as Kind
 from confman_tui.cluster.election_events import RaftLibrary, RejectionReason, StepDownReason
@@ -19,6 +20,8 @@ from confman_tui.cluster.raft_logs.parser import NUMBER, LogParser, ParsedEvent
 
 _FIELD = re.compile(r' ([\w-]{1,40})=(?:"([^"]*)"|(\S*))')
 _OWN_ADDRESS = re.compile(r"Node at (\S+) \[\w+\]")
+_SERVER = re.compile(r"\{(?:Suffrage:)?(?:Voter|Nonvoter) (?:ID:)?(\S{1,100}) (?:Address:)?([^\s}]{1,300})\}")
+_MAX_KNOWN_SERVERS = 200
 _STATE = re.compile(r"entering (follower|candidate|leader) state")
 _REJECTION = re.compile(r"rejecting (pre-)?vote request since (.*)")
 _REJECTION_REASONS = {
@@ -39,6 +42,7 @@ _OLD_WORDINGS = {
     r"(Node at \S+ \S+) entering Leader state$": r'entering leader state: leader="\1"',
     r'Heartbeat timeout from (".*") reached, starting': r"heartbeat timeout reached, starting election: last-leader=\1",
     r"Election won\. Tally: (\d+)$": r"election won: tally=\1",
+    r"Vote granted from (\S+) in term (\d+)\. Tally: \d+$": r"vote granted: from=\1 term=\2",
     r"Rejecting vote request from (\S+) since ([a-z ]*[a-z])": r"rejecting vote request since \2: from=\1",
     r"Duplicate RequestVote for same term: (\d+)$": r"duplicate requestVote for same term: term=\1",
     r"Duplicate RequestVote from candidate: ": "duplicate requestVote from",
@@ -51,6 +55,7 @@ _OLD_WORDINGS = {
 @dataclass(slots=True)
 class _ClusterTraits:
     has_pre_votes: bool | None = None
+    address_by_id: dict[str, str] = field(default_factory=dict)
 
 
 class HashiCorpParser(LogParser):
@@ -61,6 +66,7 @@ class HashiCorpParser(LogParser):
         "lection won",
         "vote ",
         "Vote f",
+        "Vote granted",
         "newer term",
         "stepping down",
         "nitial configuration",
@@ -68,9 +74,9 @@ class HashiCorpParser(LogParser):
         "post-unseal",
     )
 
-    def __init__(self, cluster: _ClusterTraits) -> None:
+    def __init__(self, cluster: _ClusterTraits | None = None) -> None:
         super().__init__()
-        self._cluster = cluster
+        self._cluster = cluster or _ClusterTraits()
         self._logger: str | None = None
         self._leads: bool | None = None
         self._timed_out = False
@@ -81,20 +87,26 @@ class HashiCorpParser(LogParser):
         self._held_rejection: ParsedEvent | None = None
         """A second request in a term is rejected, unless the next line says that its candidate has the vote."""
 
-    @classmethod
-    def for_cluster(cls, node_count: int) -> Sequence[LogParser]:
-        cluster = _ClusterTraits()
-        return [cls(cluster) for _ in range(node_count)]
+    def for_another_node(self) -> LogParser:
+        return HashiCorpParser(self._cluster)
+
+    def assume_leader(self, leader: str, *, is_self: bool) -> None:
+        self._leads = is_self if leader else None
+
+    def other_name_of(self, name: str) -> str:
+        """A vote names its voter by the server's ID."""
+        return self._cluster.address_by_id.get(name, name)
 
     def parse(self, line: NodeLogLine) -> Iterator[ParsedEvent]:
         split = split_go_line(line.text) if self.has_keyword(line) else None
         if split is None:
             return
-        if split == ("core", "post-unseal setup complete") and self._leads:
+        if (split.logger, split.message) == ("core", "post-unseal setup complete") and self._leads:
             yield ParsedEvent(Kind.SERVING, self._won_term)
         if not split.may_be_from_raft:
             return
-        message, fields = _message_and_fields(split.message)
+        message, fields = _message_and_fields(split.message_with_fields)
+        self._note_servers(fields)
         if message == "duplicate requestvote from":
             self._held_rejection = None
         yield from self.end_batch()
@@ -110,6 +122,16 @@ class HashiCorpParser(LogParser):
             yield self._held_rejection
         self._held_rejection = None
 
+    def _note_servers(self, fields: dict[str, str]) -> None:
+        known = self._cluster.address_by_id
+        if len(known) > _MAX_KNOWN_SERVERS:
+            known.clear()
+        known.update(_SERVER.findall(fields.get("servers", "") + fields.get("target", "")))
+        for role in ("leader", "last-leader"):
+            address = fields.get(f"{role}-address") or fields.get(f"{role}-addr") or fields.get(role)
+            if address and (server_id := fields.get(f"{role}-id")):
+                known[server_id] = address
+
     def _note_identity(self, logger: str, fields: dict[str, str]) -> None:
         for value in fields.values():
             if found := _OWN_ADDRESS.fullmatch(value):
@@ -123,7 +145,8 @@ class HashiCorpParser(LogParser):
         if state == "candidate" and "node" in fields:
             self._candidate_term = _number(fields, "term")
             self._held_candidacy = ParsedEvent(Kind.CAMPAIGN, self._candidate_term, line=line)
-            if self._cluster.has_pre_votes is False:
+            is_transfer = self._leads is False and not self._timed_out
+            if is_transfer or self._cluster.has_pre_votes is False:
                 yield from self._release_candidacy(Kind.CAMPAIGN)
             elif self._cluster.has_pre_votes and self._timed_out:
                 yield from self._release_candidacy(Kind.PRE_VOTE)
@@ -145,6 +168,7 @@ class HashiCorpParser(LogParser):
     def _parse_candidacy(self, message: str, fields: dict[str, str]) -> Iterator[ParsedEvent]:
         if message in ("heartbeat timeout reached, starting election", "election timeout reached, restarting election"):
             self._timed_out = True
+            self._leads = None  # a log of warnings alone does not show whether it wins
             if "last-leader" in fields:
                 self._cluster.has_pre_votes = False
             yield ParsedEvent(Kind.TIMEOUT)
@@ -155,6 +179,8 @@ class HashiCorpParser(LogParser):
             yield from self._release_candidacy(Kind.PRE_VOTE)
             if message.startswith("pre-vote successful"):
                 yield ParsedEvent(Kind.CAMPAIGN, self._candidate_term)
+        elif message == "vote granted" and "from" in fields:
+            yield ParsedEvent(Kind.VOTE, _number(fields, "term") or self._candidate_term, fields["from"], by_peer=True)
         elif message == "election won" and "tally" in fields:
             if self._held_candidacy is not None and self._timed_out and self._cluster.has_pre_votes is None:
                 self._cluster.has_pre_votes = False

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import ClassVar
 
@@ -43,18 +43,27 @@ class LogParser(ABC):
         """What other nodes' logs call this node, besides its base URL."""
         self.has_several_groups = False
         """Whether the log shows more than one Raft group. Then it is unknown which lines are about the polled one."""
-        self._own_name = ""
+        self.own_name = ""
+        """The latest of `own_names`."""
 
-    @classmethod
-    def for_cluster(cls, node_count: int) -> Sequence[LogParser]:
-        return [cls() for _ in range(node_count)]
+    def for_another_node(self) -> LogParser:
+        """Return a new parser for another node of the same cluster."""
+        return type(self)()
+
+    def assume_leader(self, leader: str, *, is_self: bool) -> None:  # noqa: B027 (most lines name the leader)
+        """Tell a parser that begins in the middle of a log what the earlier lines would have told: the base URL of the
+        node's leader. An empty one says that lines were missed, and that the leader is not known."""
+
+    def other_name_of(self, name: str) -> str:
+        """Return the name by which a peer calls itself, if the library has two names for a node."""
+        return name
 
     def note_own_name(self, name: str) -> None:
         """A node can get a new name, as a replaced member or Vault's first server does. Only a server with several
         Raft groups returns to an earlier one."""
-        if name != self._own_name and name in self.own_names:
+        if name != self.own_name and name in self.own_names:
             self.has_several_groups = True
-        self._own_name = name
+        self.own_name = name
         self.own_names.add(name)
 
     def has_keyword(self, line: NodeLogLine) -> bool:

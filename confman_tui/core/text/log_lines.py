@@ -52,6 +52,20 @@ _TIMED_PREFIX = re.compile(
 _LOGRUS_PREFIX = re.compile(rf"(?:{_WORDS.upper()}) *\[[^\]]*\d[^\]]*\] ")
 """Such as ``ERRO[0000]``; the brackets hold the seconds since the start, or a time."""
 _TIME = re.compile(r"(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d[.,]\d+(?:Z|[+-]\d\d:?\d\d)?)")
+_WHOLE_SECOND = re.compile(r"(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d(?:Z|[+-]\d\d:?\d\d)?)(?![.,]\d)")
+_JSON_TIME_KEY = re.compile(r'[{,] ?"(?:@timestamp|timestamp|ts|time)": ?')
+_EPOCH_SECONDS = re.compile(r"\d{10}\.\d+")
+_RECORDED_AT = r"\d{4}-\d\d-\d\dT[\d:.]{8,18}(?:Z|[+-]\d\d:?\d\d)"
+_COLLECTOR_PREFIX = re.compile(
+    r"(?:(?!(?:debug|info|warn|warning|error) )[a-z][\w.-]{0,199} +\| "  # Docker Compose
+    r"|\[pod/[\w./-]{1,400}\] "  # kubectl logs --prefix
+    rf"|(?:[A-Z][a-z]{{2}} +\d\d? [\d:.]{{8,15}}|{_RECORDED_AT}) [\w.-]{{1,100}} [\w.@-]{{1,100}}\[\d+\]: "  # journal
+    rf"|{_RECORDED_AT} std(?:out|err) F "  # a container runtime's file
+    r"|[\d-]{10}T[\d:]{8}\.\d{9}Z (?=[{ ]|\[?\d|raft\d)"  # docker logs --timestamps
+    r"){1,3}"
+)
+ZONE_STEP_S = 900.0
+"""Time zones differ by multiples of this."""
 _LOGGER_NAME = re.compile(r"^[\w./]+: ")
 _EXCEPTION = re.compile(
     r"(Unhandled exception\. |Exception in thread .*? )?[\w.`+]*(Exception|Error)\b( \(\w+\))?(:|$)"
@@ -76,12 +90,42 @@ def level_of(line: str) -> LogLevel | None:
     return None
 
 
+def without_collector_prefix(line: str) -> str:
+    """Remove what Docker Compose, the journal and their like put before a server's line."""
+    found = _COLLECTOR_PREFIX.match(line)
+    return line[found.end() :] if found else line
+
+
 def time_of(line: str) -> float | None:
-    """Return the time that a line begins with, in epoch seconds; None without a date or a fraction of a second."""
-    if found := _TIME.search(line, 0, _PREFIX_CHARS):
+    """Return the time that a line states, in epoch seconds; None without a date or a fraction of a second."""
+    start = _start_of_time(line)
+    if start and (found := _EPOCH_SECONDS.match(line, start)):
+        return float(found[0])
+    return _epoch_seconds(_TIME.search(line, start, start + _PREFIX_CHARS))
+
+
+def whole_second_of(line: str) -> float | None:
+    """Like `time_of`, for a line whose time has no fraction of a second."""
+    start = _start_of_time(line)
+    return _epoch_seconds(_WHOLE_SECOND.search(line, start, start + _PREFIX_CHARS))
+
+
+def _start_of_time(line: str) -> int:
+    """A JSON line can have its time anywhere: HashiCorp's logger sorts the keys."""
+    found = _JSON_TIME_KEY.search(line) if line.startswith("{") else None
+    return found.end() if found else 0
+
+
+def _epoch_seconds(found: re.Match[str] | None) -> float | None:
+    if found:
         with contextlib.suppress(ValueError, OverflowError, OSError):
             return datetime.fromisoformat("{}-{}-{}T{}".format(*found.groups())).timestamp()
     return None
+
+
+def whole_zones_s(difference_s: float) -> float:
+    """Return the part of a difference between two clocks that time zones can explain."""
+    return round(difference_s / ZONE_STEP_S) * ZONE_STEP_S
 
 
 def is_exception(line: str) -> bool:
