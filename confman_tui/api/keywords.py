@@ -42,6 +42,8 @@ class _LoadKeywords(_CommonKeywords, total=False):
     poll: FlagValue
     poll_alert: FlagValue
     probe: FlagValue
+    logs: FlagValue
+    log_cmd: FlagValue
     scenario: FlagValue
     workload: FlagValue
     users: FlagValue

@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+from confman_tui.cluster.node_logs import LogSource
+
 BRIEF_SILENCE = "brief_silence"
 """The ``reason`` of `ElectionEventKind.BACK` for a node that had only missed a few polls."""
 
@@ -95,7 +97,7 @@ class ElectionEvent:
     uncertainty_s: float = 0.0
     """How much earlier it may have happened."""
     line: str = ""
-    """The log line, which is a server's text."""
+    """The log line, which is a server's text. Empty on the user's own cluster, unless its lines may be saved."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -154,6 +156,12 @@ class ElectionContext:
     """How many events from the middle of a long election were dropped."""
     old_leader_activity: OldLeaderActivity | None = None
     """None if an injected fault caused the election, or nothing was observed."""
+    unread_logs: tuple[LogSource, ...] = ()
+    """The user's own nodes whose logs were not followed when the election began, and why."""
+
+    @property
+    def has_only_some_logs(self) -> bool:
+        return self.library is not None and bool(self.unread_logs)
 
 
 NO_CONTEXT = ElectionContext()

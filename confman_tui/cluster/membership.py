@@ -123,6 +123,11 @@ class Membership:
         members = (*listed, *(RaftMember(name, name, name) for name in names))
         return replace(self, members=members, reported=False, unreadable="", counted=count)
 
+    def name_of_member(self, node: str) -> str:
+        """Return the node's name in the member list; empty if the cluster reports only an ID, or no list."""
+        member = self.member(node)
+        return member.name if member and self.reported and member.name != member.raft_id else ""
+
     @property
     def is_assumed(self) -> bool:
         """Whether the system has no member list, so that the endpoints are taken to be the voters."""

@@ -1,11 +1,11 @@
-"""The lines of the nodes' logs, and a store of bounded size in which important lines outlast the others."""
+"""Where the nodes' logs come from, their lines, and a store of bounded size in which important lines outlast others."""
 
 from __future__ import annotations
 
 from collections import defaultdict, deque
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
-from enum import IntEnum
+from enum import IntEnum, StrEnum
 from heapq import merge
 
 from confman_tui.core.text.log_lines import LogLevel
@@ -14,6 +14,47 @@ LOG_POLL_INTERVAL_S = 0.1
 _LINE_OVERHEAD_CHARS = 32
 """What a line takes besides its text, so that empty lines count too."""
 _MARKED_RANK, _ERROR_RANK = 3, 4
+
+
+class LogState(StrEnum):
+    """Where the log of a node of the user's own comes from, or why there is none."""
+
+    FILE = "file"
+    COMMAND = "command"
+    OFF = "off"
+    NO_PROCESS = "no_process"
+    """No process of this machine is known to be the node. It may run elsewhere, or behind a tunnel or forwarder."""
+    OTHER_USER = "other_user"
+    NO_FILE = "no_file"
+    """Its output goes to a terminal, a pipe or a device."""
+    SHARED_FILE = "shared_file"
+    COMMAND_FAILED = "command_failed"
+    SAME_COMMAND = "same_command"
+    """The log command's placeholders have the same values for another node."""
+    NO_READER = "no_reader"
+    """This program's process that reads the logs has ended."""
+    NO_PLACEHOLDER_VALUE = "no_placeholder_value"
+    """The log command needs a name or a position that is not known of this node, or that is not safe in a command."""
+
+
+@dataclass(frozen=True, slots=True)
+class LogSource:
+    node: str
+    state: LogState
+    paths: tuple[str, ...] = ()
+    """The files that are followed, in printable form."""
+
+    @property
+    def is_followed(self) -> bool:
+        return self.state in (LogState.FILE, LogState.COMMAND)
+
+
+@dataclass(frozen=True, slots=True)
+class PolledLeader:
+    """What the polls last showed, to which the logs' lines are held; None where that is not known."""
+
+    node: str | None = None
+    term: int | None = None
 
 
 class ElectionRelevance(IntEnum):

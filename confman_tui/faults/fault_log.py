@@ -149,9 +149,7 @@ class FaultLog:
         ]
 
     def member_name(self, node: str) -> str:
-        """Return the node's name in the cluster's member list; empty if the cluster reports only an ID, or no list."""
-        member = self.view.membership.member(node)
-        return member.name if member and self.view.membership.reported and member.name != member.raft_id else ""
+        return self.view.membership.name_of_member(node)
 
     def observed_faults(self) -> list[Fault]:
         """Return the faults that took effect, at their observed times, and their undos, in order."""

@@ -192,7 +192,7 @@ METRICS: tuple[RunMetric, ...] = (
         min_change=MIN_TAIL_CHANGE,
         is_secondary=True,
         threshold="memory.max",
-        description="peak resident memory of any demo or launched node",
+        description="peak resident memory of any node, if all run on this machine",
         is_further=True,
     ),
     # below 1, the nodes have reused or compacted space, which says little about the writes

@@ -53,4 +53,4 @@ def with_run(result: _Result, run: ScenarioResult) -> _Result:
 
 def ran_own_cluster(result: ScenarioResult) -> bool:
     """Return whether the nodes were those of ``--demo`` or ``--launch``."""
-    return result.fsync is not None or bool(result.node_resources)
+    return result.fsync is not None or any(node.disk_start_bytes is not None for node in result.node_resources)

@@ -11,7 +11,7 @@ from typing import Literal
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.cluster.election_events import LoggedEvent
 from confman_tui.cluster.elections import Election
-from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.cluster.node_logs import LogSource, NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
@@ -191,7 +191,8 @@ class ThresholdsChanged:
 
 @dataclass(frozen=True, slots=True)
 class NodesSampled:
-    """What the nodes of a demo or launched cluster use, and have logged since the last such event; once a second."""
+    """What the nodes on this machine use, and what the nodes have logged since the last such event, as far as that may
+    be saved; once a second."""
 
     at: float
     usage: tuple[NodeUsage, ...]
@@ -202,10 +203,30 @@ class NodesSampled:
 
 @dataclass(frozen=True, slots=True)
 class RaftEventsLogged:
-    """What the nodes of a demo or launched cluster have just logged about elections. It is neither saved nor shown:
-    the elections carry their events."""
+    """What the nodes have just logged about elections. It is neither saved nor shown: the elections carry their
+    events."""
 
     events: tuple[LoggedEvent, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class UnsavedLinesRead:
+    """Lines of the user's own nodes, which may hold secrets that this program does not know. They are for the screen
+    alone, and no other event has their text."""
+
+    lines: tuple[NodeLogLine, ...] = ()
+    skipped_lines: int = 0
+    events: tuple[LoggedEvent, ...] = ()
+    """Those of a `RaftEventsLogged`, with their lines."""
+
+
+@dataclass(frozen=True, slots=True)
+class LogSourcesChanged:
+    """Where the log of each of the user's own nodes comes from, or why there is none."""
+
+    sources: tuple[LogSource, ...]
+    at: float
+    saves_lines: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -398,6 +419,8 @@ Event = (
     | GeneratorWatched
     | NodesSampled
     | RaftEventsLogged
+    | UnsavedLinesRead
+    | LogSourcesChanged
     | GeneratorLimitReached
     | ScenarioEnded
     | FaultCaused

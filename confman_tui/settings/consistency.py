@@ -69,6 +69,7 @@ def make_consistent(draft: SettingsDraft) -> None:
         _check_bench_flags(draft)
     _check_flag_dependencies(draft)
     check_fault_flags(draft)
+    _check_log_flags(draft)
     _resolve_format(draft)
 
 
@@ -82,6 +83,14 @@ def _apply_defaults_of_command(draft: SettingsDraft) -> None:
         if draft.rank(name) is Rank.DEFAULT:
             draft.set_value(name, default.text)
             draft.origins[name] = Origin(Rank.DEFAULT, default.source, default.text)
+
+
+def _check_log_flags(draft: SettingsDraft) -> None:
+    if draft.settings.demo:
+        message = "{flag} is for nodes of your own; the logs of --demo and --launch are always read and saved"
+        draft.refuse_flags(["logs", "log-cmd"], message)
+    if draft.settings.logs == "off":
+        draft.refuse_flags(["log-cmd"], "{flag} needs --logs events or save, since off reads no logs")
 
 
 def _record_what_was_given(draft: SettingsDraft) -> None:

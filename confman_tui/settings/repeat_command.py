@@ -25,7 +25,7 @@ _LOCAL_CLUSTER_GROUP = BY_NAME["demo"].group
 _NEVER = ("scenario", "workload", "locustfile", "print-config", "demo-ports", "demo-data")
 """The load is named separately. A repetition gets a new cluster, and leaves the user's ``--demo-data`` alone."""
 _OF_OWN_CLUSTERS = (
-    *("host", "nodes", "discover", "context", "config", "from-env", "allow-faults"),
+    *("host", "nodes", "discover", "context", "config", "from-env", "allow-faults", "logs", "log-cmd"),
     *("user", "cert", "key", "ca-file", "tls-server-name", "insecure"),
 )
 
@@ -68,6 +68,8 @@ def _not_for_cluster(settings: Settings) -> Iterator[str]:
         yield from (setting.name for setting in SETTINGS if setting.group == _LOCAL_CLUSTER_GROUP)
         if not (settings.allow_faults or FaultInjectionMethods.from_settings(settings).injects_by_command):
             yield "restart-cmd"
+        if settings.logs == "off":
+            yield "log-cmd"
         if not settings.cert_file:
             yield "key"
         return

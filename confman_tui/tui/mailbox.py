@@ -19,8 +19,12 @@ from confman_tui.session.events import (
     NodesSampled,
     ProgressMade,
     ThresholdsChanged,
+    UnsavedLinesRead,
     WritesAcknowledged,
 )
+
+_READINGS = (WritesAcknowledged, GeneratorWatched, NodesSampled, UnsavedLinesRead, ThresholdsChanged)
+"""The events that can wait for the next redraw."""
 
 
 class EventsArrived(Message):
@@ -74,7 +78,7 @@ class Mailbox:
                     self._enqueue(self._progress)
                     self._progress = None
                 self._enqueue(event)
-                urgent = not isinstance(event, WritesAcknowledged | GeneratorWatched | NodesSampled | ThresholdsChanged)
+                urgent = not isinstance(event, _READINGS)
                 urgent = event.news if isinstance(event, HealthChanged) else urgent
             wake = urgent and not self._wakeup_posted
             self._wakeup_posted = self._wakeup_posted or urgent

@@ -11,8 +11,8 @@ from confman_tui.cluster.node_logs import BoundedLog, NodeLogLine
 from confman_tui.cluster.node_usage import NodeResources, NodeUsage, UsageTotals
 from confman_tui.core.secret import remember
 from confman_tui.core.text.log_lines import LogLevel
-from confman_tui.observer import log_tail
-from confman_tui.observer.log_tail import LogTail
+from confman_tui.observer.logs import log_tail
+from confman_tui.observer.logs.log_tail import LogTail
 from confman_tui.observer.node_reader import allocated_bytes
 from confman_tui.systems.launch import DEFAULT_MARKS
 from tests.support.launches import CRASH_LOG

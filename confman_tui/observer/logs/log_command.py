@@ -7,9 +7,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from math import inf
 
-from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.cluster.node_logs import LogSource, LogState, NodeLogLine, PolledLeader
 from confman_tui.cluster.raft_logs.reader import KEYWORDS
-from confman_tui.cluster.raft_logs.sources import LogSource, LogState, PolledLeader
 from confman_tui.core.clock import Clock
 from confman_tui.core.text.log_lines import continues_message, time_of, whole_second_of
 from confman_tui.observer.logs.command_process import CommandProcess, OutputChunk

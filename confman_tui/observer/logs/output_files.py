@@ -10,14 +10,13 @@ from pathlib import Path
 
 import psutil
 
-from confman_tui.cluster.node_logs import NodeLogLine
-from confman_tui.cluster.raft_logs.sources import LogSource, LogState
+from confman_tui.cluster.node_logs import LogSource, LogState, NodeLogLine
 from confman_tui.core.child_process.inside import STDERR, STDOUT
 from confman_tui.core.machine.processes import PROCESS_ERRORS
 from confman_tui.core.secret import hide_in_own_text
 from confman_tui.core.text.log_lines import printable
-from confman_tui.observer.log_tail import LogTail
 from confman_tui.observer.logs.growing_file import FileIdentity, regular_file_at
+from confman_tui.observer.logs.log_tail import LogTail
 
 _PROC = Path("/proc")
 _OTHER_WRITERS_SEARCH_INTERVAL_S = 30.0

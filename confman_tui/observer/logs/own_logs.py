@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import partial
 
+from confman_tui.cluster.node_logs import LogSource, PolledLeader
 from confman_tui.cluster.raft_logs.reader import KEYWORDS
-from confman_tui.cluster.raft_logs.sources import LogSource, PolledLeader
 from confman_tui.core.clock import Clock
-from confman_tui.observer.cluster_logs import ClusterLogs
-from confman_tui.observer.log_tail import LogTail
+from confman_tui.observer.logs.cluster_logs import ClusterLogs
 from confman_tui.observer.logs.growing_file import FileIdentity
 from confman_tui.observer.logs.log_command import CommandTrouble, LogCommand
+from confman_tui.observer.logs.log_tail import LogTail
 from confman_tui.observer.logs.output_files import OutputFiles
 from confman_tui.observer.logs.remote_clock import RemoteClock
 

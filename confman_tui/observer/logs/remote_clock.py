@@ -22,9 +22,8 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from confman_tui.cluster.election_events import ElectionEventKind, LoggedEvent
-from confman_tui.cluster.node_logs import LOG_POLL_INTERVAL_S, NodeLogLine
+from confman_tui.cluster.node_logs import LOG_POLL_INTERVAL_S, NodeLogLine, PolledLeader
 from confman_tui.cluster.raft_logs.reader import RaftLogReader
-from confman_tui.cluster.raft_logs.sources import PolledLeader
 from confman_tui.core.text.log_lines import whole_zones_s
 
 MAX_HOLD_S = 2.5

@@ -108,7 +108,7 @@ def election_picture(
         explanation=explanation_text(election, name_of) or election_cause_text(election, name_of),
         old_leader_activity=old_leader_activity_text(election, name_of),
         notes=tuple(filter(None, _notes(election, name_of))),
-        hidden_votes=hidden_votes_text(election) if now is None else "",
+        hidden_votes=hidden_votes_text(election, name_of) if now is None else "",
         start_s=start_s,
         end_s=end_s,
         lanes=(*lanes, writes_lane(election, start_s, end_s)),

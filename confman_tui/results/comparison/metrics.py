@@ -19,6 +19,7 @@ from confman_tui.results.model import DrillRound, Repetition, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import round_metrics
 from confman_tui.results.statistics.joint_test import ERROR_RATE, MetricSamples, adjusted_p_values, has_enough_runs
 from confman_tui.results.statistics.two_samples import Shift, mann_whitney, welch
+from confman_tui.results.tree import ran_own_cluster
 
 SECONDARY_WEIGHT = 0.8
 """The weight of secondary metrics in the significance test over all metrics; lower, so they don't mask main ones."""
@@ -72,6 +73,8 @@ def latest_run_sample(result: ScenarioResult) -> Sample:
     elections = [election for election in result.elections if began <= election.origin <= outcome.ended]
     compared = table.values_in(result, lambda metric: metric.min_change is not None)
     values = _without_vague_percentiles(compared, outcome.reads_ok + outcome.writes_ok) | _election_medians(elections)
+    if not ran_own_cluster(result):
+        values["peak_memory_bytes"] = None  # the memory of a user's node also holds all that it did before the run
     return Sample(values, outcome.started, _none_if_negative(result.entries_before), not outcome.stopped_early)
 
 

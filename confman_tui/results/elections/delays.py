@@ -115,7 +115,8 @@ class _DelayFinder:
         return [event for event in self._events if event.kind in kinds]
 
     def delays(self) -> Iterator[ElectionDelay]:
-        if self._election.context.events_left_out:  # the other rules also rest on what did not happen
+        context = self._election.context
+        if context.events_left_out or context.has_only_some_logs:  # the other rules also rest on what did not happen
             yield from self._detection()
             yield from (replace(voting, terms=self._proven_split_terms()) for voting in self._voting())
             yield from self._slow_leader()

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
+from confman_tui.clients.node_names import full_name
 from confman_tui.cluster.election_events import (
     ElectionEvent,
     ElectionEventKind,
@@ -11,6 +14,7 @@ from confman_tui.cluster.election_events import (
     StepDownReason,
 )
 from confman_tui.cluster.elections import Election, FaultKind
+from confman_tui.results.elections.log_text import unread_logs_text
 from confman_tui.results.formatting import NodeNamer
 
 DOTNEXT_VOTES_SETTING = "Serilog__MinimumLevel__Override__DotNext=Debug"
@@ -93,14 +97,16 @@ def _step_down_text(reason: str, peer: str) -> str:
             return "is no longer the leader"
 
 
-def hidden_votes_text(election: Election) -> str:
+def hidden_votes_text(election: Election, name_of: Callable[[str], str] = full_name) -> str:
     """Return a sentence on why a finished election shows no votes; empty if it shows them, or had none."""
     if election.new_leader is None or election.stalled or election.is_restart:
         return ""
     if any(event.kind is ElectionEventKind.VOTE for event in election.events):
         return ""
+    if why_unread := unread_logs_text(election.context.unread_logs, name_of):
+        return f"Votes are not visible. {why_unread}"
     if election.context.library is RaftLibrary.DOTNEXT:
         return f"Votes are not visible: Confman logs them with {DOTNEXT_VOTES_SETTING}."
     if any(event.source is EventSource.LOG for event in election.events):
         return "Votes are not visible: the nodes did not log them."
-    return "Votes are not visible: they need the logs of demo or launched nodes, in a known format."
+    return "Votes are not visible: they need the nodes' logs, in a known format."

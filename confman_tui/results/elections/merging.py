@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind, EventSource
@@ -25,8 +25,8 @@ _IN_ITS_TERM = frozenset(
 """The kinds which show that their node has reached the event's term."""
 
 
-def without_duplicates(events: Sequence[ElectionEvent]) -> list[ElectionEvent]:
-    """``events`` and the result are in order of time."""
+def without_duplicates(events: Sequence[ElectionEvent], without_log: Collection[str] = ()) -> list[ElectionEvent]:
+    """``events`` and the result are in order of time. ``without_log`` are the nodes whose logs were not read."""
     logged = _logged_once(_logged_with_complete_rejections(events))
     has_logged_candidates = any(event.kind in _CANDIDACY for event in logged)
     logged_by_node: defaultdict[str | None, list[ElectionEvent]] = defaultdict(list)
@@ -34,7 +34,9 @@ def without_duplicates(events: Sequence[ElectionEvent]) -> list[ElectionEvent]:
         logged_by_node[event.node].append(event)
     kept = [event for event in logged if not _is_implied(event, logged_by_node[event.node])]
     for event in events:
-        if event.source is EventSource.LOG or (event.source is EventSource.METRICS and has_logged_candidates):
+        if event.source is EventSource.LOG:
+            continue
+        if event.source is EventSource.METRICS and has_logged_candidates and event.node not in without_log:
             continue
         if event.source is EventSource.POLL and any(_shows(line, event) for line in logged_by_node[event.node]):
             continue

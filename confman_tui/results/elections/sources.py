@@ -19,6 +19,7 @@ from confman_tui.cluster.election_events import (
 )
 from confman_tui.cluster.elections import Election, Fault, FaultKind
 from confman_tui.cluster.membership import Membership
+from confman_tui.cluster.node_logs import LogSource
 from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import UNREACHABLE_STATES, ClusterView
 from confman_tui.load.metrics.saturation import GeneratorSample
@@ -50,6 +51,7 @@ class _Members:
     voters: int = 0
     absent: tuple[str, ...] = ()
     cut_off: tuple[str, ...] = ()
+    unread_logs: tuple[LogSource, ...] = ()
 
 
 class ElectionSources:
@@ -99,6 +101,10 @@ class ElectionSources:
         for logged in logged_events:
             self._library = logged.library
             self._store([_event_of(logged)])
+
+    def set_log_sources(self, sources: Iterable[LogSource], at: float) -> None:
+        unread = tuple(source for source in sources if not source.is_followed)
+        self._set_members(at, replace(self._members[-1], unread_logs=unread))
 
     def add_scrape(self, scrape: NodeScrape) -> None:
         span = scrape.activity
@@ -152,8 +158,9 @@ class ElectionSources:
         until = election.origin + end_s + LATE_REPORT_S if now is None else now
         nearby = self._between(election.origin - RETURN_LOOK_BACK_S, until)
         relative = [replace(event, at_s=round(event.at_s - election.origin, 6)) for event in nearby]
-        events = without_duplicates(events_of(election, relative, end_s))
         members = self._members[self._members_index_at(election.origin)]
+        without_log = {source.node for source in members.unread_logs}
+        events = without_duplicates(events_of(election, relative, end_s), without_log)
         actors = (election.old_leader, election.new_leader, *(event.node for event in events))
         context = ElectionContext(
             nodes=tuple(dict.fromkeys((*members.nodes, *filter(None, actors)))),
@@ -161,6 +168,7 @@ class ElectionSources:
             cut_off=members.cut_off,
             voters=members.voters,
             library=self._library,
+            unread_logs=members.unread_logs,
             events_left_out=sum(count for at, count in self._dropped if 0 <= at - election.origin <= end_s),
             old_leader_activity=self._activity.before(election),
         )

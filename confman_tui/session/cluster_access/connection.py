@@ -28,12 +28,13 @@ from confman_tui.session.cluster_access.connect_errors import LeaderNotListedErr
 from confman_tui.session.cluster_access.connection_limit import ConnectionLimit
 from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.cluster_access.existing_data import ExistingData
-from confman_tui.session.cluster_access.identify import IdentifiedCluster
+from confman_tui.session.cluster_access.identify import IdentifiedCluster, nodes_of
 from confman_tui.session.cluster_access.monitored_cluster import FIRST_POLLS_TIMEOUT_S, MonitoredCluster
 from confman_tui.session.events import ConfigurationChanged, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
 from confman_tui.session.monitors.cpu_monitor import CpuMeter, GeneratorMonitor
 from confman_tui.session.monitors.incidents import IncidentTracker
 from confman_tui.session.monitors.node_monitor import NodeMonitor
+from confman_tui.session.monitors.own_nodes import OwnNodeMonitor
 from confman_tui.session.monitors.read_check import ReadCheck
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.injection import FaultInjectionMethods
@@ -97,6 +98,10 @@ class ClusterConnection(MonitoredCluster):
         on_crash = self.incidents.fault_tracker.on_crash
         self.node_monitor = None if demo is None else NodeMonitor(demo, on_crash, report, clock, self.start_child)
         """None unless this program runs the nodes."""
+        own_name_of = self.monitor.view_machine.names.own_name
+        self._own_nodes = OwnNodeMonitor(settings, self.system.facts.name, own_name_of, report, clock, self.start_child)
+        self.node_reader = (self.node_monitor or self._own_nodes).reader
+        self.generator_monitor.on_node_pids = self._own_nodes.record_pids
         self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
         self.dataset = (ExistingData if settings.read_only else Dataset)(
             settings, self.data_client, self.monitor, emit, stop, clock, exiting
@@ -121,6 +126,11 @@ class ClusterConnection(MonitoredCluster):
     def nodes_started_at(self) -> float | None:
         """When the youngest node's process started, in epoch seconds; None if that is known of no node."""
         return self.incidents.restarts.detector.nodes_started_at
+
+    @property
+    def member_endpoints(self) -> tuple[str, ...]:
+        """The endpoints that are not proxies."""
+        return tuple(node for node in self.nodes if node not in self.monitor.membership.proxies)
 
     def make_cpu_meter(self) -> CpuMeter:
         demo = self.demo
@@ -172,6 +182,8 @@ class ClusterConnection(MonitoredCluster):
         self._pause_probe_while_full()
         nodes = self._nodes_in_assignment_order
         aliases = self.monitor.view_machine.names.aliases
+        self.node_reader.record_view(view, aliases)
+        self._own_nodes.record_view(view)
         balancers = self.monitor.health.tracker.balancers(view.membership)
         if balancers and not isinstance(self.system, NamesResponder):
             balancers = ()  # no request could be attributed to a member
@@ -197,6 +209,9 @@ class ClusterConnection(MonitoredCluster):
 
     async def _start_monitors_and_check_cluster(self) -> None:
         await super()._start_monitors_and_check_cluster()
+        if self.demo is None and self._settings.takes("logs"):
+            self._own_nodes.start(self.monitor.view, nodes_of(self._settings))
+            self.generator_monitor.search_processes()
         if self._settings.traits.only_monitors:
             return
         if await self.wait_for_leader(Phase.FINDING) is not None:
@@ -331,6 +346,7 @@ class ClusterConnection(MonitoredCluster):
             if not self.node_monitor.has_finding_on_disk and (full_disk := self.node_monitor.disk_finding()):
                 report(full_disk)
         await self.generator_monitor.stop()
+        await self._own_nodes.stop()
         self.dataset.close()
         await self.disconnect()
 

@@ -15,7 +15,7 @@ from confman_tui.settings.faults.injection import COMMAND_FLAGS
 from confman_tui.settings.options import BY_NAME
 from confman_tui.settings.setting_secrets import shown_setting
 
-_PERMISSIONS = tuple(dict.fromkeys(("allow-faults", *COMMAND_FLAGS, "restart-cmd", "faults", "yes")))
+_PERMISSIONS = tuple(dict.fromkeys(("allow-faults", *COMMAND_FLAGS, "restart-cmd", "log-cmd", "faults", "yes")))
 """What the user has allowed for one cluster. ``docker kill etcd{number}`` would still hit that cluster's nodes, while
 the quorum guard looks at the new one."""
 _OF_OLD_ENDPOINTS = ("host", "context", "seed", *_PERMISSIONS)

@@ -13,9 +13,11 @@ from confman_tui.session.events import (
     Event,
     GeneratorWatched,
     HealthChanged,
+    LogSourcesChanged,
     MetricsScraped,
     NodesSampled,
     PhaseChanged,
+    UnsavedLinesRead,
     WatchModeChanged,
 )
 from confman_tui.storage.files.event_lines import dropped_events_text
@@ -36,7 +38,15 @@ UNCHANGED_READING_SAVE_INTERVAL_S = 30.0
 class StateEvents:
     """Stores the latest event of each type that describes a state. A run's event file begins with these events."""
 
-    _TYPES = (ConfigurationChanged, PhaseChanged, ClusterChanged, HealthChanged, WatchModeChanged, GeneratorWatched)
+    _TYPES = (
+        ConfigurationChanged,
+        PhaseChanged,
+        ClusterChanged,
+        HealthChanged,
+        WatchModeChanged,
+        GeneratorWatched,
+        LogSourcesChanged,
+    )
     """Listed in the order in which a front end receives the events."""
 
     def __init__(self) -> None:
@@ -109,6 +119,8 @@ class Recording:
             self.write(at, event)
 
     def write(self, at: float, event: Event) -> None:
+        if isinstance(event, UnsavedLinesRead):
+            return
         if isinstance(event, NodesSampled) and event.lines:
             election_chars = sum(line.size_chars for line in event.lines if line.relevance)
             max_chars = MAX_RECORDED_LOG_CHARS + min(election_chars, MAX_RECORDED_ELECTION_CHARS)

@@ -53,6 +53,8 @@ class CpuReading:
     """Share of the time that the load's thread was ready to run but had no core."""
     node_starts: Mapping[str, float] = field(default_factory=dict)
     """When each running process started that is known to be a node itself, in epoch seconds."""
+    node_pids: Mapping[str, int] = field(default_factory=dict)
+    """The IDs of those processes."""
 
     @property
     def other_programs(self) -> float | None:
@@ -113,24 +115,22 @@ class CpuMeter:
         _collect_cpu_times(self._children_of_nodes, spent)
         before, self._cpu_s_by_pid = self._cpu_s_by_pid, spent
         used = {pid: max(0.0, cpu - before[pid]) for pid, cpu in spent.items() if pid in before}
+        identified = self._identified_nodes(at)
+        starts = _start_times(identified)
+        pids = {node: process.pid for node, process in identified.items() if process.pid != self._pid}
         if seconds <= 0:
-            return CpuReading(0.0, None, None, {}, node_starts=self._node_starts(at))
+            return CpuReading(0.0, None, None, {}, node_starts=starts, node_pids=pids)
         of_nodes = {node: used[p.pid] / seconds for node, p in self._node_processes.items() if p.pid in used}
         for node, pid in self._children_of_nodes:
             if node in of_nodes:
                 of_nodes[node] += used.get(pid, 0.0) / seconds
         ours = sum(used[pid] for pid in (self._pid, *self._children) if pid in used)
-        return CpuReading(seconds, machine, ours / seconds, of_nodes, wait, self._node_starts(at))
+        return CpuReading(seconds, machine, ours / seconds, of_nodes, wait, starts, pids)
 
-    def _node_starts(self, at: float) -> dict[str, float]:
-        processes = self._node_processes
+    def _identified_nodes(self, at: float) -> Mapping[str, psutil.Process]:
         if self._get_demo_pids is None:
-            processes = self._identifier.nodes_among(processes, at)
-        starts = {}
-        for node, process in processes.items():
-            with suppress(*PROCESS_ERRORS):
-                starts[node] = process.create_time()
-        return starts
+            return self._identifier.nodes_among(self._node_processes, at)
+        return self._node_processes
 
     def _read_run_queue_share(self, seconds: float) -> float | None:
         thread = self._load_thread()
@@ -198,6 +198,14 @@ class CpuMeter:
             self._node_processes.update(processes_of(missing))
 
 
+def _start_times(processes: Mapping[str, psutil.Process]) -> dict[str, float]:
+    starts = {}
+    for node, process in processes.items():
+        with suppress(*PROCESS_ERRORS):
+            starts[node] = process.create_time()
+    return starts
+
+
 def _collect_cpu_times(processes: dict[_Key, psutil.Process], cpu_s_by_pid: dict[int, float]) -> None:
     """Add each process's CPU seconds to ``cpu_s_by_pid``, and remove exited processes from ``processes``."""
     for key, process in list(processes.items()):
@@ -228,6 +236,7 @@ class GeneratorMonitor:
         self.latest: GeneratorSample | None = None
         self.on_node_starts: Callable[[Mapping[str, float], float], None] = lambda starts, at: None
         """Gets the `CpuReading.node_starts` and the time of each reading."""
+        self.on_node_pids: Callable[[Mapping[str, int]], None] = lambda pids: None
         self._meter = meter
         self._loop_lag = loop_lag
         self._emit = emit
@@ -249,11 +258,15 @@ class GeneratorMonitor:
         """Record the TUI's event-loop lag. Thread-safe; called about once a second."""
         self._last_tui_report = (self._clock(), seconds)
 
-    async def prepare_run(self) -> None:
-        """Search for new processes before the run, because a search during its first requests would delay them."""
+    def search_processes(self) -> None:
+        """Take a reading now, with a search for new processes."""
         self._meter.rescan_children()
         self._has_read.clear()
         self._wake.set()
+
+    async def prepare_run(self) -> None:
+        """Search for new processes before the run, because a search during its first requests would delay them."""
+        self.search_processes()
         await sleep_or_until_set(SEARCH_TIMEOUT_S, self._has_read)
 
     def begin_run(self) -> None:
@@ -274,6 +287,7 @@ class GeneratorMonitor:
             self._wake.clear()
             reading = await asyncio.to_thread(self._meter.read)
             self.on_node_starts(reading.node_starts, self._clock())
+            self.on_node_pids(reading.node_pids)
             if not self._wake.is_set():
                 self._has_read.set()
             loop_lag, at = self._loop_lag(), self._clock()

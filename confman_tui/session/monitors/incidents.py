@@ -33,6 +33,7 @@ from confman_tui.session.events import (
     FaultCaused,
     GeneratorWatched,
     Level,
+    LogSourcesChanged,
     NoticeGiven,
     RaftEventsLogged,
     ReturnMeasured,
@@ -100,6 +101,8 @@ class IncidentTracker(ChangeListener):
             case RaftEventsLogged(events):
                 self._records.sources.add_logged(events)
                 return  # the front ends get them as part of an election
+            case LogSourcesChanged(sources, at):
+                self._records.sources.set_log_sources(sources, at)
             case FaultCaused(fault):
                 self._records.sources.add_fault(fault)
             case GeneratorWatched(sample):

@@ -3,31 +3,24 @@
 from __future__ import annotations
 
 import asyncio
-import os
-import time
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 
 from confman_tui.checks.data_location import full_disk_finding
-from confman_tui.core.child_process.pipes import MessagePipe
-from confman_tui.core.child_process.start import ChildProcess, StartChild, start
+from confman_tui.core.child_process.start import StartChild, start
 from confman_tui.core.clock import Clock
-from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
-from confman_tui.core.secret import known_secrets
+from confman_tui.core.event_loop import cancel_and_wait
 from confman_tui.faults.control import CrashPhase, DemoControl, EndedNode, full_disk_text
 from confman_tui.faults.unsynced_report import kill_statement, untested_statements
 from confman_tui.history.finding import Finding
-from confman_tui.observer.node_reader import EventsRead, NodeReading, ReaderCommand, ReaderOptions
-from confman_tui.session.events import Level, NodesSampled, NoticeGiven, RaftEventsLogged, Sink
+from confman_tui.session.events import Level, NoticeGiven, Sink
+from confman_tui.session.monitors.reader_client import ReaderClient
 from confman_tui.wording.finding_text import statement_text
 
 EXIT_POLL_INTERVAL_S = 0.2
-READING_TIMEOUT_S = 5.0
 
 
 class NodeMonitor:
-    """Emits `NodesSampled` every second, `RaftEventsLogged` at once, and a notice when a node ends by itself.
-    Used on the session's loop."""
+    """Emits what its `ReaderClient` does, and a notice when a node ends by itself. Used on the session's loop."""
 
     def __init__(
         self,
@@ -40,49 +33,29 @@ class NodeMonitor:
         self.crashes: list[tuple[float, EndedNode]] = []
         """Each node that has ended by itself, with the time at which that was noticed."""
         self._nodes, self._on_crash, self._emit, self._clock = nodes, on_crash, emit, clock
-        self._start_child = start_child
-        self._reader: tuple[ChildProcess, MessagePipe] | None = None
+        self.reader = ReaderClient(emit, clock, start_child)
         self._task: asyncio.Task[None] | None = None
         self._pids: dict[str, int] = {}
         self._reported_losses = len(nodes.unsynced_losses)
         self._has_announced_full_disk = False
         self.has_finding_on_disk = False
-        self._request = 0
-        self._request_done = asyncio.Event()
 
     async def start(self) -> None:
         """Start monitoring, and wait for the first reading."""
         self._pids = await asyncio.to_thread(lambda: dict(self._nodes.pids))
         self._task = asyncio.create_task(self._watch_processes(), name="node monitor")
-        folders = {node: os.fsencode(folder) for node, folder in self._nodes.node_folders.items()}
-        try:
-            process = self._start_child("confman_tui.observer.node_reader")
-        except OSError as error:
-            self._warn_of_missing_reader(str(error.strerror))
-            return
-        loop = asyncio.get_running_loop()
-        pipe = process.message_pipe(loop, NodeReading | EventsRead, self._on_reading, self._on_reader_end)
-        self._reader = (process, pipe)
-        pipe.send(ReaderOptions(folders, self._nodes.marks, known_secrets(), self._clock() - time.monotonic()))
+        self.reader.update(pids=self._pids)
+        self.reader.start(self._nodes.node_folders, self._nodes.marks)
         await self.read_now()
 
     async def stop(self) -> None:
         await cancel_and_wait([self._task])
-        self._end_reader()
-
-    def request_reading(self) -> None:
-        """Take a reading now, and the next ones at whole seconds from now."""
-        if self._reader is not None:
-            self._request += 1
-            self._request_done.clear()
-            self._reader[1].send(ReaderCommand(self._pids, self._request))
+        await self.reader.stop()
 
     async def read_now(self) -> None:
         """Report new exits, take a reading, and wait until it was emitted."""
         self._report(await asyncio.to_thread(self._nodes.take_ended))
-        if self._reader is not None:
-            self.request_reading()
-            await sleep_or_until_set(READING_TIMEOUT_S, self._request_done)
+        await self.reader.read_now()
 
     def crashes_since(self, moment: float) -> list[EndedNode]:
         """Return the crashes since ``moment``, and earlier ones whose node is still down."""
@@ -100,10 +73,8 @@ class NodeMonitor:
             ended, pids = await asyncio.to_thread(lambda: (self._nodes.take_ended(), dict(self._nodes.pids)))
             self._report_unsynced_losses()
             self._report(ended)
-            if pids != self._pids:
-                self._pids = pids
-                if self._reader is not None:
-                    self._reader[1].send(ReaderCommand(pids))
+            self._pids = pids
+            self.reader.update(pids=pids)
             await asyncio.sleep(EXIT_POLL_INTERVAL_S)
 
     def _report(self, crashes: Sequence[EndedNode]) -> None:
@@ -127,28 +98,3 @@ class NodeMonitor:
                 self._emit(NoticeGiven(Level.WARNING, statement_text(statement), loss.at, statement=statement.saved()))
             statement = kill_statement(loss)
             self._emit(NoticeGiven(Level.INFO, statement_text(statement), loss.at, statement=statement.saved()))
-
-    def _on_reading(self, reading: NodeReading | EventsRead) -> None:
-        if isinstance(reading, EventsRead):
-            self._emit(RaftEventsLogged(reading.events))
-            return
-        self._emit(NodesSampled(reading.at, reading.usage, reading.lines, reading.skipped_lines))
-        if reading.request == self._request:
-            self._request_done.set()
-
-    def _on_reader_end(self) -> None:
-        if self._reader is not None:
-            self._warn_of_missing_reader(self._reader[0].exit_status_text())
-        self._end_reader()
-
-    def _warn_of_missing_reader(self, why: str) -> None:
-        text = f"the nodes' memory, disk space and logs are not recorded: their reader is not running ({why})"
-        self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
-
-    def _end_reader(self) -> None:
-        reader, self._reader = self._reader, None
-        self._request_done.set()
-        if reader is not None:
-            reader[1].close()
-            with suppress(OSError):
-                reader[0].end(0.0)

@@ -1,11 +1,12 @@
-"""Collects what the nodes of a demo or launched cluster use and log during one run."""
+"""Collects what the nodes use and log during one run."""
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from pathlib import Path
 
 from confman_tui.cluster.node_logs import BoundedLog, NodeLogLine
-from confman_tui.cluster.node_usage import NodeUsage, UsageTotals
+from confman_tui.cluster.node_usage import NodeResources, NodeUsage, UsageTotals
 from confman_tui.load.run_model import RunOutcome, RunPlan
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.session.events import NodesSampled
@@ -30,19 +31,24 @@ class RunNodes:
         if not self._closed:
             self.latest = event.usage
             self.totals.add(event.at, event.usage)
-            self._log.extend(line for line in event.lines if line.at >= self.began)
+            self._log.extend(line for line in event.lines if line.at >= self.began and not line.may_be_old)
             self._skipped_lines += event.skipped_lines
 
     def close(self) -> None:
         """Ignore further readings, so that another thread may save the log."""
         self._closed = True
 
+    def resources(self, outcome: RunOutcome, nodes: Collection[str]) -> tuple[NodeResources, ...]:
+        """Return nothing unless all ``nodes`` were measured: the peak of some could pass a threshold that all fail."""
+        found = self.totals.between(outcome.started, outcome.ended)
+        return found if {one.node for one in found}.issuperset(nodes) else ()
+
     def errors_and_marks(self) -> list[NodeLogLine]:
         return [line for line in self._log.lines() if line.is_error_or_marked]
 
     def save_log(self, folder: Path, origin: float) -> None:
-        """Write the log, with times since ``origin``, unless the nodes were never read. Raises ResultsError."""
-        if self.latest:
+        """Write the log, with times since ``origin``, unless no log was read that may be saved. Raises ResultsError."""
+        if self._log.added or any(one.disk_bytes is not None for one in self.latest):
             save_node_log(
                 folder, self._log.lines(), origin, self._log.dropped + self._skipped_lines, self._chosen_names
             )

@@ -293,8 +293,7 @@ class ScenarioRun:
             files.remove_scratch()
 
     def _request_node_reading(self) -> None:
-        if self._cluster.node_monitor is not None:
-            self._cluster.node_monitor.request_reading()
+        self._cluster.node_reader.request_reading()
 
     def build_result(
         self,
@@ -370,7 +369,7 @@ class ScenarioRun:
         return replace(
             result,
             node_metrics=self._node_metrics(outcome),
-            node_resources=self.nodes.totals.between(outcome.started, outcome.ended),
+            node_resources=self.nodes.resources(outcome, self._cluster.member_endpoints),
             fsync=self._cluster.fsync,
             protocol=self.plan.access.protocol,
             remarks=self._cluster.system.facts.remarks_on(written_bytes, self.plan.access.protocol),

@@ -51,6 +51,15 @@ def parse_restart_command(value: str) -> str:
     return parse_node_command(value) if _ANY_PLACEHOLDER.search(value) else _splittable(value)
 
 
+def parse_log_command(value: str) -> str:
+    """Validate ``--log-cmd``: a node command without the placeholders that only a fault has. Raises ValueError."""
+    command = parse_node_command(value)
+    if others := sorted(set(_PLACEHOLDER.findall(command)).difference(_NODE_PLACEHOLDERS)):
+        allowed = ", ".join(f"{{{name}}}" for name in _NODE_PLACEHOLDERS)
+        raise ValueError(f"has no {{{others[0]}}}, only {allowed}")
+    return command
+
+
 def parse_link_command(value: str) -> str:
     """Validate a command that may name its node by a launch's placeholder; `check_link_command` does the rest."""
     return _parse_command(value, (*_NODE_PLACEHOLDERS, *_ANY_PLACEHOLDER.findall(value)))
@@ -257,26 +266,39 @@ class FaultInjectionMethods:
 
     def _fill_placeholders(self, kind: FaultKind, values: Mapping[str, str]) -> tuple[str, ...]:
         values = {"signal": SIGNALS.get(kind, ""), "fault": str(kind), **values}
-        words = shlex.split(self.commands[kind])
-        return tuple(_ANY_PLACEHOLDER.sub(lambda place: values.get(place[1], place[0]), word) for word in words)
+        return _filled(self.commands[kind], values)
 
     def command_line(
         self, kind: FaultKind, target: CommandTarget, peer: CommandTarget | None = None
     ) -> tuple[str, ...]:
         """Return the command for a node; ``peer`` is the other end of a partition. Raise ValueError if a needed name is
         unknown or unsafe. The error's text is meant to follow the node's name."""
-        peers = {} if peer is None else self._placeholder_values(kind, peer, "peer_")
-        return self._fill_placeholders(kind, self._placeholder_values(kind, target, "") | peers)
+        command = self.commands[kind]
+        peers = {} if peer is None else _placeholder_values(command, peer, "peer_")
+        return self._fill_placeholders(kind, _placeholder_values(command, target, "") | peers)
 
-    def _placeholder_values(self, kind: FaultKind, target: CommandTarget, prefix: str) -> dict[str, str]:
-        positions = {"host": target.host, "port": str(target.port)}
-        positions |= {"number": str(target.number), "index": str(target.number - 1)}
-        found = _PLACEHOLDER.findall(self.commands[kind])
-        used = [name for name in _NODE_PLACEHOLDERS if prefix + name in found]
-        if "member" in used and not target.member:
-            raise ValueError("has no known member name, so {member} can't be used: take {host} or {number}")
-        names = {"name": target.name, "member": target.member}
-        # Names are the server's text, and a command may pass them on to a shell elsewhere, as ssh does.
-        if any(place in used and not _SAFE_NAME.fullmatch(name) for place, name in names.items()):
-            raise ValueError("has a name with characters other than letters, digits, dots, hyphens and underscores")
-        return {prefix + name: value for name, value in {**target.launch_values, **positions, **names}.items()}
+
+def node_command_line(command: str, target: CommandTarget) -> tuple[str, ...]:
+    """Fill in a command's node placeholders. Raise ValueError if a needed value is unknown or unsafe."""
+    if not target.number and {"number", "index"}.intersection(_PLACEHOLDER.findall(command)):
+        raise ValueError("has no position in --nodes")
+    return _filled(command, _placeholder_values(command, target, ""))
+
+
+def _filled(command: str, values: Mapping[str, str]) -> tuple[str, ...]:
+    words = shlex.split(command)
+    return tuple(_ANY_PLACEHOLDER.sub(lambda place: values.get(place[1], place[0]), word) for word in words)
+
+
+def _placeholder_values(command: str, target: CommandTarget, prefix: str) -> dict[str, str]:
+    positions = {"host": target.host, "port": str(target.port)}
+    positions |= {"number": str(target.number), "index": str(target.number - 1)}
+    found = _PLACEHOLDER.findall(command)
+    used = [name for name in _NODE_PLACEHOLDERS if prefix + name in found]
+    if "member" in used and not target.member:
+        raise ValueError("has no known member name, so {member} can't be used: take {host} or {number}")
+    names = {"name": target.name, "member": target.member}
+    # Names are the server's text, and a command may pass them on to a shell elsewhere, as ssh does.
+    if any(place in used and not _SAFE_NAME.fullmatch(name) for place, name in names.items()):
+        raise ValueError("has a name with characters other than letters, digits, dots, hyphens and underscores")
+    return {prefix + name: value for name, value in {**target.launch_values, **positions, **names}.items()}

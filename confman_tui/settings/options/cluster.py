@@ -17,6 +17,7 @@ from confman_tui.settings.command_table import (
     POLLING_COMMANDS,
     WORKER,
 )
+from confman_tui.settings.faults.injection import parse_log_command
 from confman_tui.settings.setting import setting
 from confman_tui.systems import SYSTEMS, registry
 from confman_tui.systems.interface import GRPC, HTTP
@@ -208,6 +209,22 @@ class ClusterOptions:
         "auto",
     )
     """Seconds without a write before a probe write is sent to measure write downtime; 0: never; None: automatic."""
+    logs: str = _option(
+        "--logs MODE",
+        LOAD_OR_WATCH,
+        "the logs of your own nodes: events (show their lines, but save only the election events found in them), "
+        "save (save the lines too, with any secrets in them) or off (read none)",
+        values.choice(["events", "save", "off"]),
+        "events",
+    )
+    log_cmd: str | None = _option(
+        "--log-cmd CMD",
+        LOAD_OR_WATCH,
+        "command that prints a node's log as it grows, such as 'ssh {host} journalctl -fu etcd -n0 -o cat', with "
+        "{host}, {port}, {number}, {index}, {member} or {name} (default: follow the output files of local nodes)",
+        parse_log_command,
+        repr=False,
+    )
     no_metrics: bool = _option(
         "--no-metrics",
         POLLING_COMMANDS,

@@ -24,7 +24,7 @@ _CLUSTER_SPECIFIC_SETTINGS = frozenset(
     (
         *_ENDPOINT_SETTINGS,
         *("system", "api-key", "user", "password", "cert", "key", "ca-file", "tls-server-name", "insecure"),
-        *("allow-faults", *FAULT_COMMANDS),
+        *("allow-faults", *FAULT_COMMANDS, "log-cmd"),
     )
 )
 """Settings that belong to the endpoints in the same source, and must not be applied to another cluster."""

@@ -101,7 +101,7 @@ class ViewActions(BaseApp):
 
     def action_search(self) -> None:
         """Search the nodes' logs, or the events if their pane has the focus or there are no logs."""
-        if self.state.node_usage and not self.dashboard.log_pane.has_focus:
+        if self.state.has_node_logs and not self.dashboard.log_pane.has_focus:
             self.show_node_logs(self.selected_node, searching=True)
         else:
             self.clear_notifications()

@@ -149,8 +149,8 @@ class ElectionScreen(Dialog[None]):
             return
         self._last_drawn_inputs = inputs
         is_update = self.election is not None and self.election.origin == election.origin
-        self.election = election
-        picture = election_picture(election, number, count, NodeNames(state.names), ongoing_until)
+        self.election = state.own_logs.with_lines(election)
+        picture = election_picture(self.election, number, count, NodeNames(state.names), ongoing_until)
         if ongoing_until is not None:
             lanes = (with_present_state(lane, election, state.view, state.open_downtime) for lane in picture.lanes)
             picture = replace(picture, lanes=tuple(lanes))

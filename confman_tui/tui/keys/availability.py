@@ -159,8 +159,8 @@ def _why_view_unavailable(action: str, context: KeyContext) -> str | None:
             return "All graphs are shown." if context.graphs_shown else "The screen is too small for graphs."
         case "percentiles" if state.watch_summary is not None or not context.graphs_shown:
             return "There is no graph of request latency here."
-        case "logs" if not state.node_usage:
-            return "Only the logs of a demo or launched cluster (--launch) can be read."
+        case "logs" if not state.has_node_logs:
+            return state.why_no_log()
         case "members" if state.health is None:
             return "The cluster's health is not known yet."
         case "forward" if context.live:

@@ -216,7 +216,7 @@ def event_pane_keys(state: UiState, focused_pane: Pane | None) -> BorderKeys:
     if focused_pane is not None:
         return ()
     keys = [(shown_key("maximise", state.keymap), "maximise"), (shown_key("search", state.keymap), "search")]
-    if state.node_usage:
+    if state.has_node_logs:
         keys.append((shown_key("logs", state.keymap), "node logs"))
     return tuple(keys)
 

@@ -120,7 +120,7 @@ ACTIONS: tuple[Action, ...] = (
     Action("back", "left", "time", "Go back in time, or to the event that is chosen in the log", "View", 14, "earlier"),
     Action("forward", "right", "time", "Go forward in time", "View", 14, "later"),
     Action("filter", "l", "filter events", "Filter the events by topic (small screens: all)", "View", 16),
-    Action("logs", "L", "node logs", "The merged logs of demo or launched nodes, at the cursor", "View", 12),
+    Action("logs", "L", "node logs", "The nodes' merged logs, at the cursor", "View", 12),
     Action("search", "slash", "search", "Search the nodes' logs, or the events", "View", 6),
     Action("maximise", "M", "maximise", "Maximise the focused pane, else the events; again: all panes", "View", 7),
     Action("copy", "c", "copy line", "Copy the chosen line of the event log to the clipboard", "View", 17),

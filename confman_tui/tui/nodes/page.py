@@ -29,7 +29,7 @@ _LABEL_WIDTH = 10
 _MAX_WRAPPED_LINES = 4
 _MAX_ROLES = 12
 _MAX_FAILURE_GROUPS = 5
-_ONLY_LOCAL = "only known for a demo or launched cluster"
+_ONLY_LOCAL = "memory is only known of nodes on this machine, disk space of demo or launched ones"
 
 
 class NodePage:
@@ -205,22 +205,20 @@ class NodePage:
         cpu = "" if self._is_silent() else cards.cpu_text(frame, self._node)
         yield from self._wrapped(_joined(cpu, *usage, database and f"db {database}"), self._look.text)
         if not usage:
-            yield from self._note(f"memory and disk space: {self._why_not_read()}")
+            is_ours = self._state.config is not None and self._state.config.demo
+            yield from self._note(f"memory and disk space: {self._nothing_yet()}" if is_ours else _ONLY_LOCAL)
         metrics = cards.metrics_line(frame.history.metrics, self._node, frame.now, self._width, self._look)
         if metrics is not None and not self._is_silent():
             yield metrics
 
-    def _why_not_read(self) -> str:
-        config = self._state.config
-        if config is None or not config.demo:
-            return _ONLY_LOCAL
+    def _nothing_yet(self) -> str:
         return "nothing recorded so far" if self._state.is_replay else "nothing read yet"
 
     def _log_lines(self, rows: int) -> Iterator[Content]:
         look = self._look
         lines = self._frame.history.inside_nodes.last_lines(self._node)[-rows:]
         if not lines:
-            yield from self._note(self._why_not_read())
+            yield from self._note(self._state.why_no_log(self._node) or self._nothing_yet())
         for line in lines:
             start = f"{numbers.time_of_day(line.at, 0)} "
             text = f"{line.level.name.lower()} {clean(message_of(line.text), self._width)}"

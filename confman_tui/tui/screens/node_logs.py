@@ -22,7 +22,7 @@ from confman_tui.tui.keys.border import CLOSE, BorderKeys, border_line
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Dialog, DialogHost
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import clean, fit
+from confman_tui.tui.text import clean, fit, wrap
 from confman_tui.tui.widgets.lines import Lines
 from confman_tui.tui.widgets.search_field import SearchField
 
@@ -30,6 +30,7 @@ REDRAW_INTERVAL_S = 0.25
 _FILTERS = (("", 0), ("without debug lines", 1), ("warnings, marks and errors", 2), ("marks and errors", 3))
 """Each filter's name, and the lowest `NodeLogLine.rank` that it shows."""
 _MAX_CHOSEN_ROWS = 3
+_MAX_NOTE_ROWS = 3
 _SAME_LINE_S = 1.0
 """A line with an event's text is that event's line only if their times are at most this far apart."""
 
@@ -45,8 +46,16 @@ class _LogLines(Lines):
         self.names: Mapping[str, str] = {}
         self.visible_lines: Sequence[NodeLogLine] = ()
         self.first_visible = 0
+        self.why_missing = ""
+        """Why some nodes' lines are not here."""
 
     def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+        note = [Content.assemble((text, look.warn)) for text in wrap(clean(self.why_missing), width, _MAX_NOTE_ROWS)]
+        note = note if self.why_missing and height > len(note) + _MAX_CHOSEN_ROWS else []
+        shown = self._log_rows(width, height - len(note), look)
+        return [*shown, *[Content("")] * (height - len(note) - len(shown)), *note] if note else shown
+
+    def _log_rows(self, width: int, height: int, look: ThemeStyles) -> list[Content]:
         if not self.lines:
             self.visible_lines = ()
             return [Content.assemble(("no such lines yet", look.dim))]
@@ -136,7 +145,8 @@ class NodeLogsDialog(Dialog[None]):
         state = self._state()
         pane = self._pane
         moment = self._moment()
-        wanted = (state.node_log.added, self._filter, self._node, self._search.value)
+        pane.why_missing = state.why_no_log(self._node)
+        wanted = (state.node_log.added, self._filter, self._node, self._search.value, pane.why_missing)
         relisted = self._listed != wanted
         if relisted:
             self._listed = wanted
@@ -214,7 +224,8 @@ class NodeLogsDialog(Dialog[None]):
     def action_next_node(self) -> None:
         state = self._state()
         logging = {line.node for line in state.node_log.lines()}
-        choices = [None, *sorted({*state.node_usage, *logging}, key=lambda node: name_of(node, state.names))]
+        nodes = {*state.node_usage, *logging, *(source.node for source in state.own_logs.sources)}
+        choices = [None, *sorted(nodes, key=lambda node: name_of(node, state.names))]
         place = choices.index(self._node) if self._node in choices else -1
         self._node = choices[(place + 1) % len(choices)]
         self.follow()

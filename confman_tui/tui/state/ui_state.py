@@ -14,6 +14,7 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import SecondSample
+from confman_tui.results.elections.log_text import unread_logs_text
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult, ThresholdOutcome
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.verdict import verdict_of
@@ -26,7 +27,9 @@ from confman_tui.session.events import (
     WatchModeChanged,
 )
 from confman_tui.settings.scenarios import Scenario
+from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.event_log import EventLog
+from confman_tui.tui.state.node_logs import OwnLogsState
 from confman_tui.tui.state.rows import DRILL_SCENARIO, Row, RowStatus
 from confman_tui.tui.state.runner_status import RunnerStatus
 from confman_tui.tui.state.steps import Steps
@@ -131,7 +134,8 @@ class UiState:
     crashed_nodes: dict[str, NoticeGiven] = field(default_factory=dict)
     """Nodes whose process ended by itself, each until it responds again."""
     node_usage: dict[str, NodeUsage] = field(default_factory=dict)
-    """The latest memory and disk space of each demo or launched node."""
+    """The latest memory of each node on this machine, and the disk space of a demo or launched one."""
+    own_logs: OwnLogsState = field(default_factory=OwnLogsState)
     node_log: BoundedLog = field(default_factory=lambda: BoundedLog(MAX_NODE_LOG_CHARS))
     elections: list[Election] = field(default_factory=list)
     """The latest ones that have ended, in order."""
@@ -333,6 +337,24 @@ class UiState:
 
     def nodes_with_fault(self, *kinds: FaultKind) -> tuple[str, ...]:
         return tuple(node for node, fault in self.last_fault_by_node.items() if fault.kind in kinds)
+
+    @property
+    def has_node_logs(self) -> bool:
+        own = self.own_logs
+        if not own.sources:
+            return bool(self.node_usage)
+        is_followed = any(source.is_followed for source in own.sources)
+        return bool(self.node_log.added) or (is_followed and (own.saves_lines or not self.is_replay))
+
+    def why_no_log(self, node: str | None = None) -> str:
+        """Say why the log of this node, or of some nodes, is not shown, and how to get it; empty if all are shown."""
+        own = self.own_logs
+        sources = [source for source in own.sources if node in (None, source.node)]
+        if self.is_replay and not own.saves_lines and any(source.is_followed for source in sources):
+            return "The lines of your own nodes' logs were not saved; --logs save keeps them."
+        if not (sources or self.has_node_logs):
+            return "No logs were recorded." if self.is_replay else "No log has been read."
+        return unread_logs_text(sources, lambda url: name_of(url, self.names))
 
     def copy(self) -> UiState:
         return replace(

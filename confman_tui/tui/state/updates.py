@@ -7,10 +7,12 @@ from dataclasses import replace
 
 from confman_tui.checks.restarts import KeysLostInRestart
 from confman_tui.cluster.elections import Election
+from confman_tui.results.elections.log_text import followed_logs_text
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.tree import with_run
 from confman_tui.results.verdict import verdict_of
+from confman_tui.session.event_text import Topic
 from confman_tui.session.events import (
     ClusterChanged,
     ClusterRestarted,
@@ -28,6 +30,8 @@ from confman_tui.session.events import (
     HealthChanged,
     LateWritesFound,
     LeftoversFound,
+    Level,
+    LogSourcesChanged,
     MetricsScraped,
     NodesSampled,
     NoticeGiven,
@@ -45,17 +49,20 @@ from confman_tui.session.events import (
     SeriesStepEnded,
     StreamsSampled,
     ThresholdsChanged,
+    UnsavedLinesRead,
     UsersChanged,
     WatchModeChanged,
     WritesAcknowledged,
 )
 from confman_tui.settings.scenarios import WORKLOAD_HOTKEY
-from confman_tui.tui.node_names import display_names
-from confman_tui.tui.state.event_log import election_line, log_line_for
+from confman_tui.tui.node_names import display_names, name_of
+from confman_tui.tui.state.event_log import LogLine, election_line, log_line_for
+from confman_tui.tui.state.node_logs import OwnLogsState
 from confman_tui.tui.state.rows import Row, RowStatus, has_a_rate, workload_row
 from confman_tui.tui.state.run_names import with_shown_name
 from confman_tui.tui.state.session_steps import steps_after
 from confman_tui.tui.state.ui_state import Batch, UiState
+from confman_tui.tui.text import clean
 
 MAX_ELECTIONS = 500
 
@@ -102,6 +109,9 @@ def apply(state: UiState, event: Event, now: float) -> bool:
             state.log.rename_nodes(state.names)
     if _apply_reading(state, event):
         return False
+    if isinstance(event, LogSourcesChanged):
+        _apply_log_sources(state, event)
+        return True
     if isinstance(event, ElectionEventsAdded):
         return _add_election_events(state, event.election)
     if isinstance(event, ElectionAdvanced):
@@ -119,6 +129,16 @@ def apply(state: UiState, event: Event, now: float) -> bool:
     _apply_event(state, event)
     state.steps = steps_after(event, state, now)
     return not isinstance(event, SampleRecorded)
+
+
+def _apply_log_sources(state: UiState, event: LogSourcesChanged) -> None:
+    known = state.own_logs
+    new = [source for source in event.sources if source.is_followed and source.node not in known.announced]
+    announced = known.announced.union(source.node for source in new)
+    state.own_logs = replace(known, sources=event.sources, saves_lines=event.saves_lines, announced=announced)
+    if new and not state.is_replay:
+        text = followed_logs_text(new, lambda node: name_of(node, state.names), saves_lines=event.saves_lines)
+        state.log.add(LogLine(event.at, "·", clean(text), Topic.RUNS, Level.INFO))
 
 
 def _add_election_events(state: UiState, election: Election) -> bool:
@@ -151,6 +171,10 @@ def _apply_reading(state: UiState, event: Event) -> bool:
         state.polling_mode = event
     elif isinstance(event, NodesSampled):
         state.node_usage = {one.node: one for one in event.usage}
+        state.node_log.extend(event.lines)
+        state.node_log.dropped += event.skipped_lines
+    elif isinstance(event, UnsavedLinesRead):
+        state.own_logs = state.own_logs.with_unsaved(event.events)
         state.node_log.extend(event.lines)
         state.node_log.dropped += event.skipped_lines
     elif isinstance(event, StreamsSampled | MetricsScraped):
@@ -202,6 +226,8 @@ def _apply_event(state: UiState, event: Event) -> None:
 
 def _apply_configuration(state: UiState, event: ConfigurationChanged) -> None:
     state.config = event
+    if event.demo:
+        state.own_logs = OwnLogsState()
     state.names = display_names(event.nodes, state.health) | state.chosen_names
     if state.view is not None and tuple(node.node for node in state.view.nodes) != event.nodes:
         state.view = None

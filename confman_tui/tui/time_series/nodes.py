@@ -1,9 +1,9 @@
-"""Keeps each node's requests per second and, of demo or launched nodes, memory, disk space and some log lines."""
+"""Keeps each node's requests per second and, as far as they are read, its memory, disk space and some log lines."""
 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise
 
 from confman_tui.cluster.node_logs import NodeLogLine
@@ -29,13 +29,16 @@ class NodeStore:
         self._last_lines: dict[str, deque[NodeLogLine]] = {}
 
     @property
-    def has_readings(self) -> bool:
-        return bool(self._readings)
+    def latest_usage(self) -> tuple[NodeUsage, ...]:
+        return self._readings[-1][1] if self._readings else ()
 
     def add(self, event: NodesSampled) -> None:
         self._readings.append((event.at, event.usage))
-        self._marks.extend(line for line in event.lines if line.marked)
-        for line in event.lines:
+        self.add_lines(event.lines)
+
+    def add_lines(self, lines: Sequence[NodeLogLine]) -> None:
+        self._marks.extend(line for line in lines if line.marked)
+        for line in lines:
             if line.level > LogLevel.DEBUG and not line.continues:
                 self._last_lines.setdefault(line.node, deque(maxlen=MAX_LAST_LINES)).append(line)
 

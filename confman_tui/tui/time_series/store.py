@@ -118,6 +118,8 @@ class History:
                 self.metrics.add(scrape)
             case events.NodesSampled():
                 self.inside_nodes.add(event)
+            case events.UnsavedLinesRead(lines):
+                self.inside_nodes.add_lines(lines)
             case events.StreamsSampled(second):
                 self.has_watchers_and_leases = (second.silence_s is not None, second.alive is not None)
             case events.ScenarioStarted():

@@ -306,7 +306,7 @@ def cpu_text(frame: Frame, node: str) -> str:
 
 
 def usage_parts(frame: Frame, node: str, look: ThemeStyles, rank: int) -> list[Part]:
-    """Return the memory and disk space of a demo or launched node, as far as they are known."""
+    """Return the memory and disk space of a node, as far as they are known."""
     usage = frame.state.node_usage.get(node)
     sizes = () if usage is None else (("mem", usage.memory_bytes), ("disk", usage.disk_bytes))
     return [Part(f"{name} {_steady_size_text(size)}", look.dim, rank) for name, size in sizes if size is not None]

@@ -21,11 +21,11 @@ class GraphPages:
         self.latency = LatencyPlot(self._ping)
         self.heartbeats = HeartbeatPlot()
         self._stream_plots = stream_plots()
-        self._usage_plots = usage_plots()
+        self._memory_plot, self._disk_plot = usage_plots()
+        self._usage_plots: tuple[TimePlot, ...] = ()
         self._health_plots = tuple(map(HealthMetricPlot, HEALTH_METRICS))
         self._reported_health_plots: tuple[HealthMetricPlot, ...] = ()
         self._has_node_metrics = False
-        self._has_node_usage = False
         self._has_watchers_and_leases = (False, False)
         self.graphs_per_page = 1
         self.has_table_page = False
@@ -42,14 +42,17 @@ class GraphPages:
         if (streams := frame.history.has_watchers_and_leases) != self._has_watchers_and_leases:
             self._has_watchers_and_leases = streams
             self.chosen = None  # show their graph without a key press
-        self._has_node_usage = live.history.inside_nodes.has_readings
+        if usage := live.history.inside_nodes.latest_usage:
+            has_disk = self._disk_plot in self._usage_plots or any(one.disk_bytes is not None for one in usage)
+            self._usage_plots = (self._memory_plot, self._disk_plot) if has_disk else (self._memory_plot,)
+        else:
+            self._usage_plots = ()
         self._has_node_metrics = live.history.metrics.has_metrics
 
     @property
     def plots(self) -> tuple[TimePlot, ...]:
         """All graphs that have something to show, the most important first."""
-        usage = self._usage_plots if self._has_node_usage else ()
-        others = (*([self.heartbeats] if self._has_node_metrics else []), *usage)
+        others = (*([self.heartbeats] if self._has_node_metrics else []), *self._usage_plots)
         if self._read_only:
             reported = self._reported_health_plots
             first = [plot for plot in reported if plot.metric.precedes_ping]

@@ -17,7 +17,7 @@ from confman_tui.cluster.raft_logs.event_limit import EventLimit, is_routine
 from confman_tui.cluster.raft_logs.reader import KEYWORDS, RaftLogReader
 from confman_tui.core.clock import Clock
 from confman_tui.core.text.log_lines import continues_message
-from confman_tui.observer.log_tail import LogTail
+from confman_tui.observer.logs.log_tail import LogTail
 
 _NUMBER = re.compile(r"\b[0-9a-f]{4,}\b|[0-9][0-9.]*(?:[nµm]?s\b)?")
 """Also an ID in hex, and a duration with its unit."""

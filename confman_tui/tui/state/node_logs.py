@@ -1,0 +1,55 @@
+"""What the dashboard knows of the logs of the user's own nodes, besides their lines."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from confman_tui.cluster.election_events import ElectionEvent, EventSource, LoggedEvent
+from confman_tui.cluster.elections import Election
+from confman_tui.cluster.node_logs import LogSource
+
+MAX_EVENT_LINES = 5000
+_SAME_TIME_S = 0.005
+"""An election's times are rounded."""
+
+
+@dataclass(frozen=True, slots=True)
+class OwnLogsState:
+    sources: tuple[LogSource, ...] = ()
+    """Empty for a demo or launched cluster, and in a recording of 0.8.0 or earlier."""
+    saves_lines: bool = False
+    announced: frozenset[str] = frozenset()
+    """The nodes of which the event log has said that their logs are followed."""
+    unsaved_events: tuple[LoggedEvent, ...] = ()
+    """The latest events with their lines, which the elections lack."""
+
+    def with_unsaved(self, events: Sequence[LoggedEvent]) -> OwnLogsState:
+        return replace(self, unsaved_events=(*self.unsaved_events, *events)[-MAX_EVENT_LINES:]) if events else self
+
+    def with_lines(self, election: Election) -> Election:
+        """Return the election with the lines of its events, for the screen alone."""
+        logged = [event for event in election.events if event.source is EventSource.LOG]
+        if not (logged and self.unsaved_events):
+            return election
+        since = election.origin + logged[0].at_s - _SAME_TIME_S
+        nearby = [event for event in self.unsaved_events if event.at >= since]
+        events = (replace(event, line=_line_of(event, election.origin, nearby)) for event in election.events)
+        return replace(election, events=tuple(events))
+
+
+def _line_of(event: ElectionEvent, origin: float, candidates: Sequence[LoggedEvent]) -> str:
+    """An election may have moved its event to an earlier time, and completed its term or peer."""
+    if event.source is not EventSource.LOG:
+        return ""
+    at = origin + event.at_s
+    matches = (
+        logged
+        for logged in candidates
+        if logged.kind is event.kind
+        and (logged.node, logged.in_pre_vote) == (event.node, event.in_pre_vote)
+        and logged.term in (None, event.term)
+        and logged.peer in (None, event.peer)
+        and logged.at - logged.uncertainty_s - _SAME_TIME_S <= at <= logged.at + _SAME_TIME_S
+    )
+    return next((logged.line for logged in matches), "")
