@@ -71,7 +71,7 @@ class BaseClient:
             light=light,
             when_throttled=when_throttled,
         )
-        self.renew_headers = self._sender.renew_headers
+        self.logins = self._sender.logins
         self._short_names = short_names(nodes)
 
     @property

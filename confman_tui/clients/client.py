@@ -233,6 +233,8 @@ class ClusterClient(BaseClient):
         except StatusError as error:
             if response.outcome.meaning is Meaning.PLUGIN_ERROR:
                 raise self._error_from_response(response) from None
+            if response.outcome.meaning is Meaning.NO_LEADER and self.account and not self.system.facts.is_plugin:
+                raise NoLeaderError(f"{self._short_name(node)} has no leader, and a login needs one") from None
             if isinstance(error, StatusRefusedError) and error.foreign:
                 refused = ThrottledError if error.refusal is Refusal.THROTTLED else DeniedError
                 raise refused(f"{self._short_name(node)} {error}") from None

@@ -16,14 +16,15 @@ from confman_tui.clients import bounds
 from confman_tui.clients.errors import OversizedError, UnknownSystemError
 from confman_tui.clients.http_failures import printable_line
 from confman_tui.clients.light_transport import MAX_BODY_BYTES, LightTransport
-from confman_tui.clients.policy import Credentials, Login, LoginRefusal, NextAction, RequestPolicy
+from confman_tui.clients.login.sender import LoginSender
+from confman_tui.clients.policy import Credentials, NextAction, RequestPolicy
 from confman_tui.clients.redirects import NO_ALIASES, target_of
 from confman_tui.clients.responses import NodeResponse, redirected_again_error, redirected_away_error
 from confman_tui.clients.throttle import Throttle, WhenThrottled, retry_after_s
 from confman_tui.clients.tls import plain_context
 from confman_tui.core.clock import now
 from confman_tui.settings.values import format_size
-from confman_tui.systems.interface import GRPC, Access, HttpRequest, Meaning, Refusal, ResponseOutcome
+from confman_tui.systems.interface import GRPC, Access, HttpRequest, Refusal, ResponseOutcome
 from confman_tui.systems.refusals import outcome_of
 
 BLOCK_BYTES: Final = 16 * bounds.KB
@@ -85,12 +86,12 @@ class RequestSender:
         self.aliases: Mapping[str, str] = NO_ALIASES
         """Maps other names of the nodes to the configured ones (`confman_tui.clients.node_names`)."""
         self.credentials = Credentials(access, api_key)
+        self.logins = LoginSender(self.credentials, self._send_login, connect_s + timeout_s)
         self._tls = tls
         self._when_throttled = when_throttled
         self._throttles = defaultdict[str, Throttle](Throttle)
         self._throttled_responses: dict[str, NodeResponse] = {}
         self._waiting_lines = defaultdict[str, asyncio.Lock](asyncio.Lock)
-        self._login_lock = asyncio.Lock()
         self._timeout_s = timeout_s
         self._connect_s = connect_s
         self._concurrency_limit = asyncio.Semaphore(concurrency)
@@ -229,18 +230,9 @@ class RequestSender:
                 case NextAction.REDIRECTED_AWAY:
                     raise redirected_away_error(node, response.status_code, location)
                 case NextAction.LOG_IN:
-                    if refusal := await self._log_in(node, sent):
+                    if refusal := await self.logins.log_in(node, sent):
                         status, body, outcome = refusal
                         return OpenResponse(node, httpx.Response(status), call.redirected, body, outcome)
-
-    async def renew_headers(
-        self, rejected_headers: Mapping[str, str], node: str, meaning: Meaning
-    ) -> Mapping[str, str]:
-        """Return new auth headers after ``node`` rejected the old headers, logging in first if that can help."""
-        if self.credentials.needs_login(rejected_headers, meaning):
-            async with asyncio.timeout(self._connect_s + self._timeout_s):
-                await self._log_in(node, rejected_headers)
-        return self.credentials.headers
 
     async def _send(
         self,
@@ -261,15 +253,9 @@ class RequestSender:
             raise UnknownSystemError(f"{node} sent an unrequested compressed response ({compression})")
         return response
 
-    async def _log_in(self, node: str, rejected_headers: Mapping[str, str]) -> LoginRefusal | None:
-        async with self._login_lock:
-            login = self.credentials.plan_login(rejected_headers)
-            if not isinstance(login, Login):
-                return login
-            await asyncio.sleep(login.delay_s)
-            response = await self._send(node, login.request, self.credentials.anonymous_headers, None)
-            body = await self._read_body(OpenResponse(node, response, False), bounds.MAX_ERROR_BYTES)
-            return self.credentials.finish_login(response.status_code, body)
+    async def _send_login(self, node: str, request: HttpRequest) -> tuple[int, bytes]:
+        response = await self._send(node, request, self.credentials.anonymous_headers, None)
+        return response.status_code, await self._read_body(OpenResponse(node, response, False), bounds.MAX_ERROR_BYTES)
 
     async def _read_body(self, opened: OpenResponse, limit: int) -> bytes:
         response, body = opened.response, bytearray()

@@ -29,6 +29,8 @@ from confman_tui.systems.refusals import outcome_of
 
 LOGIN_INTERVAL_S: Final = 0.25
 """Minimum time between two logins of one client. On etcd each is a password hash and a Raft write."""
+LOGIN_PATIENCE_S: Final = 0.5
+"""How long a login at another node is waited for. It hangs for seconds at a node that has just been cut off."""
 FIRST_BACKOFF_S: Final = 1.0
 MAX_BACKOFF_S: Final = 60.0
 """After a failed login, the pause before the next doubles up to this limit."""
@@ -54,6 +56,11 @@ class LoginRefusal(NamedTuple):
     body: bytes
     outcome: ResponseOutcome
 
+    @property
+    def is_transient(self) -> bool:
+        """Whether the node could not serve the login, which says nothing about the credentials or other nodes."""
+        return self.outcome.meaning in _TRANSIENT
+
 
 class Login(NamedTuple):
     """A login request to send after ``delay_s`` and without a token: some etcd versions reject an expired token."""
@@ -63,7 +70,7 @@ class Login(NamedTuple):
 
 
 class Credentials:
-    """The API key or the current token, shared by all requests of a client. The client sends one login at a time."""
+    """The API key or the current token, shared by all requests of a client."""
 
     def __init__(self, access: Access, api_key: str, clock: Callable[[], float] = now) -> None:
         """``api_key`` is ignored for systems that have no API keys."""
@@ -79,6 +86,8 @@ class Credentials:
         self._refusal: LoginRefusal | None = None
         self._refused_until = -inf
         self._backoff_s = FIRST_BACKOFF_S
+        self._transient_refusals: dict[str, tuple[float, LoginRefusal]] = {}
+        """For each node that could not serve a login: until when it gets no other, and its response."""
 
     def _headers_with(self, secret: str) -> dict[str, str]:
         public = self.system.headers("")
@@ -90,7 +99,7 @@ class Credentials:
             meaning is Meaning.LOGIN or (meaning is Meaning.FORBIDDEN and sent_headers == self.anonymous_headers)
         )
 
-    def plan_login(self, sent_headers: Mapping[str, str]) -> Login | LoginRefusal | None:
+    def plan_login(self, sent_headers: Mapping[str, str], node: str = "") -> Login | LoginRefusal | None:
         """Return the login request to send or, during the back-off after a failed login, that login's refusal. Return
         None if no login is possible, or the token was already renewed since ``sent_headers`` were sent."""
         request = self.system.login(self.account) if self.account is not None and sent_headers == self.headers else None
@@ -99,15 +108,18 @@ class Credentials:
         at = self._clock()
         if at < self._refused_until:
             return self._refusal
+        until, refusal = self._transient_refusals.get(node, (-inf, None))
+        if at < until:
+            return refusal
         # min: a login that was cancelled during its delay must not postpone the next one further
         self._last_login = max(at, min(at, self._last_login) + LOGIN_INTERVAL_S)
         return Login(request, self._last_login - at)
 
-    def finish_login(self, status: int, body: bytes) -> LoginRefusal | None:
+    def finish_login(self, status: int, body: bytes, node: str = "") -> LoginRefusal | None:
         """Store the token from a login's response and return None; if the login failed, return the refusal."""
         assert self.account is not None
         if (outcome := outcome_of(self.system, status, body)).meaning is not Meaning.DONE:
-            return self.back_off(status, body, outcome)
+            return self.back_off(status, body, outcome, node)
         try:
             self.account = replace(self.account, token=self.system.token(body))
         except PluginCallError as error:
@@ -120,19 +132,22 @@ class Credentials:
         self.headers = self._headers_with(self.account.token)
         return None
 
-    def back_off(self, status: int, body: bytes, outcome: ResponseOutcome) -> LoginRefusal:
-        """Record a failed login, and postpone the next one."""
+    def back_off(self, status: int, body: bytes, outcome: ResponseOutcome, node: str = "") -> LoginRefusal:
+        """Record a failed login, and postpone the next one: at this ``node`` only, if it could not serve the login."""
         at = self._clock()
-        self._refusal = LoginRefusal(status, body, outcome._replace(not_done=True))
-        if outcome.meaning in _TRANSIENT:
+        refusal = LoginRefusal(status, body, outcome._replace(not_done=True))
+        if refusal.is_transient:
             # a longer pause would outlast the election, and be measured as downtime
-            self._refused_until = at + LOGIN_INTERVAL_S
-        elif at >= self._refused_until:
+            self._transient_refusals[node] = at + LOGIN_INTERVAL_S, refusal
+            self._last_login = -inf
+            return refusal
+        self._refusal = refusal
+        if at >= self._refused_until:
             if at > self._refused_until + MAX_BACKOFF_S:
                 self._backoff_s = FIRST_BACKOFF_S
             self._refused_until = at + self._backoff_s
             self._backoff_s = min(2 * self._backoff_s, MAX_BACKOFF_S)
-        return self._refusal
+        return refusal
 
 
 class RequestPolicy:

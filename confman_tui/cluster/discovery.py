@@ -4,20 +4,25 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import combinations
 
 from confman_tui.clients.addresses import host_of, is_loopback, normalise, port_of
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.errors import NoLeaderError
 from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.core.errors import ClusterError, UsageError
+from confman_tui.core.event_loop import cancel_and_wait
 from confman_tui.systems.interface import Status
 from confman_tui.systems.members import ListsMembers, MemberList
+from confman_tui.systems.signs import signs_of
 
 TIMEOUT_S = 2.0
 """The timeout for each endpoint. An endpoint that responds later is verified when it is polled."""
 BALANCER_PROBES = 5
 """How many status requests are sent at once to find out whether an endpoint is a load balancer."""
+_LEADER_CHECK_AFTER_S = 0.5
 
 
 class MixedClustersError(UsageError):
@@ -31,6 +36,8 @@ class _EndpointReport:
     member_list: MemberList | None = None
     error: str = ""
     is_balancer: bool = False
+    lacks_leader: bool = False
+    """Whether it gave no status, because it can't log anybody in."""
 
     @property
     def cluster_identity(self) -> set[str]:
@@ -105,7 +112,9 @@ async def _query_endpoint(client: ClusterClient, endpoint: str, timeout_s: float
     report = _EndpointReport(endpoint)
     try:
         async with asyncio.timeout(timeout_s):
-            report.status = await client.status(endpoint)
+            report.status = await _status_unless_leaderless(client, endpoint)
+            if report.status is None:
+                return await _report_without_status(client, endpoint)
             await _read_member_list(client, report)
             report.is_balancer = await _is_balancer(client, report)
             if report.is_balancer and report.error:  # another member may serve it
@@ -115,6 +124,40 @@ async def _query_endpoint(client: ClusterClient, endpoint: str, timeout_s: float
     except ClusterError as error:
         report.error = str(error)
     return report if isinstance(client.system, ListsMembers) else replace(report, error="")
+
+
+async def _status_unless_leaderless(client: ClusterClient, endpoint: str) -> Status | None:
+    """Request the status; None if that needs a login, and the member has no leader. It then hangs on a new token."""
+    request = asyncio.create_task(client.status(endpoint))
+    check = None
+    try:
+        await asyncio.wait([request], timeout=_LEADER_CHECK_AFTER_S)
+        if not request.done() and client.account is not None:
+            check = asyncio.create_task(_lacks_leader(client, endpoint))
+            await asyncio.wait([request, check], return_when=asyncio.FIRST_COMPLETED)
+            if not request.done() and check.result():
+                return None
+        return await request
+    except NoLeaderError:
+        return None
+    finally:
+        await cancel_and_wait([request, check])
+
+
+async def _lacks_leader(client: ClusterClient, endpoint: str) -> bool:
+    if (signs := signs_of(client.system)) is not None and signs.has_leader is not None:
+        with suppress(ClusterError):
+            response = await client.invoke(endpoint, signs.has_leader.request)
+            return signs.has_leader.holds(response.status, response.body) is False
+    return False
+
+
+async def _report_without_status(client: ClusterClient, endpoint: str) -> _EndpointReport:
+    report = _EndpointReport(endpoint, error="it needs a login, and that needs a leader", lacks_leader=True)
+    if client.account is not None and not client.account.token:
+        with suppress(ClusterError):  # some versions list their members without a login
+            report.member_list = await client.members(endpoint)
+    return report
 
 
 async def _read_member_list(client: ClusterClient, report: _EndpointReport) -> None:
@@ -176,7 +219,10 @@ def _with_reported_learners(membership: Membership, reports: Sequence[_EndpointR
 
 def _freshness_sort_key(report: _EndpointReport) -> tuple[int, ...]:
     status = report.status
-    return (report.member_list is not None, status.ready, status.term or 0, status.leads) if status else ()
+    has_list = report.member_list is not None
+    if status is None:
+        return (has_list, -1, report.lacks_leader)
+    return (has_list, status.ready, status.term or 0, status.leads)
 
 
 def _refuse_mixed_clusters(reports: Sequence[_EndpointReport]) -> None:

@@ -133,6 +133,8 @@ class LeaderTracker:
         if poll.proxy:
             return False
         self._record_leadership_claim(node, poll)
+        if poll.lacks_status:
+            return False
         forgotten = self._all_were_down or self._terms_were_reset(poll)
         if forgotten:
             self._forget_terms()
@@ -171,7 +173,9 @@ class LeaderTracker:
         lower = [
             node
             for node in servers
-            if node.term < self.proven_term and node.responded_to_poll_after(self._proof_received_at)
+            if node.term < self.proven_term
+            and node.responded_to_poll_after(self._proof_received_at)
+            and not node.lacks_status
         ]
         if len(lower) < quorum_of(len(servers)):
             self._lower_terms_since = None

@@ -84,6 +84,10 @@ class NodeRecord:
         return self.poll is not None and self.poll.proxy
 
     @property
+    def lacks_status(self) -> bool:
+        return self.poll is not None and self.poll.lacks_status
+
+    @property
     def leader_id(self) -> str | None:
         """The leader exactly as the node reported it."""
         return self.poll.leader if self.poll is not None else None

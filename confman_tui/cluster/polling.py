@@ -5,10 +5,9 @@ that falls due too soon after the node has throttled or denied a poll."""
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import json
 import ssl
-from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 from math import ceil, inf
 
@@ -18,6 +17,9 @@ from confman_tui.clients.addresses import is_loopback, normalise
 from confman_tui.clients.bounds import MAX_HEALTH_BYTES
 from confman_tui.clients.exchange import compression_of, transport_for
 from confman_tui.clients.http_failures import PROXY_ERROR_STATUSES, classify, printable_line
+from confman_tui.clients.login.poll_token import PollToken, Renewal
+from confman_tui.clients.login.sender import LoginSender
+from confman_tui.clients.poll_kind import TIMED_OUT
 from confman_tui.clients.redirects import FOLLOWED_STATUSES, UNSAFE_STATUSES, format_location
 from confman_tui.clients.throttle import Throttle, retry_after_s
 from confman_tui.clients.tls import plain_context
@@ -25,14 +27,12 @@ from confman_tui.cluster.polling_mode import DEFAULT_POLL_S, LATE_POLL_S, POLL_T
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.clock import now as program_clock
-from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait
 from confman_tui.settings.values import format_size
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import (
     HTTP,
     HttpRequest,
-    Meaning,
     Status,
     StatusError,
     System,
@@ -43,12 +43,7 @@ MAX_HANDSHAKE_ROUND_TRIPS = 3
 """Round trips that a new connection takes at most: one for TCP, two for TLS."""
 STAGGER_S = 0.004
 """The delay between the polls of two nodes, so that one node's latency excludes our work for the others."""
-MIN_LOGIN_INTERVAL_S = 2.0
-"""The minimum time between logins at one node, so that a wrong password can't keep the cluster busy."""
 RECENT_STATUS_S = 30.0
-
-LogIn = Callable[[Mapping[str, str], str, Meaning], Awaitable[Mapping[str, str]]]
-"""Takes the rejected headers, the node and the rejection's meaning; logs in, and returns new auth headers."""
 
 
 def _failed_poll(node: str, sent: float, received: float, status: int, error: StatusError) -> Poll:
@@ -118,15 +113,14 @@ class _NodePoller:
         deadline_s: float,
         tls: ssl.SSLContext | None = None,
         system: System = CONFMAN,
-        log_in: LogIn | None = None,
+        logins: LoginSender | None = None,
         protocol: str = HTTP,
     ) -> None:
         self._node = node
         self._system = system
         self._clock = clock
         self._deadline_s = deadline_s
-        self._log_in = log_in
-        self._last_login_at = float("-inf")
+        self.token = None if logins is None else PollToken(logins, node, clock)
         self._set_auth_headers(system.headers(""))
         self._transport = transport_for(protocol, tls if tls is not None else plain_context())
         self._connected = False
@@ -148,6 +142,8 @@ class _NodePoller:
         self._requests: dict[tuple[str, bytes | None], httpx.Request] = {}
 
     def build_request(self, template: HttpRequest) -> httpx.Request:
+        if self.token is not None and self.token.headers is not self._auth_headers:
+            self._set_auth_headers(self.token.headers)
         if (request := self._requests.get(template[1:3])) is None:
             headers = {**self._auth_headers, **template.headers, "Connection": "keep-alive"}
             request = httpx.Request(template.method, self._node + template.path, content=template.body, headers=headers)
@@ -176,6 +172,8 @@ class _NodePoller:
 
     async def poll(self) -> Poll:
         poll = await self._poll_with_login()
+        if self.token is not None and not poll.lacks_status:
+            self.token.record_poll(poll.kind)
         if not poll.kind.is_refusal:
             self.throttle.record_served()
             return poll
@@ -187,7 +185,7 @@ class _NodePoller:
         reader = self._reader
         poll = None
         requests = 0
-        wants_login = False
+        renewal = None
         try:
             while poll is None:
                 asked = self._clock()
@@ -206,7 +204,8 @@ class _NodePoller:
                 except StatusError as error:
                     poll = _failed_poll(self._node, sent, received, status, error)
                     # only a node that is this system, and requires a login, gets the key or a token
-                    wants_login = poll.kind is PollKind.DENIED and not error.foreign
+                    if self.token is not None and poll.kind is PollKind.DENIED and not error.foreign:
+                        renewal = await self.token.renew(self._system.outcome(status, body).meaning, self._send)
         except Exception as error:
             # The error becomes the node's state: if the poller ended, the node would no longer be watched.
             refused = isinstance(error, _BadResponseError)
@@ -219,18 +218,17 @@ class _NodePoller:
             if isinstance(error, _ProcessStalledError) or (was_connected and requests == 1 and kind is PollKind.RESET):
                 return await self._poll_with_login()
             return Poll(self._node, sent, self._clock(), kind, detail=detail, requests=requests)
-        if wants_login and await self._renew_credentials(sent, self._system.outcome(status, body).meaning):
-            return await self._poll_with_login()
-        return poll if requests == 1 else replace(poll, requests=requests)
+        return await self._after_renewal(poll if requests == 1 else replace(poll, requests=requests), renewal)
 
-    async def _renew_credentials(self, denied_at: float, meaning: Meaning) -> bool:
-        """Log in, or take the API key, unless that was tried just now; return whether it was tried."""
-        if self._log_in is None or denied_at < self._last_login_at + MIN_LOGIN_INTERVAL_S:
-            return False
-        with contextlib.suppress(httpx.HTTPError, TimeoutError, ClusterError):
-            self._set_auth_headers(await self._log_in(self._auth_headers, self._node, meaning))
-        self._last_login_at = self._clock()
-        return True
+    async def _after_renewal(self, poll: Poll, renewal: Renewal | None) -> Poll:
+        if renewal is None or renewal is Renewal.DENIED:
+            return poll
+        if renewal is Renewal.RETRY:
+            return await self._poll_with_login()
+        poll = replace(poll, answered=self._clock(), requests=poll.requests + 1)
+        if renewal is Renewal.TIMED_OUT:
+            return replace(poll, kind=PollKind.TIMEOUT, detail=TIMED_OUT)
+        return replace(poll, kind=PollKind.ANSWER, role="follower", detail="", lacks_status=True)
 
     async def aclose(self) -> None:
         self._connected = False
@@ -252,14 +250,14 @@ class Poller:
         clock: Clock = program_clock,
         tls: ssl.SSLContext | None = None,
         system: System = CONFMAN,
-        log_in: LogIn | None = None,
+        logins: LoginSender | None = None,
         protocol: str = HTTP,
     ) -> None:
         """``on_poll`` and ``on_late`` (no response within `LATE_POLL_S`) must return at once. Errors of ``on_poll`` go
-        to the loop's exception handler. Without ``tls`` no certificate is accepted. ``log_in`` logs in where
-        required."""
+        to the loop's exception handler. Without ``tls`` no certificate is accepted. ``logins`` gives credentials to
+        the nodes that ask for them."""
         self._new_poller: Callable[[str], _NodePoller] = lambda node: _NodePoller(
-            node, clock, deadline_s, tls, system, log_in, protocol
+            node, clock, deadline_s, tls, system, logins, protocol
         )
         self._nodes = tuple(nodes)
         self._system = system
@@ -359,6 +357,8 @@ class Poller:
                 self._report(await self._poll_node(poller, node))
         finally:
             await poller.aclose()
+            if poller.token is not None:
+                await poller.token.cancel_login()
 
     async def _sleep_until(self, node: str, until: float) -> bool:
         """Sleep until this time on the loop's clock; True if the interval changes before that."""

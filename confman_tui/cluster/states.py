@@ -103,6 +103,8 @@ class Poll:
     """Whether the node named no leader. A follower's ``leader`` and ``ready`` then follow from the others' roles."""
     omits_leader: bool = False
     """Whether it is a follower of a store whose nodes never name their leader."""
+    lacks_status: bool = False
+    """Whether the node only said that it has no leader. Its status needs a login, and that needs a leader."""
 
     @property
     def reached_member(self) -> bool:

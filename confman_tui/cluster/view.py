@@ -84,6 +84,11 @@ class ViewMachine:
         own = {poll.node: poll.own_name for poll in polls if poll.own_name}
         return own, {poll.node: poll.leader for poll in polls if poll.leader}
 
+    @property
+    def has_status(self) -> bool:
+        """Whether any node has responded to its latest poll with its status."""
+        return any(node.responding and not node.lacks_status for node in self._record.nodes.values())
+
     def is_refusing(self, node: str) -> bool:
         """Return whether the node's state is unknown because it throttles or denies the polls."""
         return node in self._record.nodes and self._record.nodes[node].refusal is not None
@@ -129,7 +134,7 @@ class ViewMachine:
             node.refusal = None
             node.view = replace(node.view, state=known.state(node), since=poll.sent)
         self._has_terms = self._has_terms or poll.term is not None
-        if poll.term is None and poll.kind is PollKind.ANSWER and not poll.proxy:
+        if poll.term is None and poll.kind is PollKind.ANSWER and not (poll.proxy or poll.lacks_status):
             poll = replace(poll, term=node.known_term)
         uncertainty_s = max(0.0, poll.sent - node.poll.sent) if node.poll is not None else 0.0
         term = known.term

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections import defaultdict
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from math import inf
@@ -91,6 +92,7 @@ class RunContext:
             self.make_client = grpc_client.GrpcClient
         self._pool: ClientPool[RawResponse] | None = None
         self.login_lock = BoundedSemaphore()
+        self.login_locks_by_node = defaultdict[str, BoundedSemaphore](BoundedSemaphore)
         self._ssl_context: Any = None
         self.read_route = ROUTES[ReadRouting.LEADER if plan.target is Target.LEADER else plan.reads]
         self.write_route = ROUTES[plan.writes_to]

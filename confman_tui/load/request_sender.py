@@ -15,8 +15,9 @@ from time import perf_counter, time
 from typing import NamedTuple
 
 import gevent
+from gevent.lock import BoundedSemaphore
 
-from confman_tui.clients.policy import Login, LoginRefusal, NextAction, RequestPolicy
+from confman_tui.clients.policy import LOGIN_PATIENCE_S, Login, LoginRefusal, NextAction, RequestPolicy
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.context import RunContext
 from confman_tui.load.operations.mix import PreparedRequest
@@ -155,15 +156,24 @@ class UserRequestSender:
 
     def _log_in(self, rejected_headers: Mapping[str, str], deadline: float) -> LoginRefusal | None:
         """Log in, unless another user has done so since ``rejected_headers`` were sent. Return the refusal, if any."""
-        with gevent.Timeout(max(0.0, deadline - perf_counter()), TimeoutError), self._context.login_lock:
-            login = self._credentials.plan_login(rejected_headers)
-            if not isinstance(login, Login):
-                return login
-            gevent.sleep(login.delay_s)
-            response = self._client.send_request(
-                self.node, login.request, self._credentials.anonymous_headers, deadline
-            )
-            return self._credentials.finish_login(response.status_code, response.content)
+        context = self._context
+        with gevent.Timeout(max(0.0, deadline - perf_counter()), TimeoutError), context.login_locks_by_node[self.node]:
+            # A login at another node may hang. It then keeps its lock, and the rest get a new one.
+            while not (lock := context.login_lock).acquire(timeout=LOGIN_PATIENCE_S):
+                if context.login_lock is lock:
+                    context.login_lock = BoundedSemaphore()
+            try:
+                return self._send_login_if_due(rejected_headers, deadline)
+            finally:
+                lock.release()
+
+    def _send_login_if_due(self, rejected_headers: Mapping[str, str], deadline: float) -> LoginRefusal | None:
+        login = self._credentials.plan_login(rejected_headers, self.node)
+        if not isinstance(login, Login):
+            return login
+        gevent.sleep(login.delay_s)
+        response = self._client.send_request(self.node, login.request, self._credentials.anonymous_headers, deadline)
+        return self._credentials.finish_login(response.status_code, response.content, self.node)
 
 
 def _keep_only_proven_outcome(policy: RequestPolicy, prepared: PreparedRequest, failure: RequestFailure | None) -> None:

@@ -132,9 +132,7 @@ class MemberChecker:
         transport = self._new_transport() if is_balancer else self._transport
         serve_check = asyncio.create_task(self._send_check(node, check, transport))
         try:
-            if not poll_timed_out or (
-                health.responds and (await self._send_check(node, health.responds, transport)).passed
-            ):
+            if not poll_timed_out or await self._responds(node, transport):
                 checks.latest = replace(checks.latest, responded_at=checks.started_at)
             result = await serve_check
             serves, body = result.passed, result.body
@@ -157,6 +155,17 @@ class MemberChecker:
             checks.task = None
             if transport is not self._transport:
                 await transport.aclose()
+
+    async def _responds(self, node: str, transport: LightTransport) -> bool:
+        signs = self._health_check_requests.of_life
+        attempts = [asyncio.create_task(self._send_check(node, sign, transport)) for sign in signs]
+        try:
+            for attempt in asyncio.as_completed(attempts):
+                if (await attempt).passed:
+                    return True
+            return False
+        finally:
+            await cancel_and_wait(attempts)
 
     async def _send_check(self, node: str, check: Sign, transport: LightTransport) -> _CheckResult:
         began = self._clock()

@@ -114,7 +114,7 @@ class ObserverService:
             clock=self._clock,
             tls=tls,
             system=system,
-            log_in=self._client.renew_headers,
+            logins=self._client.logins,
             protocol=options.access.protocol,
         )
         self._balancers = BalancerDetector(self._view_machine.membership)

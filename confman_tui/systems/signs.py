@@ -55,10 +55,18 @@ class Signs:
     serves_without_status: Sign | None = None
     """The `serves` check over another protocol, for a member whose status request hangs."""
     responds: Sign | None = None
-    """Checks only that the process responds; it passes even if the disk hangs."""
+    """Checks only that the process responds; it, or `responds_otherwise`, passes even if the disk hangs."""
     data_hash: DataHash | None = None
     members_in_status: Callable[[bytes], MemberList] | None = None
     """Parses the members from a status response if listing them is forbidden. Raises as `DataHash.parse` does."""
+    responds_otherwise: Sign | None = None
+    has_leader: Sign | None = None
+    """Fails if a member that denies its status says that it has no leader. It needs no valid token."""
+
+    @property
+    def of_life(self) -> tuple[Sign, ...]:
+        """The checks of which any one shows that the process responds."""
+        return tuple(filter(None, (self.responds, self.responds_otherwise)))
 
 
 @runtime_checkable

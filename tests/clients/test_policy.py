@@ -7,7 +7,9 @@ import pytest
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import KeyReadOnlyError, KeyRefusedError
+from confman_tui.clients.login.poll_token import PollToken
 from confman_tui.clients.policy import LOGIN_INTERVAL_S, Credentials, Login, NextAction, RequestPolicy
+from confman_tui.core.clock import now
 from confman_tui.systems.interface import Access, Account, Meaning
 from tests.support.hostile_servers import HostileServer, http
 
@@ -90,12 +92,16 @@ def test_one_redirect_to_a_conmetricd_node_is_followed(responses, steps):
 )
 async def test_neither_requests_nor_polls_log_in_over_and_over(response, login_response, raised, logins, monkeypatch):
     monkeypatch.setattr("confman_tui.clients.policy.FIRST_BACKOFF_S", 600)
+
+    async def send(request):
+        return response
+
     access = replace(ACCESS, account=replace(ACCESS.account, token="old.1"))
     with HostileServer(lambda asked: [http(*(login_response if "auth" in asked.path else response))]) as node:
         async with ClusterClient("", access=access) as client:
-            headers = {}
+            token = PollToken(client.logins, node.url, now)
             for _ in range(10):
                 with pytest.raises(raised):
                     await client.put_entry(node.url, "bench", "key", "value")
-                headers = await client.renew_headers(headers, node.url, Meaning.FORBIDDEN)
+                await token.renew(Meaning.FORBIDDEN, send)
     assert [asked.headers.get("authorization") for asked in node.asked if "auth" in asked.path] == [None] * logins

@@ -107,6 +107,7 @@ def test_a_watch_calls_only_the_dead_member_down_and_sees_the_election(tmp_path)
 def test_a_grpc_proxy_is_no_cluster_of_one(cluster, tmp_path):
     port, endpoints = server_port(), ",".join(url.removeprefix("http://") for url in cluster.urls)
     command = ["etcd", "grpc-proxy", "start", "--endpoints", endpoints, "--listen-addr", f"127.0.0.1:{port}"]
+    command += ["--advertise-client-url", f"127.0.0.1:{port}"]  # from 3.6 on, it exits unless it reaches itself there
 
     def listens():
         with socket.socket() as probe:

@@ -29,7 +29,7 @@ from confman_tui.clients.errors import (
 from confman_tui.core.errors import ClusterError
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.interface import Access, HttpRequest, System
-from confman_tui.systems.signs import signs_of
+from confman_tui.systems.signs import Signs, signs_of
 
 PROBE_TIMEOUT_S = 1.0
 _WAIT_FOR_OTHER_NODES_S = 3 * PROBE_TIMEOUT_S
@@ -151,12 +151,20 @@ async def _detect_without_status(
 ) -> DetectedSystem | None:
     """Recognise a node by a request that needs no disk access, because a stalled disk makes the status request hang."""
     for system, node in product(candidates, nodes):
-        if (signs := signs_of(system)) is None or signs.responds is None:
+        if (signs := signs_of(system)) is None:
             continue
         access = Access(SYSTEMS.reference_to(system))
         async with ClusterClient("", tls=tls, timeout_s=PROBE_TIMEOUT_S, light=True, access=access) as client:
-            with suppress(ClusterError):
-                response = await client.invoke(node, signs.responds.request)
-                if signs.responds.holds(response.status, response.body):
-                    return DetectedSystem(system)
+            if await shows_life(client, node, signs):
+                return DetectedSystem(system)
     return None
+
+
+async def shows_life(client: ClusterClient, node: str, signs: Signs) -> bool:
+    """Return whether the node responds as the client's system to a request that needs no disk access."""
+    for sign in signs.of_life:
+        with suppress(ClusterError):
+            response = await client.invoke(node, sign.request)
+            if sign.holds(response.status, response.body):
+                return True
+    return False

@@ -12,13 +12,14 @@ from dataclasses import dataclass, field
 import httpx
 
 from confman_tui.clients.client import ClusterClient
-from confman_tui.clients.discovery.detection import PROBE_TIMEOUT_S
+from confman_tui.clients.discovery.detection import PROBE_TIMEOUT_S, shows_life
 from confman_tui.clients.errors import UnreachableError
 from confman_tui.clients.grpc.transport import GrpcTransport
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait
 from confman_tui.systems import ETCD
+from confman_tui.systems.builtin import etcd_health
 from confman_tui.systems.interface import GRPC, HTTP, Access, HttpRequest, StatusError
 
 _WAIT_FOR_SLOW_ENDPOINTS_S = 0.3
@@ -30,7 +31,7 @@ PEER_PORT_REQUEST = HttpRequest("GET", "/raft/probing")
 @dataclass(slots=True)
 class EtcdProtocolSupport:
     version: str | None = None
-    """None if no endpoint responded as etcd; empty if the version needs a login."""
+    """None if no endpoint responded as etcd; empty if its status needs a login, or hangs."""
     unsupported: dict[str, str] = field(default_factory=dict)
     """The unsupported protocols, each mapped to the URL of one endpoint that does not serve the protocol."""
 
@@ -62,6 +63,8 @@ async def _record_endpoint_protocols(node: str, tls: ssl.SSLContext | None, supp
             except _NotServedError:
                 lacking[protocol] = node
             except UnreachableError:
+                if HTTP in lacking and await shows_life(grpc, node, etcd_health.SIGNS):
+                    version = ""  # its disk hangs
                 break
         if version is not None and not (
             HTTP in lacking and (UNSUPPORTED_ETCD_VERSION.match(version) or await _is_peer_port(http, node))

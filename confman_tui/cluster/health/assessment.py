@@ -24,6 +24,7 @@ from confman_tui.core.quorum import quorum_of
 
 _MAX_VOTERS_FOR_EXACT_SEARCH: Final = 9
 """In larger clusters a voter with a broken link simply counts as failed: the exact search is exponential."""
+NO_QUORUM_ADVICE: Final = "Bring the members back. If they are permanently lost, restore the cluster from a snapshot."
 _NEW_CONNECTIONS_ADVICE: Final = (
     "Only clients that are already connected are served. Check the certificates, and the limits of open files and "
     "connections."
@@ -39,17 +40,21 @@ def assess(
     other_findings: Iterable[HealthFinding] = (),
     counted_voters: int | None = None,
     unlisted_leader: HealthFinding | None = None,
+    lost_quorum: HealthFinding | None = None,
 ) -> ClusterHealth:
     """Return the cluster's health from the evidence about all members, including those that are not polled.
     ``may_serve``: a request has succeeded since the members' states last changed, or the first check is still pending.
     Unreachable members are then no evidence of an outage. ``counted_voters`` is the size of a list without IDs.
-    ``unlisted_leader`` says that a member without an endpoint may lead; only a known lack of quorum outweighs it."""
+    ``unlisted_leader`` says that a member without an endpoint may lead; only a known lack of quorum outweighs it.
+    ``lost_quorum`` says that there is no quorum, for a cluster whose voters are unknown."""
     known = ClusterHealth(at, tuple(members), tuple(other_findings), counted_voters=counted_voters)
     failures = list(_split_brain_and_divergence_findings(members))
     outage = _outage_finding(known, has_leader, may_serve)
     lacks_quorum = outage is not None and outage.kind is Problem.NO_QUORUM and not known.size_assumed
     if unlisted_leader is not None and outage is not None and not lacks_quorum:
         outage = unlisted_leader
+    if lost_quorum is not None and outage is not None and known.size_unknown:
+        outage = lost_quorum
     if outage is not None:
         failures.append(outage)
     follows_unlisted = unlisted_leader is not None and any(member.role is Role.FOLLOWER for member in members)
@@ -159,9 +164,8 @@ def _no_quorum_finding(health: ClusterHealth, voters: Sequence[MemberHealth], qu
         return None
     who = "members" if health.unidentified_non_voters else "voters"
     text = f"no quorum ({down} of {len(voters)} {who} down, {quorum} needed)"
-    advice = "Bring the members back. If they are permanently lost, restore the cluster from a snapshot."
     timed_out = any(voter.timed_out for voter in voters)
-    return HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, advice, timed_out=timed_out)
+    return HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, NO_QUORUM_ADVICE, timed_out=timed_out)
 
 
 def _no_leader_finding(members: Sequence[MemberHealth], has_leader: bool) -> HealthFinding:

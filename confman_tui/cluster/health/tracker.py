@@ -39,6 +39,7 @@ from confman_tui.cluster.health.model import (
 from confman_tui.cluster.health.peer_links import with_links
 from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, CommitCounter, EndpointReports
 from confman_tui.cluster.health.unlisted_leader import CommandWithNode, unlisted_leader_finding
+from confman_tui.cluster.health.without_login import lost_quorum_finding
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import (
     FAILED_STATES,
@@ -156,6 +157,7 @@ class HealthTracker:
             members = self._assess_members(view, responding, commits, may_serve=service.is_possible)
             reachability = self.leader_contacts.reachability(view, self._reports)
             members = [reachability.applied_to(member) for member in members]
+            lost_quorum = lost_quorum_finding(members, self._reports, view.at)
             findings = [
                 *self._findings_besides_member_states(view, members),
                 *self.leader_contacts.findings(reachability),
@@ -173,6 +175,7 @@ class HealthTracker:
             other_findings=findings,
             counted_voters=counted_voters,
             unlisted_leader=self.unlisted_leader(view),
+            lost_quorum=lost_quorum,
         )
         return replace(
             health,
@@ -349,6 +352,10 @@ def _has_undecided_member(view: ClusterView, members: Sequence[MemberHealth]) ->
         # Every node has given its ID and none is the leader's, so further polls won't make them followers.
         undecided = [member for member in undecided if member.role is not Role.UNKNOWN]
     if any(member.endpoint and not member.error for member in undecided):
+        return True
+    # Of a member that responds while its status hangs, the reads will tell whether it works.
+    silent = {node.node for node in view.nodes if node.state is NodeState.SILENT}
+    if any(member.endpoint in silent and member.evidence.serves is None for member in undecided):
         return True
     # Reads that fail through one member are an outage only if they fail through those without a status too.
     may_be_outage = {member.evidence.serves for member in members} == {False, None}

@@ -60,9 +60,9 @@ async def reject_unusable_endpoints(
 
 
 async def check_access(settings: Settings, client: ClusterClient, view: ClusterView) -> None:
-    """Raise ClusterError if no node reports its status because the credentials are rejected."""
+    """Raise ClusterError if the credentials are rejected. Call this only if no node reports its status."""
     node = next((one.node for one in view.nodes if one.state is NodeState.DENIED), None)
-    if node is None or _any_node_reports_status(view):
+    if node is None:
         return
     try:
         async with asyncio.timeout(LOGIN_TIMEOUT_S):

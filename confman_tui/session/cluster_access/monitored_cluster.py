@@ -178,7 +178,8 @@ class MonitoredCluster:
             if not self._settings.traits.only_monitors or not view.responding:
                 raise
             self._emit(NoticeGiven(Level.WARNING, str(error), now))
-        await check_access(self._settings, self.client, view)
+        if not self.monitor.view_machine.has_status:
+            await check_access(self._settings, self.client, view)
 
     async def disconnect(self) -> None:
         """End the polls, the connections and the demo cluster's processes."""

@@ -14,6 +14,7 @@ from typing import Any, Final, Generic, TypeVar
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS
 from confman_tui.systems.base64_value import EncodedValue, base64_of, text_of
 from confman_tui.systems.builtin import etcd_health
+from confman_tui.systems.builtin.etcd_health import REQUIRE_LEADER_HEADERS as REQUIRE_LEADER_HEADERS
 from confman_tui.systems.cas import FUTURE_REVISION, Swap, Versioned
 from confman_tui.systems.interface import (
     ACCEPT_HEADERS,
@@ -45,9 +46,6 @@ from confman_tui.systems.members import MemberList, RaftMember
 
 _T = TypeVar("_T")
 
-REQUIRE_LEADER_HEADERS: Final = {**JSON_HEADERS, "Grpc-Metadata-Hasleader": "true"}
-"""With these headers, a node without a leader fails a request at once instead of after 7 s. Serializable reads and
-status requests are sent without them. Kubernetes sends them too, so that such a node cancels its watches."""
 _LINEARIZABLE: Final = "linearizable"
 _SERIALIZABLE: Final = "serializable"
 _MAX_ERROR_BYTES: Final = 64 * 1024
@@ -130,7 +128,7 @@ class Etcd:
         limits=etcd_health.LIMITS,
     )
     status_request = HttpRequest("POST", "/v3/maintenance/status", b"{}", JSON_HEADERS)
-    members_request = HttpRequest("POST", "/v3/cluster/member/list", b"{}", JSON_HEADERS)
+    members_request = etcd_health.MEMBERS_REQUEST
     members_rejoin = False
     """A removed member does not rejoin the cluster when its process restarts."""
     signs = etcd_health.SIGNS
@@ -211,7 +209,7 @@ class Etcd:
     def login(self, account: Account) -> HttpRequest | None:
         """Build a login request (about 80 ms). Its token is valid on all nodes, but expires on each separately."""
         body = json.dumps({"name": account.user, "password": account.password}).encode()
-        return HttpRequest("POST", "/v3/auth/authenticate", body, JSON_HEADERS)
+        return HttpRequest("POST", "/v3/auth/authenticate", body, REQUIRE_LEADER_HEADERS)
 
     def token(self, body: bytes) -> str:
         """Return the auth token in the response to `login`. Raises ValueError if there is none."""

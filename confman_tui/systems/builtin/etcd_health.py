@@ -11,6 +11,11 @@ from confman_tui.systems.interface import JSON_HEADERS, HttpRequest, line
 from confman_tui.systems.signs import DataHash, HashResponse, Sign, Signs
 from confman_tui.systems.vitals import Alarm, HealthLimits, HealthSeries, Limit, Vitals, unsigned
 
+REQUIRE_LEADER_HEADERS: Final = {**JSON_HEADERS, "Grpc-Metadata-Hasleader": "true"}
+"""With these headers, a node without a leader fails a request at once instead of after 7 s. The load's serializable
+reads and status requests are sent without them. Kubernetes sends them too, so that such a node cancels its watches."""
+MEMBERS_REQUEST: Final = HttpRequest("POST", "/v3/cluster/member/list", b"{}", JSON_HEADERS)
+
 SERIES: Final = HealthSeries(
     quota="etcd_server_quota_backend_bytes", peers="etcd_network_active_peers", member="etcd_server_id"
 )
@@ -53,10 +58,19 @@ def vitals_of(status: Mapping[str, Any]) -> Vitals:
     )
 
 
+def _asks_for_user(body: bytes) -> bool:
+    return b"user name is empty" in body or b"permission denied" in body
+
+
+def _lists_members(code: int, body: bytes) -> bool:
+    """Return whether a member itself responded to `MEMBERS_REQUEST`. A gRPC proxy lists only itself, without an ID."""
+    return b'"ID"' in body if code == 200 else b"etcdserver: " in body and _asks_for_user(body)
+
+
 def _quorum_read_succeeded(code: int, body: bytes) -> bool | None:
     """Return whether a quorum confirmed the read; None if unclear. A permission error counts as success, as etcd checks
     permissions after the quorum. ``/health`` would test the same, but etcd 3.4 appends to the Raft log for it."""
-    if (code == 200 and b'"header"' in body) or b"user name is empty" in body or b"permission denied" in body:
+    if (code == 200 and b'"header"' in body) or _asks_for_user(body):
         return True
     return False if code >= 500 and b"leader changed" not in body else None
 
@@ -74,10 +88,17 @@ def _parse_hash(body: bytes) -> HashResponse:
 
 _COUNT_UNUSED_KEY: Final = b'{"key":"YmVuY2gtaGVhbHRoLWNoZWNr","count_only":true}'
 """The body of a request that counts the unused key ``bench-health-check``."""
+_COUNT_UNUSED_KEY_LOCALLY: Final = _COUNT_UNUSED_KEY.removesuffix(b"}") + b',"serializable":true}'
 SIGNS: Final = Signs(
     serves=Sign(HttpRequest("POST", "/v3/kv/range", _COUNT_UNUSED_KEY, JSON_HEADERS), _quorum_read_succeeded),
     serves_without_status=Sign(HttpRequest("GET", "/health"), _health_endpoint_passed),
     responds=Sign(HttpRequest("GET", "/version"), lambda code, body: code == 200 and b'"etcdserver"' in body),
+    # From 3.6 on, /version reads the database. The member list does not, but needs a free stream of the gateway.
+    responds_otherwise=Sign(MEMBERS_REQUEST, _lists_members),
+    has_leader=Sign(
+        HttpRequest("POST", "/v3/kv/range", _COUNT_UNUSED_KEY_LOCALLY, REQUIRE_LEADER_HEADERS),
+        lambda code, body: b"etcdserver: no leader" not in body,
+    ),
     data_hash=DataHash(
         lambda revision: HttpRequest("POST", "/v3/maintenance/hashkv", b'{"revision":"%d"}' % revision, JSON_HEADERS),
         _parse_hash,
