@@ -249,11 +249,20 @@ class Monitor:
             "" if finding is None else f"the cluster's state is unknown: {finding.text}. {finding.advice_with_command}"
         )
 
+    @property
+    def why_no_leader(self) -> str:
+        """`ClusterView.why_no_leader`, unless a member responds to other requests than the polls."""
+        view = self.view
+        members = self.health.tracker.assess(view).members
+        if view.blindness is Blindness.UNREACHABLE and any(member.evidence.responds for member in members):
+            return "the members that respond don't report their status"
+        return view.why_no_leader
+
     def describe_missing_leader(self, waited_s: float) -> str:
         if unknown := self.describe_unlisted_leader():
             return unknown
         unreachable = self.view.blindness is Blindness.UNREACHABLE
-        what = f"{self.view.why_no_leader}, so no leader was seen" if unreachable else "no leader"
+        what = f"{self.why_no_leader}, so no leader was seen" if unreachable else "no leader"
         return f"{what} within {waited_s:g} s: {self.describe_cluster_state()}"
 
     async def wait_for(self, condition: Callable[[ClusterView], bool], timeout_s: float) -> bool:

@@ -129,7 +129,7 @@ class WatchSession(Session):
         what = "no leader"
         word = Reason.NO_LEADER
         if monitor.view.blindness is not None:
-            what = monitor.view.why_no_leader
+            what = monitor.why_no_leader
             word = Reason(Problem.UNREACHABLE)
         return Finding.of_reason(EXIT_NO_CLUSTER, word, f"{what}: {monitor.describe_cluster_state()}{hint}")
 
