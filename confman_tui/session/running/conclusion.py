@@ -189,14 +189,15 @@ def _history_of(run: ScenarioRun, cluster: ClusterConnection, log: OperationLog,
 
 
 async def _conclude_local_nodes(session: Session, run: ScenarioRun, started: float) -> list[Finding]:
-    """Save the logs of a demo or launched cluster's nodes, and return the findings on their crashes and disk."""
-    if (monitor := session.cluster.node_monitor) is None:
-        return []
-    await monitor.read_now()
+    """Save the nodes' logs, and return the findings on the crashes and the disk of demo or launched nodes."""
+    monitor = session.cluster.node_monitor
+    await (monitor or session.cluster.node_reader).read_now()
     run.nodes.close()
     if run.folder is not None:
         with reporting_errors(run.report_write_error):
             await asyncio.to_thread(run.nodes.save_log, run.folder.path, started)
+    if monitor is None:
+        return []
     is_tested = session.settings.launch_spec is not None or session.settings.no_quorum_guard
     as_trial = session.settings.as_trial
     ended = monitor.crashes_since(run.nodes.began)
