@@ -107,6 +107,7 @@ class Etcd:
         ignores_case=False,
         transfers_leadership=True,
         longest_election_timeout_s=2.0,
+        timeouts_per_election=2.0,
         protocols=ETCD_PROTOCOLS,
         stale_reads={_LINEARIZABLE: "", _SERIALIZABLE: "a member serves serializable reads from its local data"},
         after_cleaning="their history takes space until etcd compacts it",
