@@ -224,6 +224,28 @@ def test_what_cannot_be_repeated_is_known_before_the_kill(node, words, options, 
     assert len(node.starts()) == 1
 
 
+def test_a_title_in_place_of_the_arguments_is_refused(node):
+    if not shutil.which("perl"):
+        pytest.skip("perl is not installed")
+    script = '$0 = "store: serving"; $| = 1; print "\\n"; sleep 60'
+    process = node.stack.enter_context(subprocess.Popen(["perl", "-e", script], stdout=subprocess.PIPE))
+    node.stack.callback(process.kill)
+    process.stdout.readline()
+    assert why_not_startable(process.pid) == "it has overwritten its command line"
+
+
+@pytest.mark.parametrize(
+    ("units", "why"),
+    [(("a.service", ""), "belongs to the service a.service"), (("", "b.service"), "b.service"), (("a", "a"), "")],
+)
+def test_it_must_be_in_the_same_service_as_this_program(node, monkeypatch, units, why):
+    found = iter(units)
+    monkeypatch.setattr("confman_tui.faults.own_processes.recording.service_unit", lambda _: next(found))
+    refusal = why_not_startable(node.start())
+    assert why in refusal
+    assert bool(refusal) == bool(why)
+
+
 def test_relative_paths_are_refused_once_the_process_has_left_its_folder(node):
     pid = node.start(variables={"PWD": str(node.folder), "THEN": "os.chdir('/')"})
     assert "changed its folder" in why_not_startable(pid)

@@ -22,6 +22,8 @@ _SERVICE_UNIT = re.compile(r"/((?!user@\d+\.service)[^/\n]+\.service)(?=/|$)", r
 """In a path of control groups. The user's manager holds the terminals' scopes as well as the user's services."""
 _PASSED_DESCRIPTOR = re.compile(r"/(?:dev|proc/self)/fd/(?![12]\b)\d")
 _LIMITS = sorted({getattr(resource, name) for name in dir(resource) if name.startswith("RLIMIT_")})
+_MAX_EMPTY_WORDS = 2
+"""More at the end of a command line are taken for the padding of a title."""
 _NULL = Stream(os.fsencode(os.devnull))
 
 
@@ -82,14 +84,15 @@ def _read(pid: int) -> StartRecord:
     words = _texts(arguments)
     variables = _variables(environment)
     folder = (proc / "cwd").readlink()
-    if _has_rewritten_title(words, entries):
+    link = _link_to_program(proc, words[0], variables, folder) if words else None
+    if _has_rewritten_title(words, entries, names_program=link is not None):
         raise NotStartableError("it has overwritten its command line")
     if "LISTEN_FDS" in variables or any(map(_PASSED_DESCRIPTOR.search, (*words, *variables.values()))):
         raise NotStartableError("it was given open files or sockets by the process that started it")
     if _has_left_its_folder(words, variables, folder):
         raise NotStartableError("it has changed its folder, and its command line has relative paths")
     return StartRecord(
-        program=os.fsencode(_program(proc, words[0], variables, folder)),
+        program=os.fsencode(link or (proc / "exe").readlink()),
         program_version=_version_of(proc / "exe"),
         arguments=arguments,
         folder=os.fsencode(folder),
@@ -155,14 +158,14 @@ def _check_surroundings(proc: Path, status: Mapping[str, str]) -> None:
         raise NotStartableError(f"it would become a part of this program's service, {own_unit}")
 
 
-def _has_rewritten_title(words: Sequence[str], environment_entries: Sequence[bytes]) -> bool:
+def _has_rewritten_title(words: Sequence[str], environment_entries: Sequence[bytes], *, names_program: bool) -> bool:
     """Return whether the process has put a title in place of its arguments, as ``setproctitle`` does. That leaves one
     word with blanks, empty words behind it, or a damaged environment."""
     if not words or any(entry.find(b"=") < 1 for entry in environment_entries):
         return True
-    if len(words) == 1:
-        return " " in words[0] and not os.path.exists(words[0])  # noqa: PTH110 (it never raises)
-    return not words[-1] and not words[-2].startswith("-")
+    if names_program:
+        return len(words) > _MAX_EMPTY_WORDS and not any(words[-_MAX_EMPTY_WORDS - 1 :])
+    return not words[-1] or (len(words) == 1 and " " in words[0])
 
 
 def _has_left_its_folder(words: Sequence[str], variables: Mapping[str, str], folder: Path) -> bool:
@@ -174,10 +177,10 @@ def _has_left_its_folder(words: Sequence[str], variables: Mapping[str, str], fol
     return any(os.path.lexists(shell_folder / path) and not os.path.lexists(folder / path) for path in paths if path)
 
 
-def _program(proc: Path, name: str, variables: Mapping[str, str], folder: Path) -> Path:
-    """Return the program's path: the link by which it was started, if ``name`` is one, since that names the process."""
+def _link_to_program(proc: Path, name: str, variables: Mapping[str, str], folder: Path) -> Path | None:
+    """Return the path that ``name`` stands for, if that leads to the program. A process is named after that path."""
     called = folder / (name if "/" in name else shutil.which(name, path=variables.get("PATH", "")) or name)
-    return called if _version_of(called) == _version_of(proc / "exe") else (proc / "exe").readlink()
+    return called if _version_of(called) == _version_of(proc / "exe") else None
 
 
 def _input(proc: Path, parent: str, words: Sequence[str]) -> Stream:
