@@ -111,7 +111,8 @@ def _nodes_themselves(processes: Mapping[str, psutil.Process]) -> set[str]:
     """Return the nodes whose listening process is known to be the node, and not a tunnel or proxy of any name.
 
     A tunnel is connected to what lies behind it, and stores nothing. A node is connected to another node or else, if it
-    is alone or has its peers on other sockets, to nothing but its clients, and writes a file. Blocks for some ms."""
+    is alone or has its peers on other sockets, to nothing but its clients, and writes a file. One whose peers
+    run elsewhere has a database: a file that it both reads and writes, unlike a tunnel's log. Blocks for some ms."""
     pids = [process.pid for process in processes.values()]
     sockets = {}
     for node, process in processes.items():
@@ -124,6 +125,7 @@ def _nodes_themselves(processes: Mapping[str, psutil.Process]) -> set[str]:
         for node, own in sockets.items()
         if any(owners.get((remote, local), node) != node for local, remote in own.links)
         or (own.has_only_clients and _writes_a_file(processes[node]))
+        or "r+" in _modes_of_files(processes[node])
     }
 
 
@@ -150,7 +152,11 @@ class _Sockets:
 
 
 def _writes_a_file(process: psutil.Process) -> bool:
-    """Return whether the process has a file open for writing besides its standard streams. Only Linux tells."""
+    return bool(_modes_of_files(process) - {"r"})
+
+
+def _modes_of_files(process: psutil.Process) -> set[str]:
+    """Return how the process has opened its files, besides its standard streams. Only Linux tells."""
     with suppress(*PROCESS_ERRORS):
-        return any(file.fd > 2 and getattr(file, "mode", "r") != "r" for file in process.open_files())
-    return False
+        return {getattr(file, "mode", "r") for file in process.open_files() if file.fd > 2}
+    return set()

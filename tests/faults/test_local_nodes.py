@@ -16,7 +16,7 @@ SERVER = """
 import socket, sys
 listener = socket.create_server(("127.0.0.1", 0))
 outgoing = [socket.create_connection(("127.0.0.1", int(port))) for port in sys.argv[2:]]
-data = open(sys.argv[1], "a") if sys.argv[1] else None
+data = open(sys.argv[1], "w+" if sys.argv[1].endswith(".db") else "a") if sys.argv[1] else None
 print(listener.getsockname()[1], flush=True)
 clients = []
 while True:
@@ -56,6 +56,11 @@ def test_processes_that_are_connected_to_each_other_are_nodes(start):
 
 def test_a_process_that_only_serves_is_a_node_if_it_writes_a_file(start, tmp_path):
     assert identified(a=start(tmp_path / "journal")[0], b=start("")[0]) == {"a"}
+
+
+def test_a_node_whose_peers_are_not_listed_is_known_by_its_database(start, tmp_path):
+    _, peer_port = start("")
+    assert identified(a=start(tmp_path / "raft.db", peer_port)[0]) == {"a"}
 
 
 def test_tunnels_are_no_nodes_even_if_they_write_a_log(start, tmp_path):

@@ -112,7 +112,6 @@ def test_an_election_has_its_logged_steps_by_files_and_through_ssh_with_a_wrong_
             )
             assert all(event["node"] != old_leader.url for event in watch.logged_steps() if event["kind"] == "win")
             assert not any(event["line"] for event in watch.logged_steps())
-        print(*(by_files.logged_steps()), "", *by_ssh.logged_steps(), sep="\n")
     assert not any(runs(child.pid) for child in children)
 
 
@@ -122,11 +121,11 @@ def test_an_election_has_its_logged_steps_by_files_and_through_ssh_with_a_wrong_
 )
 def test_a_line_reaches_a_file_only_if_the_user_says_so(tmp_path, flags, has_events, has_lines):
     with etcd_members() as cluster:
-        arguments = "--headless --scenario write-1u --duration 8 --allow-faults --yes --late 0 --verbose --json"
-        arguments += f" --nodes {','.join(cluster.urls)} {flags}"
+        arguments = "--headless --scenario write-1u --duration 8 --allow-faults --yes --late 0"
+        arguments += f" --verbose --json --report html --nodes {','.join(cluster.urls)} {flags}"
         done = run([*arguments.split(), "--faults", "pause leader @2s for 4s"], tmp_path, timeout_s=120)
     assert done.stdout, done.stderr
-    result = json.loads((tmp_path / "results/small-write-1u.json").read_text())
+    result = json.loads((tmp_path / "results/small-write-1u_summary.json").read_text())
     written = done.stdout + done.stderr + "".join(map(text_of, tmp_path.rglob("*")))
     events = [event for election in result["elections"] for event in election["events"]]
     assert any(event["source"] == "log" for event in events) == has_events

@@ -111,6 +111,8 @@ _TEXTS = {
     "poll-timeout": "2s",
     "probe": "0",
     "no-metrics": "true",
+    "logs": "save",
+    "log-cmd": "docker logs -f etcd{number}",
     "tier": "xlarge",
     "scenario": "read-1u,write-1u",
     "users": "4",

@@ -92,7 +92,7 @@ class OutputFiles:
         tails = {}
         for output in outputs:
             with suppress(OSError):
-                path, tail = self._tail_of(output, now)
+                path, tail = self._tail_of(output, outputs, now)
                 tails[path] = tail
         for tail in self._tails.values():
             if tail not in tails.values():
@@ -122,16 +122,20 @@ class OutputFiles:
         self._state = LogState.SHARED_FILE if outputs else LogState.NO_FILE
         return [output for output in outputs if output.identity not in self._shared_files]
 
-    def _tail_of(self, output: _Output, now: float) -> tuple[Path, LogTail]:
+    def _tail_of(self, output: _Output, outputs: Collection[_Output], now: float) -> tuple[Path, LogTail]:
         for path, tail in self._tails.items():
             if tail.identity == output.identity:
                 tail.path = None
-                return path, tail
-        if output.path in self._tails:  # a new file has taken the old one's place
-            self._tails[output.path].path = output.path
-            return output.path, self._tails[output.path]
-        tail = self._new_tail()
-        tail.open_at_end(output.link, output.identity, now)
+                is_taken = any(other.path == path for other in outputs)
+                return output.path if is_taken else path, tail
+        earlier = self._tails.get(output.path)
+        if earlier is None:
+            tail = self._new_tail()
+            tail.open_at_end(output.link, output.identity, now)
+            return output.path, tail
+        # A new file has taken the place of the earlier one, which the other stream may still write.
+        tail = self._new_tail() if any(other.identity == earlier.identity for other in outputs) else earlier
+        tail.path = output.path
         return output.path, tail
 
     def mark_end(self) -> None:

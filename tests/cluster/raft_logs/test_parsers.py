@@ -27,10 +27,31 @@ WON = "election won: term=4 tally=2"
         "I1231 07:22:47.672871      17 log.go:34] %s",
         "INFO[0003] %s",
         '{"level":"info","caller":"raft/raft.go:765","msg":"%s"}',
+        '{"level":"info","logger":"raft","msg":"%s","pod":"etcd-0"}',
+        '2026-12-31T07:22:47.672Z\tinfo\traft\tv3@v3.6.0/raft.go:970\t%s\t{"pod": "etcd-0"}',
+        'time="2026-12-31T07:22:47Z" level=info msg="%s" module=raft node.id=n1',
+        "2026-12-31T07:22:47.672Z INFO %s node=n1",
+        'etcd1-1  | {"level":"info","logger":"raft","msg":"%s"}',
+        'etcd-1 | 2026-12-31T07:22:47.672000000Z {"level":"info","logger":"raft","msg":"%s"}',
+        "Dec 31 07:22:47 db1 etcd[812]: raft2026/12/31 07:22:47 INFO: %s",
+        '[pod/etcd-0/etcd] {"level":"info","logger":"raft","msg":"%s"}',
+        '2026-12-31T07:22:47.672000000Z stderr F {"level":"info","logger":"raft","msg":"%s"}',
     ],
 )
 def test_etcds_raft_is_read_through_other_loggers(form):
     assert events_of("", form % "1234 became leader at term 7") == ["a win 7"]
+
+
+@pytest.mark.parametrize("message", ["triggering snapshot", "saved snapshot", "saved snapshot to disk"])
+@pytest.mark.parametrize(
+    "form",
+    [
+        '{"level":"info","caller":"etcdserver/server.go:2132","msg":"%s","snapshot-index":101}',
+        '2026-12-31T21:35:35.935443Z\tinfo\tetcdserver/server.go:2132\t%s\t{"snapshot-index": 101}',
+    ],
+)
+def test_etcds_snapshots_in_both_formats(form, message):
+    assert events_of("", form % message) == ["a snapshot"]
 
 
 @pytest.mark.parametrize(
@@ -94,6 +115,27 @@ def test_a_win_without_a_pre_vote_shows_that_all_nodes_campaign_at_once():
 def test_a_transfer_does_not_show_that_there_are_no_pre_votes():
     other = "b> " + CANDIDATE.replace("h:1", "h:2")
     assert events_of(HCLOG, CANDIDATE, WON, f"b> {TIMEOUT}", other) == ["a campaign 4", "a win 4 votes=2", "b timeout"]
+
+
+def test_a_transfers_target_campaigns_even_if_it_loses():
+    assert events_of(HCLOG, FOLLOWER, CANDIDATE, FOLLOWER) == ["a campaign 4"]
+
+
+def test_a_log_of_warnings_alone_has_each_step_down():
+    no_quorum = "failed to contact quorum of nodes, stepping down"
+    assert events_of(HCLOG, no_quorum, TIMEOUT, no_quorum) == [
+        "a step_down no_quorum",
+        "a timeout",
+        "a step_down no_quorum",
+    ]
+
+
+def test_a_debug_log_has_the_votes_of_other_servers():
+    listed = "{Suffrage:Voter ID:n1 Address:h:1} {Suffrage:Voter ID:n2 Address:h:2}"
+    servers = f'initial configuration: index=1 servers="[{listed}]"'
+    votes = ("vote granted: from=n1 term=4 tally=1", "vote granted: from=n2 term=4 tally=2")
+    events = events_of(HCLOG, B_IN_HCLOG, servers, FOLLOWER, "pre-vote granted: from=n2 term=4 tally=2", *votes)
+    assert events == ["a back", "b vote 4 a"]
 
 
 def test_a_deposed_leader_steps_down_once_and_a_restarted_one_never():
