@@ -121,16 +121,22 @@ class ExternalNodes:
             self._shown_processes[node] = found = self._paused.get(node) or _find_process(node)
             return f"pid {found.pid}: {found.command}"
 
-    def check_shown_process(self, node: str, endpoints: Sequence[str], *, may_be_alias: bool) -> None:
+    def check_shown_process(self, node: str, endpoints: Sequence[str]) -> None:
         """Raise FaultRefusedError if the process that `describe` has shown is a tunnel or proxy or, without
         ``--allow-faults``, may be one."""
         if node not in self._paused:
             pid = self._shown_processes[node].pid
-            require_node_itself(node, pid, endpoints, needs_proof=not self._methods.signals, may_be_alias=may_be_alias)
+            require_node_itself(node, pid, endpoints, needs_proof=not self._methods.signals)
 
     def why_shown_process_is_not_startable(self, node: str) -> str:
         """Return a clause that says why the process that `describe` has shown could not be started again, or ""."""
         return why_not_startable(self._shown_processes[node].pid)
+
+    def start_caveat(self, node: str) -> str:
+        """Return a sentence on what the node's last shown or killed process needs besides a start, or ""."""
+        process = self._shown_processes.get(node) or self._ended_processes[node]
+        is_vault = Path(process.arguments[0]).name in ("vault", "bao")
+        return "It starts sealed, unless it has auto-unseal." if is_vault else ""
 
     def check_start_as_it_ran(self, node: str) -> None:
         """Raise FaultRefusedError unless the node's killed process can be started again now."""

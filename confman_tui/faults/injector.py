@@ -127,8 +127,7 @@ class FaultInjector:
         view = self.log.view
         if node in view.membership.proxies:
             raise FaultRefusedError(f"{self.short_name(node)} is a proxy: faults need the members' own addresses")
-        may_be_alias = bool(self.log.health.assess(view).contradictions)
-        external.check_shown_process(node, view.membership.endpoints, may_be_alias=may_be_alias)
+        external.check_shown_process(node, view.membership.endpoints)
 
     def _describe_undo(self, undo: FaultKind, node: str, peer: str, signalled: ExternalNodes | None) -> tuple[str, str]:
         """Return (the undo's confirmation line, a warning or ""). ``signalled`` has shown the process for a key."""
@@ -137,7 +136,7 @@ class FaultInjector:
         if not why:
             return line, SHARED_RESTART_WARNING if self.fault_methods.is_shared(undo) else ""
         if signalled is not None and not (why := signalled.why_shown_process_is_not_startable(node)):
-            return f"{undo} {self.short_name(node)} as it ran", ""
+            return f"{undo} {self.short_name(node)} as it ran", signalled.start_caveat(node)
         return line, f"This can't be undone from here: {why}."
 
     def _preview_undo(self, kind: FaultKind, node: str) -> FaultPlan:
@@ -146,7 +145,9 @@ class FaultInjector:
             return FaultPlan(node, kind, False, "", commands=(self.confirmation_line(kind, node),))
         external.check_start_as_it_ran(node)
         line = f"{kind} {self.short_name(node)} as it ran: {external.describe(node, kind)}"
-        return FaultPlan(node, kind, True, _OUTLIVES_US_TEXT, commands=(line,))
+        return FaultPlan(
+            node, kind, True, f"{_OUTLIVES_US_TEXT} {external.start_caveat(node)}".strip(), commands=(line,)
+        )
 
     def quorum_risk(self, kind: FaultKind, node: str, peer: str = "") -> str:
         """Return why the fault may leave no quorum, or "". A partition is safe if either end can safely be isolated."""

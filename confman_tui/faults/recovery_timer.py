@@ -17,7 +17,7 @@ from confman_tui.cluster.states import ClusterView, Poll, PollKind
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
-from confman_tui.settings.faults.kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
 
 STEPS_LIMIT_S = 60.0
 """A recovery's steps (responding, following the leader, catching up) that take longer than this stay unknown."""
@@ -44,6 +44,7 @@ class _RecoveryMeasurement:
     """The start of the period of steady write rate before the recovery; None if the rate was not steady."""
     missed_index: int = 0
     """The leader's commit index when the fault ended; 0 if the system reports none."""
+    fault: Fault | None = None
     behind: bool = False
     """Whether the node has yet to apply `missed_index`. A fresh read proves nothing then: it may be forwarded."""
     applied_at: float | None = None
@@ -106,11 +107,22 @@ class RecoveryTimer:
             for timing in self._open_recoveries:
                 timing.next_fault_at = fault.at if timing.next_fault_at is None else timing.next_fault_at
             return
-        hurt = self._active_faults.pop(fault.node, None)
+        hurt = self._active_faults.pop(fault.node, None) or self._drop_failed_start(fault)
         kind, away_s = (None, None) if hurt is None else (hurt.kind, fault.at - hurt.at)
         found = NodeRecovery(fault.node, fault.at, kind, fault.by, away_s)
         steady_from = max(self._load_since, self._undisturbed_since) if self._open_election is None else None
-        self._open_recoveries.append(_RecoveryMeasurement(found, steady_from, self._log_positions.committed))
+        self._open_recoveries.append(
+            _RecoveryMeasurement(found, steady_from, self._log_positions.committed, fault=hurt)
+        )
+
+    def _drop_failed_start(self, undo: Fault) -> Fault | None:
+        """Forget an earlier restart to which the node has never responded, and return the fault that it was to end."""
+        for timing in self._open_recoveries if undo.kind is FaultKind.RESTART else ():
+            found = timing.recovery
+            if found.node == undo.node and timing.responded_at is None and not timing.steps_reported:
+                self._open_recoveries.remove(timing)
+                return timing.fault
+        return None
 
     def load_changed(self, at: float) -> None:
         """Record a change in the number of writers: throughput before and after can't be compared."""

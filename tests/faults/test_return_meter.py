@@ -242,3 +242,12 @@ def test_fewer_writers_during_the_return_are_no_dip(changed):
     costs = story.returned[-1]
     assert costs.over
     assert costs.dip_s is None if changed else costs.dip_s > 0
+
+
+def test_a_restart_that_failed_is_no_recovery():
+    story = Story()
+    story.meter.on_fault(Fault(FaultKind.RESTART, A, AT - 2))
+    story.meter.on_fault(Fault(FaultKind.RESTART, A, AT))
+    story.poll(A, AT + 0.1, "follower", B, 2)
+    story.run(AT + 30)
+    assert {(back.at, back.away_s) for back in story.returned} == {(AT, 8)}

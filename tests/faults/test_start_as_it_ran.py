@@ -19,6 +19,7 @@ from confman_tui.faults.own_processes.one_time_flags import one_time_setting
 from confman_tui.faults.own_processes.recording import record_start, service_unit
 from confman_tui.faults.own_processes.restarter import why_not_startable
 from confman_tui.settings.faults.injection import FaultInjectionMethods
+from tests.support.needed_programs import need
 from tests.support.odd_servers import free_port
 from tests.support.port_listener import answering_pid
 from tests.support.waiting import DEADLINE_S, wait_for
@@ -225,8 +226,7 @@ def test_what_cannot_be_repeated_is_known_before_the_kill(node, words, options, 
 
 
 def test_a_title_in_place_of_the_arguments_is_refused(node):
-    if not shutil.which("perl"):
-        pytest.skip("perl is not installed")
+    need("perl")
     script = '$0 = "store: serving"; $| = 1; print "\\n"; sleep 60'
     process = node.stack.enter_context(subprocess.Popen(["perl", "-e", script], stdout=subprocess.PIPE))
     node.stack.callback(process.kill)

@@ -10,6 +10,7 @@ from textual.widgets import Input, OptionList
 
 from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.states import NodeState
+from confman_tui.faults.injector import FaultPlan
 from confman_tui.session.events import (
     ClusterChanged,
     DrillRoundEnded,
@@ -796,3 +797,18 @@ async def test_remapped_keys_are_the_ones_that_are_named(tmp_path):
         assert "F9 stops it" in board.text()
         await board.press("e")
         assert board.toasts() == ["Not while this is running: seeding; F9 stops it."]
+
+
+@pytest.mark.parametrize(("answer", "calls"), [("y", [("revive", screen_story.NODES[0])]), ("enter", [])])
+async def test_a_start_without_a_restart_command_is_confirmed_first(answer, calls, tmp_path):
+    node = screen_story.NODES[0]
+    async with open_screen(tmp_path) as board:
+        await board.emit(replace(screen_story.configuration(), demo=False, faults=_SIGNALS, key_only_faults=_SIGNALS))
+        assert "k kill leader" in board.text()
+        await board.emit(FaultCaused(Fault(FaultKind.KILL, node, screen_story.START + 3)))
+        board.session.undos = [FaultPlan(node, FaultKind.RESTART, True, "", commands=("as it ran: etcd --name a",))]
+        board.session.calls.clear()
+        await board.press("r")
+        assert "as it ran: etcd --name a" in board.text()
+        await board.press(answer)
+        assert board.session.calls == calls

@@ -28,17 +28,16 @@ def refuse_known_forwarder(node: str, pid: int) -> None:
             raise _forwarder_error(node, pid)
 
 
-def require_node_itself(node: str, pid: int, nodes: Sequence[str], *, needs_proof: bool, may_be_alias: bool) -> None:
+def require_node_itself(node: str, pid: int, nodes: Sequence[str], *, needs_proof: bool) -> None:
     """Raise FaultRefusedError if the process behaves like a tunnel or proxy or, with ``needs_proof``, is not seen to
-    behave like a node. ``may_be_alias``: the endpoints contradict each other, as when one forwards to another, so a
-    connection to another node proves nothing. Blocks for up to a few hundred ms."""
+    behave like a node. Blocks for up to a few hundred ms."""
     listening = processes_of([each for each in dict.fromkeys((node, *nodes)) if is_loopback(each)])
     identified = NodeIdentifier().nodes_among(listening, 0.0).get(node)
     is_node = identified is not None and identified.pid == pid
-    if (may_be_alias or not is_node) and node in listening and only_relays(listening[node]):
+    if not is_node and node in listening and only_relays(listening[node]):
         raise _forwarder_error(node, pid)
     if needs_proof and not is_node:
         raise FaultRefusedError(
-            f"pid {pid} on port {port_of(node)} may be a tunnel or proxy: it is not seen to be connected to another "
-            "node. If it is the node, start with --allow-faults"
+            f"pid {pid} on port {port_of(node)} may be a tunnel or proxy: it is not seen to be connected to the other "
+            "nodes. If it is the node, start with --allow-faults"
         )
