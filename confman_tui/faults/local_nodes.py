@@ -123,10 +123,19 @@ def _nodes_themselves(processes: Mapping[str, psutil.Process]) -> set[str]:
     return {
         node
         for node, own in sockets.items()
-        if any(owners.get((remote, local), node) != node for local, remote in own.links)
+        if _is_linked_like_a_node(node, sockets, owners)
         or (own.has_only_clients and _writes_a_file(processes[node]))
         or "r+" in _modes_of_files(processes[node])
     }
+
+
+def _is_linked_like_a_node(node: str, sockets: Mapping[str, _Sockets], owners: Mapping[tuple[int, int], str]) -> bool:
+    """Return whether the process is connected to another node, unless it only opens connections to one port of one of
+    several others, as a tunnel to a listed node does. ``owners`` names the node at the local end of each link."""
+    own = sockets[node]
+    links = [(local, remote) for local, remote in own.links if owners.get((remote, local), node) != node]
+    is_called = any(local in own.ports for local, _ in links)
+    return bool(links) and (is_called or len({remote for _, remote in links}) > 1 or len(sockets) == 2)
 
 
 @dataclass(frozen=True, slots=True)

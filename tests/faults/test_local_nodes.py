@@ -69,3 +69,13 @@ def test_tunnels_are_no_nodes_even_if_they_write_a_log(start, tmp_path):
     second, _ = start(tmp_path / "log", port)
     assert identified(a=first, b=second) == set()
     assert identified(a=node, b=node) == set()
+
+
+def test_a_tunnel_to_one_of_the_listed_nodes_is_no_node(start, tmp_path):
+    followers = [start(""), start("")]
+    leader, _ = start("", *(port for _, port in followers))
+    tunnel, _ = start(tmp_path / "log", followers[0][1])
+    for _, port in followers:
+        with socket.create_connection(("127.0.0.1", port)) as later_client:
+            later_client.recv(1)
+    assert identified(a=leader, b=followers[0][0], c=followers[1][0], d=tunnel) == {"a", "b", "c"}
