@@ -23,6 +23,7 @@ ALL: dict[str, tuple[list[str], list[str]]] = {
     "locustfile": ([], ["--repeat", "1", "--seconds", "2"]),
     "drawing_cost": ([], ["--rounds", "2"]),
     "saving_cost": ([], ["--repeat", "1", "--seconds", "2"]),
+    "log_cost": ([], ["--repeat", "1", "--seconds", "2"]),
     "read_check_cost": ([], ["--rounds", "2"]),
     "booking": ([], ["--writes", "1000000", "--pairs", "3", "--engine-pairs", "2", "--seconds", "2"]),
     "instructions": ([], ["--quick"]),

@@ -90,7 +90,8 @@ class OutputFiles:
                 tail.path = path
             return
         tails = {}
-        for output in outputs:
+        known = {tail.identity for tail in self._tails.values()}
+        for output in sorted(outputs, key=lambda output: output.identity not in known):  # older lines first
             with suppress(OSError):
                 path, tail = self._tail_of(output, outputs, now)
                 tails[path] = tail
