@@ -26,6 +26,8 @@ _BYTES_PER_LINE = 1000
 """A longer line counts as several."""
 _MAX_LINES_PER_KEYWORD = 10
 _FLOOD_AFTER_S = 2.0
+_SHARE_PARSED_OF_FLOOD = 0.1
+"""Of the usual limit. A flood has gaps anyway, and parsing it would take CPU from the load."""
 _REPORTED_FAILURE = 2
 """A single end is normal, as when a node's container stops."""
 
@@ -67,7 +69,7 @@ class _LineAllowance:
         self._lines = 0.0
         self._exceeded_since = min(self._exceeded_since, now)
         self.is_flooded = now - self._exceeded_since >= _FLOOD_AFTER_S
-        return int(share * len(data))
+        return int(share * len(data) * (_SHARE_PARSED_OF_FLOOD if self.is_flooded else 1.0))
 
 
 class LogCommand:

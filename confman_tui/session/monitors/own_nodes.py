@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections import Counter
 from collections.abc import Callable, Mapping
 
@@ -12,7 +13,7 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.core.child_process.start import StartChild
 from confman_tui.core.clock import Clock
 from confman_tui.core.secret import Secret
-from confman_tui.faults.local_process import format_command
+from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.observer.logs.log_command import MAX_PARSED_LINES_PER_S, MAX_QUICK_FAILURES, CommandTrouble
 from confman_tui.observer.node_reader import SourcesRead
 from confman_tui.results.elections.log_text import unread_logs_text
@@ -122,7 +123,7 @@ class OwnNodeMonitor:
     def _on_sources(self, read: SourcesRead) -> None:
         self._read = {source.node: source for source in read.sources}
         for trouble in read.troubles:
-            command = format_command(self._command_lines.get(trouble.node, ()))
+            command = shlex.join(redact_secrets(self._command_lines.get(trouble.node, ())))
             self._warn_once("flood" if trouble.floods else "failure", _trouble_text(trouble, command))
         self._emit_sources()
 
