@@ -101,17 +101,21 @@ def test_a_member_that_is_defragmented_is_not_down_but_a_frozen_one_is(tmp_path)
         code, health = status(relays, tmp_path, *BENCH)
         assert (code, health["health"], health["failure_tolerance"]) == (14, "degraded", 0)
         assert health["members"][0]["evidence"]["responds"] is True
-        assert "member_down" not in problems(health)
+        assert problems(health) == ["member_stalled"]
+        assert "defragmented" in health["findings"][0]["advice"]
         cluster.has_users = False  # or the relay would respond for the frozen member
         cluster.pause(relays[0].member_url)
         code, health = status(relays, tmp_path, *BENCH)
         assert (code, problems(health), roles(health)[0]) == (14, ["member_down"], "down")
 
 
-@pytest.mark.parametrize(("users", "flags"), [(False, []), (True, [*BENCH, *GRPC])])
-def test_a_single_member_whose_disk_hangs_is_still_etcd(tmp_path, users, flags):
-    with newer_etcd(1, users=users) as cluster:
+@pytest.mark.parametrize(
+    ("users", "gateway", "flags"), [(False, "true", []), (False, "false", []), (True, "true", [*BENCH, *GRPC])]
+)
+def test_a_single_member_whose_disk_hangs_is_still_etcd(tmp_path, users, gateway, flags):
+    with newer_etcd(1, users=users, flags={"enable-grpc-gateway": gateway}) as cluster:
         cluster.relays[0].database_is_locked = True
         code, health = status(cluster.relays, tmp_path, *flags)
     assert (code, health["system"], health["health"]) == (14, "etcd", "unavailable")
+    assert problems(health)[0] == "not_serving"
     assert health["members"][0]["evidence"]["responds"] is True

@@ -78,7 +78,9 @@ class Relay:
             headers = {name.lower(): value for name, _, value in (line.partition(": ") for line in lines)}
             body = await reader.readexactly(int(headers.get("content-length", 0)))
             token, needs_leader = headers.get("authorization"), headers.get("grpc-metadata-hasleader")
-            if (refusal := await self._refusal(first.split()[1], token, needs_leader)) is None:
+            path = first.split()[1]
+            is_served = self.cluster.has_gateway or not path.startswith("/v3/")
+            if not is_served or (refusal := await self._refusal(path, token, needs_leader)) is None:
                 member.write(head + body)
                 continue
             status, error = refusal
@@ -148,6 +150,7 @@ class NewerEtcd(EtcdCluster):
         self.http = httpx.AsyncClient(trust_env=False, timeout=DEADLINE_S)
         self._relays_loop = loop
         self._flags = flags
+        self.has_gateway = flags.get("enable-grpc-gateway") != "false"
         self._relays_by_member = {}
 
     def _relay_of(self, url):
