@@ -43,5 +43,6 @@ def test_a_dead_server_that_is_not_listed_is_a_warning(tmp_path):
         dead.kill()
         wait_for(lambda: status_of([leader.url], tmp_path, *PATIENT)[0] != 0, "autopilot to notice")
         done = run([*RUN, "--nodes", leader.url], tmp_path)
-    assert (done.returncode, f"{dead.name} is down" in done.stdout) == (0, True), done.stdout + done.stderr
+    said = f"{dead.name} was down at the end of the run"
+    assert (done.returncode, said in done.stdout) == (0, True), done.stdout + done.stderr
     assert done.stdout.startswith("passed with warnings")

@@ -100,7 +100,7 @@ def test_nospace_fails_a_watch_even_after_it_was_disarmed(cluster, tmp_path):
         watch.process.send_signal(signal.SIGINT)
         watch.wait_end()
     assert events_of(watch, "ended")[0]["verdict"] == "failed"
-    for name, expected in (("junit", '<failure message="NOSPACE'), ("html", "blocks all writes")):
+    for name, expected in (("junit", '<failure message="NOSPACE'), ("html", "blocked all writes")):
         run(["report", "latest", "--format", name, "-o", name], tmp_path)
         assert expected in (tmp_path / name).read_text()
 

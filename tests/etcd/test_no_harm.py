@@ -42,7 +42,7 @@ def test_one_listed_member_and_a_dead_one(tmp_path):
         cluster.members[2].kill()
         done = run_on(cluster.urls[:1], tmp_path)
     assert done.stdout.startswith("passed with warnings (node down)")
-    assert "n3 is down" in done.stdout
+    assert "n3 was down at the end of the run" in done.stdout
     assert done.stderr.index("the quota is not checked on n2, n3") < done.stderr.index("seeding")
     assert "keys are removed on n1; not checked on n2, n3" in done.stderr
 

@@ -14,6 +14,7 @@ from confman_tui.wording.verdicts import reason_text
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.model import NODES
 from tests.support.simulation.session import open_session, request_scenarios, run_command
+from tests.support.verdict_views import said_by_all
 
 simulated = pytest.mark.usefixtures("simulation")
 
@@ -84,6 +85,37 @@ async def test_a_run_warns_of_downtime_that_outlasts_a_usual_election(outage_s, 
     (outage,) = ended.result.outages
     assert outage.seconds == pytest.approx(outage_s, abs=0.5)
     assert (ended.exit_code, words_of(ended.session.result)) == (0, words)
+
+
+@pytest.mark.heavy
+@simulated
+async def test_all_views_of_the_saved_run_have_the_warning():
+    async with SimulatedCluster() as cluster:
+        cluster.later(4.0, lambda: cluster.lose_leader(12.0))
+        ended = await run_command("--scenario write-1u --duration 20", OWN)
+    assert said_by_all(ended.session.settings.output_dir) == ("passed with warnings: long write downtime", 0)
+
+
+@simulated
+async def test_a_read_only_run_warns_of_a_long_time_without_a_leader():
+    async with SimulatedCluster() as cluster:
+        await run_command("--scenario read-1u --duration 1 --no-cleanup", OWN)
+        cluster.later(4.0, lambda: cluster.lose_leader(12.0))
+        ended = await run_command("--scenario read-1u --duration 20 --read-only --namespace bench-small-000", OWN)
+    assert "no leader" in words_of(ended.session.result)
+
+
+@simulated
+async def test_a_watch_warns_if_the_nodes_deny_the_read_that_checks_them():
+    async with SimulatedCluster() as cluster:
+        respond = cluster.servers._answer
+
+        async def deny_reads(node, method, path, body):
+            return await respond(node, method, path, body) if path.startswith("/health") else (401, {}, None)
+
+        cluster.servers._answer = deny_reads
+        ended = await run_command("watch --headless --for 8s", OWN)
+    assert (ended.exit_code, words_of(ended.session.result)) == (0, ["serving not checked"])
 
 
 @simulated
