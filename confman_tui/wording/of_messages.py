@@ -17,7 +17,7 @@ ON_MESSAGES = (
     Advice(Reason.OWN_BUG, "report it, with the file of its traceback"),
     Advice(Reason.FILES_NOT_WRITTEN, "free some space, or choose another --output-dir"),
     Advice(Reason.LIMIT_NOT_FOUND, SEARCH_AGAIN),
-    Advice(Reason.NO_LEADER, "start a majority of the voters"),
+    Advice(Reason.NO_LEADER, "if none leads now, start a majority of the voters; else read the nodes' logs"),
     Advice(Reason.LEADER_NOT_LISTED, "list every member in --nodes"),
     Advice(Reason.POLLS_REFUSED, "check the credentials, and the rate limit for this client"),
     Advice("alarms", "free space in the cluster, and disarm the alarm"),
