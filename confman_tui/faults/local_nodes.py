@@ -17,6 +17,7 @@ from confman_tui.faults.local_process import WILDCARD_ADDRESSES, listening_socke
 _FORWARDERS = frozenset(
     {
         *("docker-proxy", "rootlessport", "rootlesskit", "slirp4netns", "pasta", "ssh", "socat", "kubectl"),
+        *("com.docker.backend", "gvproxy", "vpnkit", "passt", "pasta.avx2", "sshd", "stunnel"),
         *("haproxy", "nginx", "envoy", "caddy", "traefik"),
     }
 )

@@ -74,6 +74,7 @@ class LaunchSpec:
         return replace(self, variables={**self.variables, **variables})
 
 
+_HASHICORP_MARKS = (r"\[ERROR\]", r'"@level":"error"', r"snapshot complete")
 DEFAULT_MARKS: Mapping[str, tuple[str, ...]] = {
     "confman": (r" (ERR|FTL)\]", r"Creating snapshot", r"Snapshot (created|restored)"),
     "etcd": (
@@ -85,6 +86,8 @@ DEFAULT_MARKS: Mapping[str, tuple[str, ...]] = {
         r"\tfinished (scheduled compaction|defragmenting directory)\t",
         r"I \| etcdserver: (saved snapshot|compacted raft log)",  # etcd 3.4 logs plain text
     ),
+    "consul": _HASHICORP_MARKS,
+    "vault": _HASHICORP_MARKS,
 }
 """The marks of a system whose launch names none, by the system's name."""
 

@@ -4,7 +4,7 @@ A line's *lead* is its stated time minus the time of its arrival. Lines that arr
 the same lead, that of their clock; old lines have less. But one batch alone can't tell a clock that is five minutes
 behind from lines that are five minutes old. So a batch is held back until something shows the clock's lead:
 
-- Its lead is one that is known: the clock's so far, another node's, or ours. Time zones are left aside.
+- Its lead is one that is known: ours, another node's, or the clock's own so far, in any time zone.
 - It keeps pace with an earlier batch: the stated times are as far apart as the arrivals.
 - It tells of the term or the leader that the polls have seen begin since the command started.
 - It came long after the command's start, and nothing follows it at once.
@@ -63,8 +63,10 @@ class _Lead:
     arrived_at: float
 
     def is_near(self, known_s: float) -> bool:
-        difference_s = self.seconds - known_s
-        return -_MAX_TRANSIT_S - self.step_s <= difference_s - whole_zones_s(difference_s) <= _MAX_TRANSIT_S
+        return -_MAX_TRANSIT_S - self.step_s <= self.seconds - known_s <= _MAX_TRANSIT_S
+
+    def is_near_in_some_zone(self, known_s: float) -> bool:
+        return self.is_near(known_s + whole_zones_s(self.seconds - known_s))
 
     def keeps_pace_with(self, earlier: _Lead, min_span_s: float) -> bool:
         step_s = max(self.step_s, earlier.step_s)
@@ -126,7 +128,9 @@ class RemoteClock:
         self._held.append(batch)
         if batch.lead is None or is_backed_up:
             return
-        if self._is_known(batch.lead) or (self._keeps_pace(batch.lead) and not self._has_earlier_win(batch)):
+        is_as_before = self._lead_s is not None and batch.lead.is_near_in_some_zone(self._lead_s)
+        is_likely = self._is_like_another_clock(batch.lead) or self._keeps_pace(batch.lead)
+        if is_as_before or (is_likely and not self._has_earlier_win(batch)):
             self._confirm(batch)
         else:
             self._unconfirmed.append(batch.lead)
@@ -145,10 +149,8 @@ class RemoteClock:
 
     # -- evidence
 
-    def _is_known(self, lead: _Lead) -> bool:
-        if self._lead_s is not None:
-            return lead.is_near(self._lead_s)
-        return any(map(lead.is_near, (0.0, *self._leads_of_cluster.values())))
+    def _is_like_another_clock(self, lead: _Lead) -> bool:
+        return self._lead_s is None and any(map(lead.is_near, (0.0, *self._leads_of_cluster.values())))
 
     def _keeps_pace(self, lead: _Lead) -> bool:
         is_step_back = self._lead_s is not None and lead.seconds < self._lead_s
@@ -225,7 +227,7 @@ class RemoteClock:
         uncertainty_s = LOG_POLL_INTERVAL_S + (transit_s if 0 < transit_s <= _MAX_TRANSIT_S - stated.step_s else 0.0)
         latest = stated.at + stated.step_s - lead_s
         is_fresh_run = self._fresh_since is not None and line.at > self._fresh_since
-        if is_fresh_run and _Lead(stated.at - line.at, stated.step_s, line.at).is_near(lead_s):
+        if is_fresh_run and _Lead(stated.at - line.at, stated.step_s, line.at).is_near_in_some_zone(lead_s):
             latest -= whole_zones_s(latest - line.at)  # a server's libraries may log in different zones
         if latest < line.at:
             uncertainty_s += stated.step_s

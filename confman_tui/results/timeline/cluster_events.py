@@ -119,6 +119,7 @@ class ElectionEventsAdded:
 
     election: Election
     changes_explanation: bool = False
+    adds_logged_events: bool = False
 
 
 @dataclass(frozen=True, slots=True)

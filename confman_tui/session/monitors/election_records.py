@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from math import inf
 
+from confman_tui.cluster.election_events import EventSource
 from confman_tui.cluster.elections import Election
 from confman_tui.results.elections.explanation_text import explanation_text
 from confman_tui.results.elections.selection import LATE_REPORT_S, last_step_s
@@ -17,6 +18,10 @@ FINAL_AFTER_S = 2 * LATE_REPORT_S
 _MAX_REFRESHED_ELECTIONS = 3
 _REST_PER_EVENT_S = 0.01
 """Updates take time from the load, so those of an election with many events come less often."""
+
+
+def _logged_count(election: Election) -> int:
+    return sum(event.source is EventSource.LOG for event in election.events)
 
 
 class ElectionRecords:
@@ -63,7 +68,9 @@ class ElectionRecords:
         for known in open_records:
             election = self.sources.with_events(known)
             if election != known:
-                updates.append(ElectionEventsAdded(election, explanation_text(election) != explanation_text(known)))
+                changes_explanation = explanation_text(election) != explanation_text(known)
+                adds_logged_events = _logged_count(election) > _logged_count(known)
+                updates.append(ElectionEventsAdded(election, changes_explanation, adds_logged_events))
         if unfinished is not None:
             election = self.sources.with_events(unfinished, now)
             if self._in_progress is None or election.events != self._in_progress.events:

@@ -37,7 +37,11 @@ def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
         case FactObserved(fact):
             change = {"node": fact.node, "term": fact.term, "detail": fact.detail}
             yield _json_line(fact.at, str(fact.kind), **change, uncertainty_s=rounded(fact.uncertainty_s, 3))
-        case ElectionMeasured(election) | ElectionEventsAdded(election, changes_explanation=True):
+        case (
+            ElectionMeasured(election)
+            | ElectionEventsAdded(election, changes_explanation=True)
+            | ElectionEventsAdded(election, adds_logged_events=True)
+        ):
             yield _json_line(now, "election", **election_document(election))
         case TimeNotObserved(gap):
             yield _json_line(gap.end or gap.start, "not_observed", interval=unobserved_document(gap))

@@ -10,7 +10,7 @@ from confman_tui.observer.logs.remote_clock import MAX_HOLD_S, OLD_LINES_WITHIN_
 
 START = 1_000_000.0
 WARNING = "lost TCP streaming connection"
-SKEWS = pytest.mark.parametrize("skew_s", [-433.0, 125.0, -7.0, 3600.0 + 61])
+SKEWS = pytest.mark.parametrize("skew_s", [-433.0, 125.0, -7.0, 3600.0])
 
 
 def win(term):
@@ -53,11 +53,18 @@ class Command:
         return [(round(line.at - START, 2), line.text) for line in self._lines if not line.may_be_old]
 
 
-@pytest.mark.parametrize("skew_s", [0.0, 3600.0, -19800.0])
-def test_a_right_clock_in_any_zone_needs_no_other_evidence(skew_s):
-    command = Command(skew_s)
+def test_a_right_clock_needs_no_other_evidence():
+    command = Command(0.0)
     command.prints(0.5, (-60, win(2)), (0.4, WARNING), (0.5, win(3)))
     assert command.fresh() == [(0.4, WARNING), (0.5, win(3))]
+
+
+@pytest.mark.parametrize(("skew_s", "age_s", "term"), [(0.0, 3600, 99), (300.0, 300, 2)])
+def test_old_lines_whose_times_happen_to_fit_our_clock_give_nothing(skew_s, age_s, term):
+    command = Command(skew_s)
+    command.prints(0.5, (0.5 - age_s, win(term)))
+    command.wait_until(60)
+    assert command.fresh() == []
 
 
 @SKEWS

@@ -16,7 +16,9 @@ from confman_tui.observer.on_loop import TaskAsChild
 from confman_tui.results.elections.event_text import hidden_votes_text
 from confman_tui.session.cluster_access.other_endpoints import with_endpoints
 from confman_tui.session.events import LogSourcesChanged, NoticeGiven, UnsavedLinesRead
+from confman_tui.session.monitors.election_records import ElectionRecords
 from confman_tui.session.monitors.own_nodes import OwnNodeMonitor
+from confman_tui.session.watch.watch_lines import json_lines_of
 from confman_tui.settings import resolve
 from tests.support.observed_election import NAMES, NODES, ORIGIN, A, B, C, ObservedElection
 
@@ -121,6 +123,18 @@ def test_an_election_records_whose_log_it_lacks_and_keeps_that_nodes_counters():
     election = seen.election(1.1)
     assert [event.node for event in election.events if event.source == "metrics"] == [C]
     assert "No log of c: the output does not go to a file" in hidden_votes_text(election, NAMES)
+
+
+def test_a_watch_prints_an_election_again_when_its_lines_arrive_late():
+    records = ElectionRecords()
+    seen = ObservedElection()
+    records.sources = seen.sources
+    seen.log_win(1.0)
+    reported = seen.election(1.1)
+    seen.log(1.0, C, "vote", 3, peer=B)
+    (update,) = records.updates([reported], None, ORIGIN + 2)
+    (line,) = json_lines_of(update, ORIGIN + 2)
+    assert "vote" in [event["kind"] for event in line["events"]]
 
 
 @pytest.mark.parametrize(
