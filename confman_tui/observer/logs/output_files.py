@@ -44,10 +44,11 @@ def _files_of_other_servers(node: psutil.Process, files: Collection[FileIdentity
     """Yield those of the files that another server writes too: any may be a node, also one that the user did not list.
     The node's own relatives don't count, such as the ``dotnet run`` that started it."""
     own = {process.pid for process in (node, *node.parents(), *node.children(recursive=True))}
-    for process in psutil.process_iter():
+    for pid in set(psutil.pids()) - own:
         with suppress(*PROCESS_ERRORS):
+            process = psutil.Process(pid)
             shared = [output.identity for output in _outputs_of(process) if output.identity in files]
-            if shared and process.pid not in own and (process.exe() == node.exe() or _listens(process)):
+            if shared and (process.exe() == node.exe() or _listens(process)):
                 yield from shared
 
 
