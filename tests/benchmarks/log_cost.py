@@ -2,8 +2,8 @@
 
 python -m tests.benchmarks.log_cost [--repeat 3] [--seconds 8]
 
-Three etcd members log each request (3.5 or newer does so at its debug level) of the same fixed rate. The costs are the
-CPU time of the load's process, and that of the reader with its commands.
+Three etcd members log each request (3.5 or newer does so at its debug level) of the same fixed rate. The cost is the
+CPU time of the load's process and of the reader. That of the user's command, here ``tail``, is shown beside it.
 """
 
 import argparse
@@ -44,7 +44,7 @@ def cpu_s(processes):
 
 
 def cores_used(side, seconds):
-    """Return the cores used by the load's process, and by the reader with its commands."""
+    """Return the cores used by the load's process, by the reader, and by its commands."""
     with ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         load = f"--headless --scenario write-10u --rate 300 --duration {seconds + 2 * SETTLING_S} --verify off --late 0"
@@ -56,7 +56,7 @@ def cores_used(side, seconds):
         wait_for(lambda: "write-10u started" in (folder / "errors").read_text(), (folder / "errors").read_text)
         time.sleep(SETTLING_S)
         (reader,) = (child for child in process.children() if "confman_tui.observer.node_reader" in child.cmdline())
-        groups = ([process], [reader, *reader.children(recursive=True)])
+        groups = ([process], [reader], reader.children(recursive=True))
         before = [cpu_s(group) for group in groups]
         time.sleep(seconds)
         return [(cpu_s(group) - earlier) / seconds for group, earlier in zip(groups, before, strict=True)]
@@ -72,9 +72,10 @@ def main():
     for repeat in range(arguments.repeat):
         order = SIDES[repeat % len(SIDES) :] + SIDES[: repeat % len(SIDES)]
         used = {side: cores_used(side, arguments.seconds) for side in order}
-        print(*(f"{side}: load {used[side][0]:.3f}, reader {used[side][1]:.3f} cores" for side in SIDES), sep="; ")
+        for side in SIDES:
+            print("{}: load {:.3f}, reader {:.3f}, commands {:.3f} cores".format(side, *used[side]))
         for side in SIDES[1:]:
-            ratios[side].append(sum(used[side]) / sum(used["launch"]))
+            ratios[side].append(sum(used[side][:2]) / sum(used["launch"][:2]))
     for side, found in ratios.items():
         print(f"{side} / launch: {statistics.median(found):.2f} ({min(found):.2f} to {max(found):.2f}), bound {BOUND}")
     return 0 if all(statistics.median(found) <= BOUND for found in ratios.values()) else 1

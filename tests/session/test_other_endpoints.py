@@ -14,6 +14,7 @@ from confman_tui.settings.repeat_command import repeat_command
 
 OLD = {"nodes": "old:1,old:2,old:3", "host": "old:2"}
 COMMANDS = {name: "true {number} {fault}" for name in BY_NAME if name.endswith("-cmd")}
+COMMANDS["log-cmd"] = "true {number}"
 COMMANDS["partition-cmd"] += " {peer_number}"
 PERMISSIONS = {**COMMANDS, "allow-faults": "true", "yes": "true", "faults": "random:1"}
 

@@ -17,7 +17,8 @@ MAX_BYTES_PER_S = 4 * 1024 * 1024
 MAX_LINES_PER_S = 20_000
 """A command that prints more has to wait, so that it takes little CPU from the load."""
 _READ_BYTES = 32 * 1024
-_MIN_REST_S = 0.005
+_MIN_REST_S = 0.025
+"""Between two reads of a command that has caught up, so that a chatty one wakes the reader less often."""
 _BACKED_UP_BYTES = 16 * 1024
 """A read that gets this much at once probably leaves more waiting."""
 _IDLE_CHECK_S = 0.05
@@ -102,6 +103,8 @@ class CommandProcess:
         if not data:
             self._ending.wait(_IDLE_CHECK_S)
             return False
-        self._chunks.append(OutputChunk(self._clock(), data))
-        self._ending.wait(max(_MIN_REST_S, len(data) / MAX_BYTES_PER_S, data.count(b"\n") / MAX_LINES_PER_S))
+        chunk = OutputChunk(self._clock(), data)
+        self._chunks.append(chunk)
+        rest_s = 0.0 if chunk.is_backed_up else _MIN_REST_S
+        self._ending.wait(max(rest_s, len(data) / MAX_BYTES_PER_S, data.count(b"\n") / MAX_LINES_PER_S))
         return True

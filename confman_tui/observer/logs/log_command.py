@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from math import inf
 
 from confman_tui.cluster.node_logs import LogSource, LogState, NodeLogLine, PolledLeader
@@ -187,7 +187,9 @@ class LogCommand:
                 if stated is not None and self._is_repeated(stated, now):
                     continue
                 dated = NodeLogLine(chunk.arrived_at, self._node, line.level, line.text, line.marked)
-                arrived.append(ArrivedLine(dated, stated and replace(stated, at=stated.at - wall_clock_lead_s)))
+                if stated is not None:
+                    stated = StatedTime(stated.at - wall_clock_lead_s, stated.step_s)
+                arrived.append(ArrivedLine(dated, stated))
         self._remote_clock.add(arrived, is_backed_up=is_backed_up)
         if self._allowance.is_flooded and not self._has_flooded:
             self._has_flooded = True

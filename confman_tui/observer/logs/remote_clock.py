@@ -231,4 +231,4 @@ class RemoteClock:
             latest -= whole_zones_s(latest - line.at)  # a server's libraries may log in different zones
         if latest < line.at:
             uncertainty_s += stated.step_s
-        return replace(line, at=min(line.at, latest), uncertainty_s=round(uncertainty_s, 3))
+        return NodeLogLine(min(line.at, latest), line.node, line.level, line.text, line.marked, round(uncertainty_s, 3))
