@@ -102,11 +102,11 @@ async def test_a_launch_that_failed_is_not_offered_as_the_demo_cluster(tmp_path)
         assert screen.asked("start_demo") == []
 
 
-async def test_the_logs_need_nodes_of_ours_and_are_text_that_can_be_filtered(tmp_path):
+async def test_the_logs_need_a_source_and_are_text_that_can_be_filtered(tmp_path):
     async with open_screen(tmp_path) as screen:
         await screen.press("L")
         assert screen.at_home()
-        assert "--launch" in screen.toasts()[-1]
+        assert "--log-cmd" in screen.toasts()[-1]
         error = line(2.5, "[bold]disk[/] full", LogLevel.ERROR, marked=True)
         await screen.emit(sampled(3, line(2, "one write", LogLevel.DEBUG), error))
         await screen.press("L")

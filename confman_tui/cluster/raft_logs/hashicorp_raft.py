@@ -67,6 +67,7 @@ class HashiCorpParser(LogParser):
         "vote ",
         "Vote f",
         "Vote granted",
+        "asking for vote",
         "newer term",
         "stepping down",
         "nitial configuration",
@@ -127,6 +128,8 @@ class HashiCorpParser(LogParser):
         if len(known) > _MAX_KNOWN_SERVERS:
             known.clear()
         known.update(_SERVER.findall(fields.get("servers", "") + fields.get("target", "")))
+        if "from" in fields and "address" in fields:  # "asking for vote"
+            known[fields["from"]] = fields["address"]
         for role in ("leader", "last-leader"):
             address = fields.get(f"{role}-address") or fields.get(f"{role}-addr") or fields.get(role)
             if address and (server_id := fields.get(f"{role}-id")):

@@ -62,6 +62,7 @@ _COLLECTOR_PREFIX = re.compile(
     rf"|(?:[A-Z][a-z]{{2}} +\d\d? [\d:.]{{8,15}}|{_RECORDED_AT}) [\w.-]{{1,100}} [\w.@-]{{1,100}}\[\d+\]: "  # journal
     rf"|{_RECORDED_AT} std(?:out|err) F "  # a container runtime's file
     r"|[\d-]{10}T[\d:]{8}\.\d{9}Z (?=[{ ]|\[?\d|raft\d)"  # docker logs --timestamps
+    r'| {4}(?=\{"@)'  # Consul indents its JSON
     r"){1,3}"
 )
 ZONE_STEP_S = 900.0

@@ -353,7 +353,7 @@ class UiState:
         if self.is_replay and not own.saves_lines and any(source.is_followed for source in sources):
             return "The lines of your own nodes' logs were not saved; --logs save keeps them."
         if not (sources or self.has_node_logs):
-            return "No logs were recorded." if self.is_replay else "No log has been read."
+            return "No logs were recorded." if self.is_replay else "No log was read: nodes elsewhere need --log-cmd."
         return unread_logs_text(sources, lambda url: name_of(url, self.names))
 
     def copy(self) -> UiState:

@@ -136,6 +136,7 @@ def test_a_debug_log_has_the_votes_of_other_servers():
     votes = ("vote granted: from=n1 term=4 tally=1", "vote granted: from=n2 term=4 tally=2")
     events = events_of(HCLOG, B_IN_HCLOG, servers, FOLLOWER, "pre-vote granted: from=n2 term=4 tally=2", *votes)
     assert events == ["a back", "b vote 4 a"]
+    assert events_of(HCLOG, B_IN_HCLOG, "asking for vote: term=4 from=n2 address=h:2", votes[1]) == ["b vote 4 a"]
 
 
 def test_a_deposed_leader_steps_down_once_and_a_restarted_one_never():
@@ -164,6 +165,7 @@ def test_hashicorps_wording_before_fields():
 def test_hashicorps_json_lines():
     line = {"@level": "info", "@message": "election won", "@module": "storage.raft", "tally": 2, "term": 4}
     assert events_of("", json.dumps(line)) == ["a win 4 votes=2"]
+    assert events_of("    ", json.dumps(line)) == ["a win 4 votes=2"], "as Consul indents them"
     assert events_of("", json.dumps({**line, "@module": "agent.http"})) == []
 
 

@@ -124,6 +124,7 @@ _QUIET = {
     "start",
     "report_tui_lag",
     "preview_fault",
+    "preview_revive",
     "preview_drill",
     "quit",
     "leftover_data_text",
@@ -156,6 +157,8 @@ def test_every_command_is_refused_by_a_notice(tmp_path):
         assert [event.text for event in said if isinstance(event, NoticeGiven)] == [REFUSAL_TEXT], name
     with pytest.raises(FaultRefusedError, match="This is a replay"):
         session.preview_fault(FaultKind.KILL, "http://127.0.0.1:6100")
+    with pytest.raises(FaultRefusedError, match="This is a replay"):
+        session.preview_revive()
     said.clear()
     session.quit()
     assert session.join(0.0)

@@ -111,7 +111,8 @@ async def test_what_an_outside_cluster_or_an_old_recording_lacks_is_not_zero(tmp
         assert "/s" not in "".join(card_texts(board))
         await board.press("tab", "enter", "f")
         assert "not known by node" in board.text()
-        assert board.text().count("only known for a demo or launched cluster") == 2
+        assert "memory is only known of nodes on this machine" in board.text()
+        assert "No log was read" in board.text()
         assert board.toasts() == [FAULTS_NOT_ALLOWED_TEXT]
 
 
