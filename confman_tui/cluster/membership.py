@@ -118,10 +118,14 @@ class Membership:
 
     def _with_count(self, count: MemberCount) -> Membership:
         """Return the membership with each endpoint as a possible voter, and a placeholder for each further member."""
-        listed = Membership.assumed([url for url in self.endpoints if url not in self.proxies]).members
+        listed = Membership.assumed(self.endpoints_without_proxies).members
         names = (f"member-{number + 1}" for number in range(len(listed), count.members))
         members = (*listed, *(RaftMember(name, name, name) for name in names))
         return replace(self, members=members, reported=False, unreadable="", counted=count)
+
+    @property
+    def endpoints_without_proxies(self) -> tuple[str, ...]:
+        return tuple(url for url in self.endpoints if url not in self.proxies)
 
     def name_of_member(self, node: str) -> str:
         """Return the node's name in the member list; empty if the cluster reports only an ID, or no list."""

@@ -211,8 +211,8 @@ class RaftEventsLogged:
 
 @dataclass(frozen=True, slots=True)
 class UnsavedLinesRead:
-    """Lines of the user's own nodes, which may hold secrets that this program does not know. They are for the screen
-    alone, and no other event has their text."""
+    """Lines of the user's own nodes, which may hold secrets that this program does not know. They are only for the
+    dashboard, and no other event has their text."""
 
     lines: tuple[NodeLogLine, ...] = ()
     skipped_lines: int = 0

@@ -62,6 +62,10 @@ class _Lead:
     step_s: float
     arrived_at: float
 
+    @classmethod
+    def of(cls, line: NodeLogLine, stated: StatedTime) -> _Lead:
+        return cls(stated.at - line.at, stated.step_s, line.at)
+
     def is_near(self, known_s: float) -> bool:
         return -_MAX_TRANSIT_S - self.step_s <= self.seconds - known_s <= _MAX_TRANSIT_S
 
@@ -86,12 +90,12 @@ class _Batch:
 
     @cached_property
     def lead(self) -> _Lead | None:
-        leads = (_Lead(one.stated.at - one.line.at, one.stated.step_s, one.line.at) for one in self.lines if one.stated)
+        leads = (_Lead.of(arrived.line, arrived.stated) for arrived in self.lines if arrived.stated)
         return max(leads, key=lambda lead: lead.seconds, default=None)
 
     @cached_property
     def events(self) -> list[LoggedEvent]:
-        return RaftLogReader([self.lines[0].line.node]).read(one.line for one in self.lines)
+        return RaftLogReader([self.lines[0].line.node]).read(arrived.line for arrived in self.lines)
 
 
 class RemoteClock:
@@ -227,7 +231,7 @@ class RemoteClock:
         uncertainty_s = LOG_POLL_INTERVAL_S + (transit_s if 0 < transit_s <= _MAX_TRANSIT_S - stated.step_s else 0.0)
         latest = stated.at + stated.step_s - lead_s
         is_fresh_run = self._fresh_since is not None and line.at > self._fresh_since
-        if is_fresh_run and _Lead(stated.at - line.at, stated.step_s, line.at).is_near_in_some_zone(lead_s):
+        if is_fresh_run and _Lead.of(line, stated).is_near_in_some_zone(lead_s):
             latest -= whole_zones_s(latest - line.at)  # a server's libraries may log in different zones
         if latest < line.at:
             uncertainty_s += stated.step_s

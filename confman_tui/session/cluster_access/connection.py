@@ -127,11 +127,6 @@ class ClusterConnection(MonitoredCluster):
         """When the youngest node's process started, in epoch seconds; None if that is known of no node."""
         return self.incidents.restarts.detector.nodes_started_at
 
-    @property
-    def member_endpoints(self) -> tuple[str, ...]:
-        """The endpoints that are not proxies."""
-        return tuple(node for node in self.nodes if node not in self.monitor.membership.proxies)
-
     def make_cpu_meter(self) -> CpuMeter:
         demo = self.demo
         engine = self._engine

@@ -72,8 +72,7 @@ class OwnNodeMonitor:
     def record_view(self, view: ClusterView) -> None:
         if not self._is_running:
             return
-        membership = view.membership
-        targets = {node: self._target(node, view) for node in membership.endpoints if node not in membership.proxies}
+        targets = {node: self._target(node, view) for node in view.membership.endpoints_without_proxies}
         if targets != self._targets:
             self._targets = targets
             self._update_commands(view)

@@ -145,7 +145,7 @@ def _end(process: ChildProcess, within_s: float) -> None:
 
 
 def _names_in_logs(membership: Membership, aliases: Mapping[str, str]) -> dict[str, tuple[str, ...]]:
-    names: dict[str, list[str]] = {node: [] for node in membership.endpoints if node not in membership.proxies}
+    names: dict[str, list[str]] = {node: [] for node in membership.endpoints_without_proxies}
     for member in membership.members if membership.reported else ():
         if member.endpoint in names:
             names[member.endpoint] += [member.id, member.raft_id]

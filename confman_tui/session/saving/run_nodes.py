@@ -41,14 +41,14 @@ class RunNodes:
     def resources(self, outcome: RunOutcome, nodes: Collection[str]) -> tuple[NodeResources, ...]:
         """Return nothing unless all ``nodes`` were measured: the peak of some could pass a threshold that all fail."""
         found = self.totals.between(outcome.started, outcome.ended)
-        return found if {one.node for one in found}.issuperset(nodes) else ()
+        return found if {resources.node for resources in found}.issuperset(nodes) else ()
 
     def errors_and_marks(self) -> list[NodeLogLine]:
         return [line for line in self._log.lines() if line.is_error_or_marked]
 
     def save_log(self, folder: Path, origin: float) -> None:
         """Write the log, with times since ``origin``, unless no log was read that may be saved. Raises ResultsError."""
-        if self._log.added or any(one.disk_bytes is not None for one in self.latest):
+        if self._log.added or any(usage.disk_bytes is not None for usage in self.latest):
             save_node_log(
                 folder, self._log.lines(), origin, self._log.dropped + self._skipped_lines, self._chosen_names
             )

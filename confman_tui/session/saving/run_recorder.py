@@ -369,7 +369,7 @@ class ScenarioRun:
         return replace(
             result,
             node_metrics=self._node_metrics(outcome),
-            node_resources=self.nodes.resources(outcome, self._cluster.member_endpoints),
+            node_resources=self.nodes.resources(outcome, self._cluster.monitor.membership.endpoints_without_proxies),
             fsync=self._cluster.fsync,
             protocol=self.plan.access.protocol,
             remarks=self._cluster.system.facts.remarks_on(written_bytes, self.plan.access.protocol),

@@ -28,7 +28,7 @@ class OwnLogsState:
         return replace(self, unsaved_events=(*self.unsaved_events, *events)[-MAX_EVENT_LINES:]) if events else self
 
     def with_lines(self, election: Election) -> Election:
-        """Return the election with the lines of its events, for the screen alone."""
+        """Return the election with the lines of its events, only for the dashboard."""
         logged = [event for event in election.events if event.source is EventSource.LOG]
         if not (logged and self.unsaved_events):
             return election

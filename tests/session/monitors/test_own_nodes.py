@@ -104,7 +104,7 @@ async def test_troubles_are_reported_once_each_without_a_secret_or_an_exit_code(
 
 
 @pytest.mark.parametrize(("mode", "may_be_saved"), [("events", False), ("save", True)])
-async def test_only_the_event_for_the_screen_has_a_lines_text(mode, may_be_saved):
+async def test_only_the_event_for_the_dashboard_has_a_lines_text(mode, may_be_saved):
     line = NodeLogLine(1.0, A, LogLevel.ERROR, "a secret", marked=True)
     logged = LoggedEvent(1.0, A, ElectionEventKind.WIN, RaftLibrary.ETCD, line.text)
     replies = (EventsRead((logged,)), NodeReading(1.0, (), (line,), 0, 0))

@@ -43,7 +43,7 @@ class GraphPages:
             self._has_watchers_and_leases = streams
             self.chosen = None  # show their graph without a key press
         if usage := live.history.inside_nodes.latest_usage:
-            has_disk = self._disk_plot in self._usage_plots or any(one.disk_bytes is not None for one in usage)
+            has_disk = self._disk_plot in self._usage_plots or any(node.disk_bytes is not None for node in usage)
             self._usage_plots = (self._memory_plot, self._disk_plot) if has_disk else (self._memory_plot,)
         else:
             self._usage_plots = ()
