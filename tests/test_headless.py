@@ -2,8 +2,8 @@
 
 import io
 
-from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Problem, Role, Severity
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.headless import Printer
 from confman_tui.load.metrics.saturation import GeneratorBound
@@ -22,6 +22,7 @@ from confman_tui.session.events import (
     ScenarioStarted,
 )
 from confman_tui.session.progress_bar import ProgressBar
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.result_samples import START, result, sample
 
 

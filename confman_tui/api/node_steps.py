@@ -8,7 +8,7 @@ from collections.abc import Callable, Coroutine
 from dataclasses import replace
 from typing import Any, TypeVar
 
-from confman_tui.cluster.elections import BY_USER, FaultKind
+from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError, ConfmanTuiError, UsageError
 from confman_tui.faults import report
@@ -21,7 +21,7 @@ from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S
 from confman_tui.session.watch.watching import WatchSession
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import STATUS
-from confman_tui.settings.faults.kinds import UNDONE_BY
+from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 from confman_tui.wording.finding_text import statement_text
 
 _T = TypeVar("_T")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from confman_tui.cluster.downtime.part_lists import main_reason, parts_text, totals_by_cause, totals_text
-from confman_tui.cluster.elections import DowntimePart, DowntimeReason
+from confman_tui.cluster.downtime.write_window import DowntimePart, DowntimeReason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Note
 from confman_tui.history.write_verdict import Verification

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from math import inf
 
-from confman_tui.cluster.elections import Election
 from confman_tui.core.errors import Reason
+from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
 

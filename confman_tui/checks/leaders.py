@@ -17,7 +17,7 @@ from math import inf
 
 from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars, period_text
 from confman_tui.clients.node_names import full_name
-from confman_tui.cluster.election_analysis.claims import LeaderClaim
+from confman_tui.elections.tracking.claims import LeaderClaim
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import READ_BACK, Kind
 from confman_tui.history.statement import Statement

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from confman_tui.clients.node_names import full_name
-from confman_tui.cluster.election_analysis.claims import LeaderClaim
-from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.injected_fault import Fault
+from confman_tui.elections.tracking.claims import LeaderClaim
 from confman_tui.history.finding import Bar
 from confman_tui.history.log import OperationLog
 

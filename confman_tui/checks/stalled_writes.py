@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
 
 STALL_THRESHOLD_S = 1.0
 """A write is stalled if it still has no response this long after other writes have resumed following an election."""

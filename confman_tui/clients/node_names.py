@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 from confman_tui.clients.addresses import host_of, port_of
 
+NodeNamer = Callable[[str | None], str]
+"""Maps a node's base URL (None for an unknown node) to its display name."""
 MAX_ALIASES = 64
 """Limit on the remembered aliases: a node that restarts in a container network may bring a new one each time."""
 
@@ -94,3 +96,7 @@ class NodeAliases:
             oldest = next(iter(self.aliases))
             del self.aliases[oldest]
             self._guessed_aliases.discard(oldest)
+
+
+def node_display_name(node: str | None) -> str:
+    return "-" if node is None else full_name(node)

@@ -10,7 +10,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
-from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import REFUSAL_STATES, ClusterView, Fact, FactKind, Poll, PollKind
 from confman_tui.cluster.unobserved import Blindness, Unobserved, UnobservedTime
@@ -19,10 +18,7 @@ MIN_UNOBSERVED_S = 1.0
 """A shorter time without evidence, beyond the poll interval, is a hiccup of a busy machine and is not reported."""
 _SAME_MOMENT_S = 0.1
 """Paths that fail or return within this time of each other do so together."""
-_CAUSE_LOOK_BACK_S = 3.0
-"""An election's cause lies within this time before its leader was lost."""
 _OF_ENDPOINTS = (FactKind.NODE_DOWN, FactKind.NOT_ANSWERING, FactKind.NODE_WRONG, FactKind.NODE_BACK)
-_ELECTION_STEPS = ("lost_s", "detected_s", "term_s", "claim_s", "serving_s", "agree_s")
 
 
 class Observation:
@@ -150,21 +146,3 @@ class LeaderLossFilter:
         elif news or view.member_lacks_leader or not (self._was_blind or in_doubt):
             passed, self._held = passed + self._held, []
         return passed
-
-
-def without_unobserved_steps(election: Election, unobserved: UnobservedTime) -> Election:
-    """Return the election without the durations, and the cause, that lie in time that was not observed. An injected
-    fault explains the election, and also nodes that don't respond."""
-    steps: dict[str, float | None] = {step: getattr(election, step) for step in _ELECTION_STEPS}
-    end = election.origin + max(filter(None, steps.values()), default=0.0)
-    gaps = unobserved.of_cluster(election.origin - _CAUSE_LOOK_BACK_S, end)
-    if election.fault is not None:
-        gaps = tuple(gap for gap in gaps if gap.cause is Blindness.NOT_POLLED)
-    if not gaps:
-        return election
-    blind_from = min((gap.start for gap in gaps if (gap.end or inf) > election.origin), default=inf)
-    seen = {step: s if s is not None and election.origin + s <= blind_from else None for step, s in steps.items()}
-    election = replace(election, **seen)  # type: ignore[arg-type]
-    if election.cause is None or election.fault is not None:
-        return election
-    return replace(election, cause=ElectionCause.UNKNOWN, evidence=gaps[-1].cause.text, transfer=False)

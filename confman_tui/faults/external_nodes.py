@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 from confman_tui.clients.addresses import host_of, port_of
 from confman_tui.clients.http_failures import printable_line
-from confman_tui.cluster.elections import FaultCommand
+from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.link_impairment import Impair
 from confman_tui.core.text.secret_forms import redact_secrets

@@ -6,10 +6,10 @@ from collections import deque
 from collections.abc import Iterator
 
 from confman_tui.cluster.caught_up import LogPositions
-from confman_tui.cluster.election_analysis.meter import POLL_TOLERANCE_S
-from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.health.tracker import HealthTracker
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState, Poll
+from confman_tui.elections.tracking.meter import POLL_TOLERANCE_S
 from confman_tui.faults.lifecycle import FaultCycle, FaultTimeLimits, FaultTransition
 from confman_tui.settings.faults.kinds import (
     UNDONE_BY,

@@ -8,7 +8,8 @@ from dataclasses import dataclass
 from threading import RLock
 
 from confman_tui.clients.node_names import short_names
-from confman_tui.cluster.elections import BY_USER, Fault, FaultCommand, FaultKind
+from confman_tui.cluster.fault_command import FaultCommand
+from confman_tui.cluster.injected_fault import BY_USER, Fault
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.clock import Clock, now
 from confman_tui.faults.control import DemoControl, FaultRefusedError, NodeControl
@@ -21,6 +22,7 @@ from confman_tui.settings.faults.injection import SHARED_RESTART_WARNING, FaultI
 from confman_tui.settings.faults.kinds import (
     PAST_TENSE,
     UNDONE_BY,
+    FaultKind,
     format_fault,
 )
 

@@ -12,7 +12,8 @@ from dataclasses import dataclass, replace
 from enum import Enum, auto
 
 from confman_tui.cluster.caught_up import why_behind
-from confman_tui.cluster.elections import DowntimePart, DowntimeReason, Fault
+from confman_tui.cluster.downtime.write_window import DowntimePart, DowntimeReason
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState, NodeView
 from confman_tui.settings.faults.kinds import FaultKind
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.faults.control import DemoControl, FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.lifecycle import FaultCycle, FaultDuration

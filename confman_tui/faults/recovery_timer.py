@@ -10,10 +10,11 @@ from math import sqrt
 from confman_tui.cluster.caught_up import LogPositions, why_behind
 from confman_tui.cluster.downtime.ack_history import BINS_PER_SECOND, AckHistory
 from confman_tui.cluster.downtime.write_stream import LATE_REPORT_WAIT_S, WriteStream
-from confman_tui.cluster.election_analysis.meter import POLL_TOLERANCE_S
-from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.recovery import BASELINE_S, RECOVERED_SHARE, measuring_span_s, rate_before
 from confman_tui.cluster.states import ClusterView, Poll, PollKind
+from confman_tui.elections.election import Election
+from confman_tui.elections.tracking.meter import POLL_TOLERANCE_S
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome

@@ -7,8 +7,8 @@ from dataclasses import replace
 from math import inf
 
 from confman_tui.cluster.downtime.part_lists import main_reason, parts_text_with_advice
-from confman_tui.cluster.elections import Election
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
+from confman_tui.elections.election import Election
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.statements import (
     DownAgain,

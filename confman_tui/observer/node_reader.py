@@ -12,13 +12,13 @@ from pathlib import Path
 
 import msgspec
 
-from confman_tui.cluster.election_events import LoggedEvent
 from confman_tui.cluster.node_logs import LOG_POLL_INTERVAL_S, LogSource, NodeLogLine, PolledLeader
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import receive, send
 from confman_tui.core.secret import Secret, remember
 from confman_tui.core.text.log_lines import LOG_FILE
+from confman_tui.elections.events import LoggedEvent
 from confman_tui.observer.logs.cluster_logs import ClusterLogs
 from confman_tui.observer.logs.log_command import CommandTrouble
 from confman_tui.observer.logs.own_logs import OwnLogs

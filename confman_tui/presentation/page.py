@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
 from confman_tui.history.finding import Evidence as Evidence
 from confman_tui.presentation.graphs.graph import Graph, TimeGraphs
 from confman_tui.presentation.graphs.of_election import ElectionPicture

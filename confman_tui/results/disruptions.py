@@ -6,7 +6,9 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from confman_tui.cluster.downtime.part_lists import main_reason, parts_text
-from confman_tui.cluster.elections import SAME_ONSET_S, DowntimePart, DowntimeReason, Fault, FaultKind
+from confman_tui.cluster.downtime.write_window import DowntimePart, DowntimeReason
+from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
+from confman_tui.settings.faults.kinds import FaultKind
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
 import msgspec
 
-from confman_tui.clients.node_names import full_name
+from confman_tui.clients.node_names import NodeNamer as NodeNamer
+from confman_tui.clients.node_names import node_display_name as node_display_name
 from confman_tui.core.text.cell_width import wrapped
+from confman_tui.core.text.plural import counted as counted
+from confman_tui.core.text.plural import name_list as name_list
 
-NodeNamer = Callable[[str | None], str]
-"""Maps a node's base URL (None for an unknown node) to its display name."""
 UNKNOWN_TEXT = "-"
 
 
@@ -80,10 +81,6 @@ def per_cent(part: int, whole: int) -> str:
     return f"{share:.1f} %" if 9.995 <= share < 99.95 else f"{share:.2f} %"
 
 
-def node_display_name(node: str | None) -> str:
-    return "-" if node is None else full_name(node)
-
-
 def one_line(text: str, max_chars: int = 200) -> str:
     """Make untrusted text safe for one terminal line: control characters become ``?``, and long text is cut."""
     clean = "".join(c if c.isprintable() else "?" for c in text[: max_chars + 1])
@@ -100,20 +97,9 @@ def count(number: int | None) -> str:
     return UNKNOWN_TEXT if number is None else f"{number:,}"
 
 
-def counted(number: int, noun: str) -> str:
-    """Return the number with its noun in singular or plural, such as ``1 node`` or ``3 nodes``."""
-    return f"{number:,} {noun}{'' if number == 1 else 's'}"
-
-
 def counted_without_zeros(counts: Mapping[str, int]) -> list[str]:
     """Return ``["2 polls"]`` for ``{"poll": 2, "scrape": 0}``."""
     return [counted(number, noun) for noun, number in counts.items() if number]
-
-
-def name_list(names: Iterable[str]) -> str:
-    """Join names as in a sentence: ``a, b and c``."""
-    parts = list(names)
-    return " and ".join(filter(None, (", ".join(parts[:-1]), *parts[-1:])))
 
 
 def rate(per_second: float | None) -> str:

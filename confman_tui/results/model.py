@@ -13,13 +13,14 @@ from confman_tui.checks.client_stall import ClientStall, worst_stall
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import NodeAvailability
 from confman_tui.clients.metrics.activity import NodeActivity
-from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_usage import NodeResources
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import Fact
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.errors import ExitReason
 from confman_tui.core.percentiles import ShownPercentiles
+from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification

@@ -5,9 +5,9 @@ from __future__ import annotations
 from datetime import datetime
 
 from confman_tui.cluster.health.model import Problem
-from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.text.plural import plural_s
 from confman_tui.results.formatting import counted_without_zeros, name_list, seconds
+from confman_tui.results.timeline.watch_summary import WatchSummary
 
 MAX_AGE_FOR_WEEKDAY_NAME_S = 6 * 86_400.0
 

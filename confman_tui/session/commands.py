@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Protocol
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.clock import Clock
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.session.events import Level, NoticeGiven, Sink
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
 

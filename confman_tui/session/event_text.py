@@ -10,11 +10,13 @@ from confman_tui.checks.client_stall import worst_stall
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import format_stale_read, reads_finding
 from confman_tui.cluster.downtime.part_lists import parts_text_with_advice
-from confman_tui.cluster.elections import Election, ElectionCause, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.health.model import HealthFinding, Problem, Role, Severity
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.errors import Reason
+from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.elections.text.explanation import explanation_text
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
@@ -28,7 +30,6 @@ from confman_tui.presentation.tables.result_notes import (
     slower_failures_note,
 )
 from confman_tui.results import formatting
-from confman_tui.results.elections.explanation_text import explanation_text
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NO_NAMES, NodeNames

@@ -9,10 +9,10 @@ from enum import StrEnum
 from typing import Literal
 
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
-from confman_tui.cluster.election_events import LoggedEvent
-from confman_tui.cluster.elections import Election
 from confman_tui.cluster.node_logs import LogSource, NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
+from confman_tui.elections.election import Election
+from confman_tui.elections.events import LoggedEvent
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, TypeVarTuple
 
-from confman_tui.cluster.elections import BY_USER, FaultKind
+from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.core import event_loop
 from confman_tui.core.clock import now
 from confman_tui.faults.confirmation import preview_drill, preview_undo_all
@@ -36,6 +36,7 @@ from confman_tui.session.running.series import run_sweep
 from confman_tui.session.session import STOP_WITHIN_S, Session
 from confman_tui.session.watch.watching import WatchSession, session_for
 from confman_tui.settings import Settings
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.faults.schedule import ALL
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume

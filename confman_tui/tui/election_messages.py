@@ -7,7 +7,7 @@ from math import inf
 
 from textual.message import Message
 
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
 from confman_tui.tui.election_summary import election_duration_s
 from confman_tui.tui.state.ui_state import UiState
 

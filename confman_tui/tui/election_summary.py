@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from confman_tui.cluster.downtime.measured import unproven_downtime
-from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.elections.text.explanation import explanation_text
+from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.tables import election_text
-from confman_tui.results.elections.explanation_text import explanation_text
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.tui import numbers
 from confman_tui.tui.node_names import name_of

@@ -8,11 +8,11 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import TYPE_CHECKING
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import clock
 from confman_tui.session.events import Phase
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import CAPACITY_TRIAL_S
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import Scenario
 
 if TYPE_CHECKING:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confman_tui.cluster.elections import DowntimeKind
+from confman_tui.cluster.downtime.write_window import DowntimeKind
 from confman_tui.core.errors import Reason
 from confman_tui.faults.statements import (
     DownAgain,

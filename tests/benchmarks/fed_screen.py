@@ -9,11 +9,11 @@ import tempfile
 import threading
 from pathlib import Path
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import clock
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
 from confman_tui.session.events import Phase, PhaseChanged, Sink
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.run_app import run_and_report
 from confman_tui.tui.start_options import UiOptions

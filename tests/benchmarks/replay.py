@@ -17,7 +17,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from confman_tui.cluster.elections import Fault, FaultKind, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.session.event_log.event_file import EventsWriter
@@ -34,6 +35,7 @@ from confman_tui.session.events import (
     WindowClosed,
     WritesAcknowledged,
 )
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.tui.replay.app import ReplayApp
 from confman_tui.tui.start_options import UiOptions
 from tests.support import screen_story

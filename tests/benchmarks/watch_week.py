@@ -20,8 +20,8 @@ from pathlib import Path
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.results.manifest import Manifest
+from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME, Recording
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import (

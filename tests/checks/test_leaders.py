@@ -6,9 +6,9 @@ import pytest
 
 from confman_tui.checks.leaders import check_leaders
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.cluster.election_analysis.claims import LeaderClaims
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.errors import Reason
+from confman_tui.elections.tracking.claims import LeaderClaims
 from confman_tui.history.write_outcome import WriteOutcome
 from tests.support.operations import log_of, put
 

@@ -7,7 +7,7 @@ import pytest
 from confman_tui.checks.progress.doubts import Attempt, ProgressLimits, Situation
 from confman_tui.checks.progress.tracker import ProgressTracker
 from confman_tui.cluster.caught_up import LogPositions
-from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView, Poll, PollKind
 from confman_tui.history.finding import FindingStatus

@@ -16,14 +16,15 @@ from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.checks.stalled_writes import StalledWriteCounter
 from confman_tui.checks.watches import check_watches
-from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Severity
 from confman_tui.cluster.health.record import HealthRecord
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.faults.control import EndedNode
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import FINAL, client_count_marker
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.wording.finding_text import finding_text, statement_text
 from tests.support.operations import log_of, register_read, register_write
 from tests.support.result_samples import election

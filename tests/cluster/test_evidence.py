@@ -5,13 +5,14 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
-from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.health.tracker import HealthTracker
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ListedVoters, MemberCheck, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.presentation.tables.health_tables import health_headline
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.systems.builtin.etcd_health import LIMITS
 from confman_tui.systems.vitals import Vitals
 from tests.support.health import URLS, view_of

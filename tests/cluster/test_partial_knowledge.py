@@ -2,7 +2,6 @@
 
 import pytest
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.cluster.states import MemberCheck, Poll, PollKind
@@ -11,6 +10,7 @@ from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.quorum import quorum_risk, why_never_safe
 from confman_tui.presentation.tables.health_tables import health_headline
 from confman_tui.session.running.schedule.targets import target_nodes_of_step
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.faults.schedule import parse
 from confman_tui.storage.files.health_json import health_document
 from confman_tui.systems import SYSTEMS

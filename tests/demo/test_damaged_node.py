@@ -6,13 +6,13 @@ import signal
 
 import pytest
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.demo.supervisor import DemoCluster
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.demo_client import ask, health, wait_agreed
 from tests.support.demo_writers import Writers, lost
 from tests.support.program import HEADLESS_DEMO, run

@@ -3,12 +3,14 @@
 import pytest
 
 from confman_tui import docs
-from confman_tui.cluster.elections import DowntimeKind, ElectionCause
+from confman_tui.cluster.downtime.write_window import DowntimeKind
 from confman_tui.cluster.health.model import Health, Problem, Role, Severity
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.cluster.unobserved import Blindness
 from confman_tui.core.errors import Reason
 from confman_tui.docs.search import search
+from confman_tui.elections.election import ElectionCause
+from confman_tui.elections.record.phases import ElectionPhaseKind
 from confman_tui.history.example import ExampleKind
 from confman_tui.history.finding import FindingStatus
 from confman_tui.history.write_verdict import Breach
@@ -21,7 +23,6 @@ from confman_tui.results.comparison.experiment_answer import AnswerKind
 from confman_tui.results.comparison.experiment_model import Disturbance
 from confman_tui.results.comparison.experiment_text import _SHORT_ANSWERS
 from confman_tui.results.comparison.model import ComparisonVerdict
-from confman_tui.results.elections.phases import ElectionPhaseKind
 from confman_tui.results.hunt.model import ViolationKind
 from confman_tui.results.metrics import METRICS
 from confman_tui.results.model import ThresholdState

@@ -6,7 +6,8 @@ from math import inf
 import psutil
 import pytest
 
-from confman_tui.cluster.elections import Fault, FaultCommand
+from confman_tui.cluster.fault_command import FaultCommand
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.faults import external_nodes
 from confman_tui.faults.deadlines import GRACE_S, guard_deadline
 from confman_tui.faults.external_nodes import ExternalNodes

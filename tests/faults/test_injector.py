@@ -6,12 +6,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import NodeState
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.recording_nodes import NODES, A, B, C, Nodes, view_of
 
 KILL, PAUSE, RESUME = FaultKind.KILL, FaultKind.PAUSE, FaultKind.RESUME

@@ -4,12 +4,13 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.fault_command import FaultCommand
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NodeState, NodeView, Poll, PollKind
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.quorum import quorum_risk
 from confman_tui.faults.report import faults_finding
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.systems.vitals import Vitals
 from confman_tui.wording.finding_text import finding_text
 from tests.support.recording_nodes import NODES, A, B, C, view_of

@@ -6,8 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.elections import Fault, FaultCommand, FaultKind
+from confman_tui.cluster.fault_command import FaultCommand
 from confman_tui.cluster.health.model import ClusterHealth, MemberEvidence, MemberHealth, Role
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.link_impairment import Impair
 from confman_tui.faults.confirmation import preview_drill
@@ -18,7 +19,7 @@ from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.quorum import quorum_risk_without
 from confman_tui.faults.report import faults_finding, left_down
 from confman_tui.settings.faults.injection import FaultInjectionMethods
-from confman_tui.settings.faults.kinds import ROLLING_RESTART
+from confman_tui.settings.faults.kinds import ROLLING_RESTART, FaultKind
 from confman_tui.wording.finding_text import finding_text, statement_text
 from tests.support import health
 from tests.support.recording_nodes import NODES, A, B, C, Nodes, view_of

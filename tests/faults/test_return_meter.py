@@ -5,11 +5,13 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cluster.downtime.write_stream import WriteStream
-from confman_tui.cluster.elections import Election, Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.view import ViewMachine
+from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.recovery_timer import ATTRIBUTION_WINDOW_S, STEPS_LIMIT_S, RecoveryTimer
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.systems.vitals import Vitals
 from tests.support.operations import register_read, register_write
 from tests.support.timelines import FAST, NODES, answer

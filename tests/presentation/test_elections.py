@@ -4,7 +4,6 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.presentation.building.election_sections import MAX_PICTURES, election_gallery
 from confman_tui.presentation.building.saved import watch_page
 from confman_tui.presentation.html.rendering import render_html
@@ -14,6 +13,7 @@ from confman_tui.presentation.tables.drill_table import brief_rounds_table, roun
 from confman_tui.results.model import DrillRound
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.drill_rounds import round_metrics
+from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import verdict_of_reasons
 from tests.support.pages import in_pipe, on_terminal, page_of, unwrapped
 from tests.support.pictured_elections import OLD, OTHER, WINNER, event, plain_election

@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind, EventSource
-from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Severity
+from confman_tui.elections.election import ElectionCause
+from confman_tui.elections.events import ElectionEvent, ElectionEventKind, EventSource
 from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.presentation.building.run_pages import scenarios_page

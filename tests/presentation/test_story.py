@@ -7,7 +7,6 @@ import pytest
 from confman_tui.checks.claim import ClaimLost
 from confman_tui.checks.durability.finding import WritesReadBack
 from confman_tui.checks.run_history import RunHistory, period_text
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, Reason
 from confman_tui.faults.statements import WritesDidNotResume
@@ -32,6 +31,7 @@ from confman_tui.results.timeline.cluster_events import ClusterChanged
 from confman_tui.results.timeline.run_timeline import RunTimeline, outages_from_elections
 from confman_tui.session.event_text import log_line_of
 from confman_tui.session.events import ScenarioStarted
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.timeline_rows import Timeline
 from tests.support.result_samples import NODES, START, election, outcome, result
 

@@ -7,7 +7,6 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_SAVE_FAILED, EXIT_UNAVAILABLE, ExitReason
 from confman_tui.faults.statements import DownAgain
@@ -22,6 +21,7 @@ from confman_tui.results.disruptions import Outage, RunFault
 from confman_tui.results.model import Change, DrillEnded, DrillRound, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.results.reasons.own_findings import INTERRUPTION
 from confman_tui.results.shown_names import NodeNames
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import GROUPS
 from confman_tui.wording.finding_text import statement_text
 from confman_tui.wording.verdicts import saved_reason_of

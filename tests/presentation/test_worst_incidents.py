@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.presentation.building.run_pages import drill_page, scenarios_page
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.printed_summary import brief_text, session_text
@@ -14,6 +14,7 @@ from confman_tui.results.model import DrillRound
 from confman_tui.results.timeline.between_runs import between_runs_finding
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.session.events import ElectionMeasured
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.wording.finding_text import read_statement
 from tests.support.pages import unwrapped
 from tests.support.result_samples import NODES, START, drill_of, election, result

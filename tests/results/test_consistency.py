@@ -11,13 +11,14 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
-from confman_tui.cluster.elections import ElectionCause, FaultKind
 from confman_tui.core.errors import ExitReason
+from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.tables.drill_table import rounds_table
 from confman_tui.results.model import DrillEnded, DrillRound
 from confman_tui.results.verdict import label_of
 from confman_tui.session.running.drill_rules import DrillPlan
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.drill_files import drill_document, read_drill, save_drill
 from confman_tui.storage.files.formats import from_json, to_json
 from confman_tui.storage.files.scenario_json import result_from, scenario_document

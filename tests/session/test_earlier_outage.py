@@ -2,12 +2,12 @@
 
 import pytest
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.report import cut_short, faults_finding
 from confman_tui.faults.statements import FaultCutShort, OutageBeforeFault
 from confman_tui.history.finding import FindingStatus
 from confman_tui.results.verdict import verdict_of
 from confman_tui.settings.faults.injection import FAULT_CMD_KINDS, FaultInjectionMethods
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.wording.finding_text import statement_text
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.host import DEMO, SimulatedHost

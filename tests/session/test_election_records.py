@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.cluster.election_events import ElectionEventKind, LoggedEvent, RaftLibrary
+from confman_tui.elections.events import ElectionEventKind, LoggedEvent, RaftLibrary
 from confman_tui.session.events import ElectionAdvanced, ElectionEventsAdded, RaftEventsLogged
 from confman_tui.session.monitors.election_records import FINAL_AFTER_S
 from confman_tui.storage.runs.run_store import RunStore

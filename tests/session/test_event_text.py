@@ -4,8 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.elections import ElectionCause, Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.session.event_text import Topic, log_line_of
@@ -28,6 +29,7 @@ from confman_tui.session.events import (
     ScenarioStarted,
     VerificationEnded,
 )
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import ReadRouting
 from tests.support import result_samples, screen_story
 

@@ -6,7 +6,6 @@ from pathlib import Path
 import pytest
 
 from confman_tui.checks.end_state import NodeOutOfService
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import errors
 from confman_tui.core.errors import ClusterError, Reason
 from confman_tui.faults.statements import RecoveredAfterLoad
@@ -15,6 +14,7 @@ from confman_tui.results.timeline.between_runs import ElectionBetweenRuns
 from confman_tui.session.events import ScenarioEnded, ScenarioStarted
 from confman_tui.session.running import runs
 from confman_tui.session.running.series import run_scenarios_in_turn
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.session_events import RecordedEvents
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.model import NODES

@@ -6,10 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.cluster.elections import BY_USER, FaultKind
+from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.results.comparison.comparability import shown_comparison
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.session.events import Phase, PhaseChanged
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.lying_servers import SEEDED, Whole
 from tests.support.simulation.cluster import SimulatedCluster

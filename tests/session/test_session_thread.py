@@ -10,7 +10,6 @@ import psutil
 import pytest
 
 from confman_tui.cli import make_demo
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.errors import EXIT_INCONCLUSIVE
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.load.locust_support.locust_setup import prepare_locust
@@ -34,6 +33,7 @@ from confman_tui.session.running import runs
 from confman_tui.session.session_thread import SessionThread
 from confman_tui.settings import resolve, volume
 from confman_tui.settings.command_line import parse
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.confman_server import Server
 from tests.support.lying_servers import LyingCluster
 from tests.support.waiting import DEADLINE_S

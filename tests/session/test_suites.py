@@ -9,7 +9,7 @@ import pytest
 from msgspec import structs
 
 from confman_tui import cli
-from confman_tui.cluster.elections import BY_USER, FaultKind
+from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.core.errors import EXIT_DATA_LOSS
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.presentation.printed_summary import session_text
@@ -19,6 +19,7 @@ from confman_tui.results.manifest import ManifestMetrics
 from confman_tui.results.suites import suites_among
 from confman_tui.session.events import ScenarioEnded, ScenarioStarted
 from confman_tui.session.running.activities import Activity, ActivityRunner
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import GROUPS
 from confman_tui.storage.runs.manifest_file import write_manifest
 from confman_tui.storage.runs.run_store import RunStore

@@ -9,11 +9,13 @@ import random
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from confman_tui.cluster.elections import Fault, FaultKind, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState, NodeView
 from confman_tui.load.run_model import Cause, RunOutcome, SecondSample
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session import events
+from confman_tui.settings.faults.kinds import FaultKind
 
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")
 T0 = 1_800_000_000.0

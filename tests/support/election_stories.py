@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from confman_tui.cluster.election_events import ElectionContext, ElectionEvent, EventSource, RejectionReason
-from confman_tui.cluster.election_events import ElectionEventKind as Kind
-from confman_tui.cluster.elections import Election, ElectionCause, Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
+from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.elections.events import ElectionContext, ElectionEvent, EventSource, RejectionReason
+from confman_tui.elections.events import ElectionEventKind as Kind
 from confman_tui.session.events import ElectionMeasured, Event
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support import screen_story
 
 ORIGIN = screen_story.START + 50.3

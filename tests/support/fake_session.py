@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultPlan
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, Sink
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.volume import SeedVolume
 

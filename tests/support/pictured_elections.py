@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from confman_tui.cluster.election_events import ElectionContext, ElectionEvent, ElectionEventKind, EventSource
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
+from confman_tui.elections.events import ElectionContext, ElectionEvent, ElectionEventKind, EventSource
 from tests.support.result_samples import NODES, election
 
 OLD, WINNER, OTHER = NODES

@@ -4,10 +4,10 @@ import re
 from collections.abc import Iterable
 from pathlib import Path
 
-from confman_tui.cluster.election_events import LoggedEvent
 from confman_tui.cluster.node_logs import NodeLogLine
-from confman_tui.cluster.raft_logs.reader import RaftLogReader
 from confman_tui.core.text.log_lines import LogLevel
+from confman_tui.elections.events import LoggedEvent
+from confman_tui.elections.raft_logs.reader import RaftLogReader
 from confman_tui.storage.files.node_log_file import read_node_log
 
 EXCERPTS = Path(__file__).parents[1] / "data/raft_logs"

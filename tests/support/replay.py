@@ -11,11 +11,13 @@ from typing import Any
 
 from confman_tui.clients.addresses import normalise
 from confman_tui.cluster.downtime.write_stream import WriteStream
-from confman_tui.cluster.election_analysis.meter import ElectionMeter
-from confman_tui.cluster.elections import Election, Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
+from confman_tui.elections.election import Election
+from confman_tui.elections.tracking.meter import ElectionMeter
 from confman_tui.faults.fault_log import FaultLog
+from confman_tui.settings.faults.kinds import FaultKind
 
 DATA = Path(__file__).parent.parent / "data"
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")

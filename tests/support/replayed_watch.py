@@ -5,15 +5,15 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass, field, replace
 
-from confman_tui.cluster.elections import Election
 from confman_tui.cluster.polling_mode import POLL_TIMEOUT_S, MonitoringIntervals
 from confman_tui.cluster.states import Fact, Poll, PollKind
-from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.secret import NO_SECRET
+from confman_tui.elections.election import Election
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.observer.messages import ObserverOptions
 from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.session.events import FactObserved
 from confman_tui.session.monitors.cluster_monitor import Monitor

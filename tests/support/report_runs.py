@@ -8,15 +8,17 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from confman_tui.cluster.elections import Election, Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
+from confman_tui.elections.election import Election
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.histogram import LatencyCounts, encode, percentiles_us
 from confman_tui.load.run_model import Cause, NodeOutcome, SecondSample
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.run_timeline import fault_text
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.timeline_csv import TimelineWriter, election_mark
 from confman_tui.storage.runs.run_store import StoredRun
 from tests.support import compared_runs

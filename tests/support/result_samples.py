@@ -7,8 +7,9 @@ from dataclasses import replace
 from typing import Any
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity
-from confman_tui.cluster.elections import Election, Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
+from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause, NodeOutcome, OpeningSeconds, RunOutcome, SecondSample
@@ -17,6 +18,7 @@ from confman_tui.results.statistics import repeats
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.running.drill_rules import DrillPlan, drill_findings
 from confman_tui.settings import Settings, resolve
+from confman_tui.settings.faults.kinds import FaultKind
 
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")
 CLUSTER: dict[str, Any] = {"nodes": list(NODES), "leader": NODES[1], "term": 7}

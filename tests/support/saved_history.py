@@ -5,8 +5,9 @@ from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.durability.verification import verify
 from confman_tui.checks.examples.surroundings import Surroundings
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.history.write_outcome import value_digest
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.history_file import save_history
 from confman_tui.systems.interface import Entry
 from tests.support.kept_runs import kept

@@ -9,7 +9,7 @@ from typing import Any
 
 from hdrh.histogram import HdrHistogram
 
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.load.metrics.histogram import encode
 from confman_tui.results.manifest import (
     ClusterInfo,
@@ -24,6 +24,7 @@ from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.event_log.event_file import EventsWriter
 from confman_tui.session.events import ClusterChanged, Event
 from confman_tui.session.monitors.health_monitor import HealthMonitor
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.drill_files import save_drill
 from confman_tui.storage.files.series_files import save_series
 from confman_tui.storage.files.summary import save_result

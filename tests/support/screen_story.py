@@ -7,8 +7,10 @@ from dataclasses import replace
 
 from hdrh.histogram import HdrHistogram
 
-from confman_tui.cluster.elections import Election, Fault, FaultKind, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, Fact, FactKind, NodeState, NodeView
+from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
@@ -36,7 +38,7 @@ from confman_tui.session.events import (
     WindowClosed,
     WritesAcknowledged,
 )
-from confman_tui.settings.faults.kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
 
 START = 1_764_000_000.0
 """2025-11-24 16:00:00 UTC."""

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
@@ -26,6 +26,7 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.session import Session
 from confman_tui.settings import from_fields
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.tui import verdict
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.colours import ThemeStyles

@@ -4,10 +4,11 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.events import Phase, PhaseChanged, ScenarioEnded, ScenarioStarted
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import CATALOGUE, by_name, default_scenarios
 from confman_tui.systems import CONFMAN, ETCD
 from confman_tui.tui.colours import ThemeStyles

@@ -4,9 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.elections import DowntimeKind, DowntimePart, ElectionCause, Fault, FaultKind, WriteWindow
+from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimePart, WriteWindow
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.elections.election import ElectionCause
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, FactObserved, WindowClosed
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_bars import bars_on_common_scale
 from confman_tui.tui.state.event_log import Topic, election_line

@@ -6,7 +6,8 @@ from dataclasses import replace
 import psutil
 import pytest
 
-from confman_tui.cluster.elections import Fault, FaultKind, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.session.events import (
     ClusterChanged,
@@ -18,6 +19,7 @@ from confman_tui.session.events import (
     WindowClosed,
     WritesAcknowledged,
 )
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.tui.mailbox import EventsArrived
 from tests.support import screen_story
 from tests.support.screen import open_screen

@@ -8,7 +8,7 @@ from textual.actions import parse
 from textual.geometry import Region
 from textual.widgets import Input, OptionList
 
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NodeState
 from confman_tui.faults.injector import FaultPlan
 from confman_tui.session.events import (
@@ -25,7 +25,7 @@ from confman_tui.session.events import (
     ScenarioEnded,
     ScenarioStarted,
 )
-from confman_tui.settings.faults.kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.scenarios import CATALOGUE, default_scenarios
 from confman_tui.tui.app import ConfmanApp

@@ -7,8 +7,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.cluster.elections import Fault, FaultKind, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.fault_command import FaultCommand
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.session.events import (
     ElectionMeasured,
@@ -17,6 +18,7 @@ from confman_tui.session.events import (
     LeftoversFound,
     WindowRevised,
 )
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.tui.state.event_log import MAX_LINES, EventLog, LogLine, Topic, log_line_for
 from tests.support import screen_story
 

@@ -4,10 +4,12 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.elections import Fault, FaultKind, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind, NodeState
 from confman_tui.load.run_model import Cause
 from confman_tui.session import events
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.tui.charts.palette import faint_colors, role_colors
 from tests.support import screen_story as story
 from tests.support.colour_vision import GROUNDS, contrast

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.election_events import ElectionEventKind, EventSource, LoggedEvent, RaftLibrary
 from confman_tui.cluster.node_logs import LogSource, LogState, NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.text.log_lines import LogLevel
+from confman_tui.elections.events import ElectionEventKind, EventSource, LoggedEvent, RaftLibrary
 from confman_tui.session.events import ElectionMeasured, LogSourcesChanged, NodesSampled, UnsavedLinesRead
 from tests.support.election_stories import ORIGIN, plain_election
 from tests.support.screen import open_screen

@@ -7,11 +7,12 @@ import pytest
 from rich.cells import cell_len
 from textual.content import Content
 
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.headline import headline_of
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session import events
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.tui.charts.cells import text_cells, with_whole_wide_glyphs
 from confman_tui.tui.charts.graphs import Plot, Series
 from confman_tui.tui.charts.legend import title_rows

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from confman_tui.cluster.elections import FaultKind, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.states import NodeState
 from confman_tui.history.write_verdict import Verification
 from confman_tui.session.events import (
@@ -19,6 +19,7 @@ from confman_tui.session.events import (
     VerificationEnded,
     WritesAcknowledged,
 )
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.state.event_log import MAX_LINES, Topic
 from confman_tui.tui.state.rows import RowStatus

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from textual.geometry import Region
 
-from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import STATE_TEXT, Fact, FactKind, NodeState
 from confman_tui.history.write_verdict import Verification

@@ -5,7 +5,7 @@ import pytest
 from confman_tui.checks.counters import SwapsCounted
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.failed_requests import FailedRequests
-from confman_tui.cluster.elections import DowntimeKind
+from confman_tui.cluster.downtime.write_window import DowntimeKind
 from confman_tui.core.errors import Reason
 from confman_tui.faults.statements import DownAgain, FaultCutShort, RecoveredTooLate, ReturnedEarly
 from confman_tui.history.finding import Finding

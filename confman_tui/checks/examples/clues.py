@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from math import inf, nextafter
 
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.history.example import Clue, ClueKind
 from confman_tui.history.operation import Operation
 from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind

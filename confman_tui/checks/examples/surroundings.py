@@ -19,9 +19,10 @@ from dataclasses import dataclass, field, replace
 from math import inf
 
 from confman_tui.checks.examples.clues import FaultPeriod, fault_periods
-from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text.log_lines import LogLevel, message_of
+from confman_tui.elections.election import Election
 from confman_tui.history.example import Example, ExampleStep, StepKind, StepOutcome
 from confman_tui.history.finding import Finding
 from confman_tui.settings.faults.kinds import FaultKind

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from itertools import combinations
 
-from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView
 from confman_tui.settings.faults.kinds import PAST_TENSE
 

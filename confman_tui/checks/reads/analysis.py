@@ -20,7 +20,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 
-from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.history.linearizability import MAX_STEPS, Search
 from confman_tui.history.operation import Operation
 from confman_tui.history.register import (

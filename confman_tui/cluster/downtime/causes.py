@@ -19,7 +19,7 @@ from confman_tui.cluster.downtime.parts import (
     Failure,
     why_no_leader_is_seen,
 )
-from confman_tui.cluster.elections import DowntimeKind, DowntimePart, DowntimeReason, WriteWindow
+from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimePart, DowntimeReason, WriteWindow
 from confman_tui.cluster.states import HEALTHY_STATES, REFUSAL_STATES, ClusterView
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome

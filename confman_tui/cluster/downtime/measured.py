@@ -6,7 +6,6 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from confman_tui.cluster.downtime.usual_writes import MIN_DOWNTIME_S
-from confman_tui.cluster.elections import Election
 
 
 class MeasuredDowntime(NamedTuple):
@@ -35,11 +34,3 @@ def longest_of(downtimes: Sequence[MeasuredDowntime]) -> MeasuredDowntime:
     and 0.6 ± 0.3 s, it is 0.7 ± 0.2 s."""
     seconds = max(downtime.seconds for downtime in downtimes)
     return MeasuredDowntime(seconds, max(downtime.margin - (seconds - downtime.seconds) for downtime in downtimes))
-
-
-def unproven_downtime(election: Election | None) -> MeasuredDowntime:
-    """Return the interval, from zero up, of a downtime that the election's few writes neither show nor rule out."""
-    if election is None or election.without_writes_s is not None:
-        return NO_DOWNTIME
-    possible = MeasuredDowntime(election.write_uncertainty_s, election.write_uncertainty_s)
-    return possible if possible.is_imprecise else NO_DOWNTIME

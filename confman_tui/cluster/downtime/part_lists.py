@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from confman_tui.cluster.elections import DowntimePart, DowntimeReason
+from confman_tui.cluster.downtime.write_window import DowntimePart, DowntimeReason
 
 _MAX_PARTS_IN_TEXT = 5
 _SLIVER_S = 0.5

@@ -22,7 +22,8 @@ from math import ceil, floor
 from typing import NamedTuple
 
 from confman_tui.cluster.downtime.part_lists import fitted, totals_by_cause
-from confman_tui.cluster.elections import DowntimeKind, DowntimePart, DowntimeReason, Fault, WriteWindow
+from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimePart, DowntimeReason, WriteWindow
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.cluster.unobserved import Blindness
 from confman_tui.settings.faults.kinds import ALL_FAULTS

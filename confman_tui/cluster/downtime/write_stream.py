@@ -16,7 +16,7 @@ from confman_tui.cluster.downtime.ack_history import AckHistory, count_by_bin
 from confman_tui.cluster.downtime.gaps import Gap, find_gaps, longest_gap
 from confman_tui.cluster.downtime.slots import Ack
 from confman_tui.cluster.downtime.write_record import WriteRecord
-from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 
 SLOTS_PER_SECOND = 20
 LATE_REPORT_WAIT_S = 0.15

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from confman_tui.cluster.elections import Fault, FaultKind
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Role
+from confman_tui.cluster.injected_fault import Fault
+from confman_tui.settings.faults.kinds import FaultKind
 
 _OF_A_MEMBER = (Problem.MEMBER_NOT_READY, Problem.MEMBER_STALLED, Problem.LAG, Problem.LINK_DOWN)
 _OF_THE_CLUSTER = (Problem.NO_LEADER, Problem.NOT_SERVING)

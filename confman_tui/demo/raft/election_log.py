@@ -1,12 +1,12 @@
-"""Logs a node's part in elections, which PySyncObj does not. ``cluster/raft_logs/demo.py`` reads these lines."""
+"""Logs a node's part in elections, which PySyncObj does not. ``elections/raft_logs/demo.py`` reads these lines."""
 
 from __future__ import annotations
 
 import logging
 
-from confman_tui.cluster.election_events import ElectionEventKind, RejectionReason, StepDownReason
 from confman_tui.demo.raft.log_matching import Message
 from confman_tui.demo.raft.pysyncobj_hacks import LEADER_STATE, SyncObjInternals
+from confman_tui.elections.events import ElectionEventKind, RejectionReason, StepDownReason
 
 log = logging.getLogger(__name__)
 

@@ -11,10 +11,10 @@ from collections.abc import Callable
 
 from pysyncobj.node import Node
 
-from confman_tui.cluster.election_events import RejectionReason
 from confman_tui.demo.raft.links import Links
 from confman_tui.demo.raft.log_matching import Message
 from confman_tui.demo.raft.pysyncobj_hacks import SyncObjInternals, clock
+from confman_tui.elections.events import RejectionReason
 
 RETRY_INTERVAL_S = 0.1
 

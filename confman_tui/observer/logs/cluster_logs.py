@@ -11,12 +11,12 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Protocol
 
-from confman_tui.cluster.election_events import LoggedEvent
 from confman_tui.cluster.node_logs import BoundedLog, ElectionRelevance, NodeLogLine
-from confman_tui.cluster.raft_logs.event_limit import EventLimit, is_routine
-from confman_tui.cluster.raft_logs.reader import KEYWORDS, RaftLogReader
 from confman_tui.core.clock import Clock
 from confman_tui.core.text.log_lines import continues_message
+from confman_tui.elections.events import LoggedEvent
+from confman_tui.elections.raft_logs.event_limit import EventLimit, is_routine
+from confman_tui.elections.raft_logs.reader import KEYWORDS, RaftLogReader
 from confman_tui.observer.logs.log_tail import LogTail
 
 _NUMBER = re.compile(r"\b[0-9a-f]{4,}\b|[0-9][0-9.]*(?:[nµm]?s\b)?")

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from math import inf
 
 from confman_tui.cluster.node_logs import LogSource, LogState, NodeLogLine, PolledLeader
-from confman_tui.cluster.raft_logs.reader import KEYWORDS
 from confman_tui.core.clock import Clock
 from confman_tui.core.text.log_lines import continues_message, time_of, whole_second_of
+from confman_tui.elections.raft_logs.reader import KEYWORDS
 from confman_tui.observer.logs.command_process import CommandProcess, OutputChunk
 from confman_tui.observer.logs.lines import LineSplitter, UndatedLine
 from confman_tui.observer.logs.remote_clock import OLD_LINES_WITHIN_S, ArrivedLine, RemoteClock, StatedTime

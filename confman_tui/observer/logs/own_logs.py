@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 
 from confman_tui.cluster.node_logs import LogSource, PolledLeader
-from confman_tui.cluster.raft_logs.reader import KEYWORDS
 from confman_tui.core.clock import Clock
+from confman_tui.elections.raft_logs.reader import KEYWORDS
 from confman_tui.observer.logs.cluster_logs import ClusterLogs
 from confman_tui.observer.logs.growing_file import FileIdentity
 from confman_tui.observer.logs.log_command import CommandTrouble, LogCommand

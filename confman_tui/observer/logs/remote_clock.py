@@ -21,10 +21,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from confman_tui.cluster.election_events import ElectionEventKind, LoggedEvent
 from confman_tui.cluster.node_logs import LOG_POLL_INTERVAL_S, NodeLogLine, PolledLeader
-from confman_tui.cluster.raft_logs.reader import RaftLogReader
 from confman_tui.core.text.log_lines import whole_zones_s
+from confman_tui.elections.events import ElectionEventKind, LoggedEvent
+from confman_tui.elections.raft_logs.reader import RaftLogReader
 
 MAX_HOLD_S = 2.5
 """How long a batch waits for evidence. An election takes late events for twice as long."""

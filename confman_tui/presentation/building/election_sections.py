@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
+from confman_tui.elections.text.explanation import explanation_text
 from confman_tui.presentation.graphs.of_election import election_picture
 from confman_tui.presentation.page import ElectionGallery, Remark, Section, Table
 from confman_tui.presentation.tables.drill_table import brief_rounds_table, rounds_table
 from confman_tui.presentation.tables.election_text import elections_table, start_time_text
-from confman_tui.results.elections.explanation_text import explanation_text
 from confman_tui.results.formatting import counted
 from confman_tui.results.model import DrillRound
 from confman_tui.results.shown_names import NodeNames

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from confman_tui.cluster.elections import Election
-from confman_tui.cluster.watch_summary import WatchSummary
+from confman_tui.elections.election import Election
 from confman_tui.presentation.building import ci_cases
 from confman_tui.presentation.building.conditions import caveats_of, cluster_text, setup_tables
 from confman_tui.presentation.building.election_sections import election_gallery, elections_as_events, elections_section
@@ -34,6 +33,7 @@ from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.suites import SUITE
 from confman_tui.results.timeline.incidents import cluster_incidents, incidents_of, membership_incidents
 from confman_tui.results.timeline.run_timeline import Incident, IncidentKind, fault_text
+from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import Verdict
 from confman_tui.settings.tiers import DEFAULT_TIER
 from confman_tui.storage.runs.run_data import RunData

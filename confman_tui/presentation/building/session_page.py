@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding
 from confman_tui.load.run_model import CAUSE_TEXT, Cause
 from confman_tui.presentation.building.election_sections import leader_change_notes

@@ -9,7 +9,7 @@ from statistics import median
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.cluster.downtime.measured import NO_DOWNTIME, MeasuredDowntime
-from confman_tui.cluster.elections import DowntimeKind
+from confman_tui.cluster.downtime.write_window import DowntimeKind
 from confman_tui.history.finding import FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.pacing import pace_text

@@ -12,11 +12,13 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from math import inf
 
-from confman_tui.cluster.downtime.measured import unproven_downtime
-from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind, EventSource
-from confman_tui.cluster.elections import Election, FaultKind, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState
-from confman_tui.results.elections.selection import is_return
+from confman_tui.elections.election import Election
+from confman_tui.elections.events import ElectionEvent, ElectionEventKind, EventSource
+from confman_tui.elections.record.own_events import is_return
+from confman_tui.elections.write_downtime import unproven_downtime
+from confman_tui.settings.faults.kinds import FaultKind
 
 
 class LaneState(StrEnum):

@@ -6,9 +6,13 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from confman_tui.checks.client_stall import worst_stall
-from confman_tui.cluster.downtime.measured import unproven_downtime
-from confman_tui.cluster.election_events import ElectionEvent, ElectionEventKind
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
+from confman_tui.elections.events import ElectionEvent, ElectionEventKind
+from confman_tui.elections.record.phases import ElectionPhase, phases_of
+from confman_tui.elections.record.phases import ElectionPhaseKind as ElectionPhaseKind
+from confman_tui.elections.text.explanation import explanation_text, old_leader_activity_text
+from confman_tui.elections.text.of_events import election_event_text, hidden_votes_text
+from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.graphs.election_lanes import (
     FAULT_UNDONE_SYMBOL,
     MARK_SYMBOLS,
@@ -19,10 +23,6 @@ from confman_tui.presentation.graphs.election_lanes import (
     symbol_of,
     writes_lane,
 )
-from confman_tui.results.elections.event_text import election_event_text, hidden_votes_text
-from confman_tui.results.elections.explanation_text import explanation_text, old_leader_activity_text
-from confman_tui.results.elections.phases import ElectionPhase, phases_of
-from confman_tui.results.elections.phases import ElectionPhaseKind as ElectionPhaseKind
 from confman_tui.results.formatting import counted, seconds
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from confman_tui.cluster.downtime.measured import unproven_downtime
 from confman_tui.cluster.downtime.usual_writes import MIN_DOWNTIME_S
+from confman_tui.elections.record.phases import won_s
+from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.tables.election_text import PHASE_NAMES, term_change_text
 from confman_tui.presentation.tables.phase_columns import PHASE_TITLES, phase_columns
 from confman_tui.presentation.tables.table import Table, Tone
-from confman_tui.results.elections.phases import won_s
 from confman_tui.results.formatting import (
     UNKNOWN_TEXT,
     count,

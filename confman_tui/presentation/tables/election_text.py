@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.cluster.elections import Election, ElectionCause
+from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.presentation.tables.phase_columns import PHASE_TITLES, phase_columns
 from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, name_list, node_display_name, two_decimals

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.cluster.elections import Election
-from confman_tui.results.elections.phases import ElectionPhaseKind, phases_of
+from confman_tui.elections.election import Election
+from confman_tui.elections.record.phases import ElectionPhaseKind, phases_of
 
 PHASE_TITLES = tuple(kind.value for kind in reversed(ElectionPhaseKind))
 """In the order in which a narrow table drops them."""

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from statistics import fmean, median
 
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
 from confman_tui.results import metrics as table
 from confman_tui.results.comparison.model import (
     ComparedMetric,

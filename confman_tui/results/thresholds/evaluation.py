@@ -9,9 +9,9 @@ from functools import lru_cache
 from typing import Protocol
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
-from confman_tui.cluster.downtime.measured import unproven_downtime
-from confman_tui.cluster.elections import Election, ElectionCause, cause_counts
 from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles, percentile
+from confman_tui.elections.election import Election, ElectionCause, cause_counts
+from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model import merged_latencies

@@ -9,8 +9,9 @@ from dataclasses import dataclass, field, replace
 from itertools import accumulate
 from operator import mul
 
-from confman_tui.cluster.elections import Election, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.core.percentiles import nearest_rank
+from confman_tui.elections.election import Election
 from confman_tui.load.metrics.histogram import LatencyCounts
 from confman_tui.load.run_model import OperationSample, SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import Enum, StrEnum
 from typing import TypeVar
 
-from confman_tui.cluster.elections import ElectionCause
+from confman_tui.elections.election import ElectionCause
 from confman_tui.results.metrics import METRICS as RUN_METRICS
 from confman_tui.results.metrics import ROUND_METRICS, RunMetric
 from confman_tui.results.model import Unit

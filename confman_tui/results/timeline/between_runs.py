@@ -9,7 +9,8 @@ from operator import itemgetter
 from msgspec import structs
 
 from confman_tui.checks.failed_requests import Period
-from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.injected_fault import Fault
+from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Note, Statement
 from confman_tui.results.disruptions import Outage

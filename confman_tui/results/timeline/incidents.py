@@ -7,8 +7,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
-from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact
+from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.results.disruptions import Outage, RunFault, downtime_events
 from confman_tui.results.formatting import name_list, node_display_name

@@ -10,13 +10,13 @@ from collections.abc import Iterable, Sequence
 from math import inf
 
 from confman_tui.checks.failed_requests import Period
-from confman_tui.cluster.watch_summary import LeaderlessPeriod, WatchSummary
 from confman_tui.core.errors import Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Statement
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.timeline.node_times import seconds_outside
 from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.timeline.watch_summary import LeaderlessPeriod, WatchSummary
 
 CHECK = "long outage"
 

@@ -12,18 +12,19 @@ from itertools import takewhile
 
 from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.downtime.write_record import IDLE_S
-from confman_tui.cluster.elections import SAME_ONSET_S, Election, ElectionCause, Fault, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth, Problem, Severity
+from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.cluster.unobserved import Unobserved
-from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.text.plural import plural_s
+from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.elections.record.triggers import TriggerKind, trigger_of
+from confman_tui.elections.text.explanation import explanation_text
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.elections.explanation_text import explanation_text
-from confman_tui.results.elections.triggers import TriggerKind, trigger_of
 from confman_tui.results.formatting import NodeNamer as NodeNamer
 from confman_tui.results.formatting import name_list, node_display_name
 from confman_tui.results.number import duration, format_number
@@ -46,6 +47,7 @@ from confman_tui.results.timeline.cluster_events import (
 )
 from confman_tui.results.timeline.roles import MAX_RECORDS, Roles, Track
 from confman_tui.results.timeline.waits import Period, WaitLog
+from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.settings.faults.kinds import ALL_FAULTS, format_fault
 
 _DOWNTIME_END_CONFIRMATION_TIMEOUT_S = 1.0

@@ -10,7 +10,7 @@ from msgspec import structs
 from confman_tui.checks.counters import SwapsCounted
 from confman_tui.checks.durability.finding import WritesReadBack, violations_text
 from confman_tui.checks.examples.surroundings import log_step, telling_lines
-from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.history.example import ExampleKind
 from confman_tui.history.finding import Evidence, Finding

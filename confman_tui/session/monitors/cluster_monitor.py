@@ -11,7 +11,7 @@ from confman_tui.clients.errors import UnknownSystemError
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.write_stream import WriteActivity
-from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.member_changes import membership_changes
 from confman_tui.cluster.membership import Membership

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.cluster.downtime.write_stream import WriteActivity
-from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.core.clock import Clock
 from confman_tui.results.timeline.cluster_events import WindowClosed, WindowRevised, WritesAcknowledged
 from confman_tui.results.timeline.roles import MAX_RECORDS

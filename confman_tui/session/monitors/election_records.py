@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 from math import inf
 
-from confman_tui.cluster.election_events import EventSource
-from confman_tui.cluster.elections import Election
-from confman_tui.results.elections.explanation_text import explanation_text
-from confman_tui.results.elections.selection import LATE_REPORT_S, last_step_s
-from confman_tui.results.elections.sources import ElectionSources
+from confman_tui.elections.election import Election
+from confman_tui.elections.events import EventSource
+from confman_tui.elections.record.own_events import LATE_REPORT_S, last_step_s
+from confman_tui.elections.record.sources import ElectionSources
+from confman_tui.elections.text.explanation import explanation_text
 from confman_tui.session.events import ElectionAdvanced, ElectionEventsAdded
 
 FINAL_AFTER_S = 2 * LATE_REPORT_S

@@ -7,9 +7,9 @@ from dataclasses import replace
 from math import isinf
 
 from confman_tui.clients.metrics.activity import Durations
-from confman_tui.cluster.election_analysis.cause import LOOK_BACK_S
-from confman_tui.cluster.elections import Election, ElectionCause
 from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
+from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.elections.tracking.cause import LOOK_BACK_S
 
 METRICS_TIMEOUT_S = 15.0
 """Metrics still missing this long after an election won't come: three scrapes at the normal interval."""

@@ -9,7 +9,8 @@ from contextlib import suppress
 from confman_tui.cluster.downtime.part_lists import latest_parts
 from confman_tui.cluster.downtime.parts import why_no_leader_is_seen
 from confman_tui.cluster.downtime.write_stream import WriteStream
-from confman_tui.cluster.elections import SAME_ONSET_S, DowntimeReason, Fault, FaultKind
+from confman_tui.cluster.downtime.write_window import DowntimeReason
+from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, EXIT_UNAVAILABLE
 from confman_tui.faults import report
@@ -25,7 +26,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.history.statement import Statement
 from confman_tui.session.events import FaultCaused, Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
-from confman_tui.settings.faults.kinds import ALL_FAULTS, UNDONE_BY
+from confman_tui.settings.faults.kinds import ALL_FAULTS, UNDONE_BY, FaultKind
 from confman_tui.wording.finding_text import statement_text
 
 COMMAND_LIMIT_S = 60.0

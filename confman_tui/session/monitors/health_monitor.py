@@ -6,10 +6,10 @@ from collections.abc import Callable, Sequence
 from math import inf
 from typing import TYPE_CHECKING
 
-from confman_tui.cluster.elections import Fault
 from confman_tui.cluster.health.injected import with_injected_causes
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.cluster.health.tracker import HealthTracker
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, NodeState, Poll
 from confman_tui.results.timeline.cluster_events import HealthChanged
 from confman_tui.systems.vitals import HealthLimits

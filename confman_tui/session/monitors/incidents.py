@@ -8,21 +8,23 @@ from confman_tui.checks.reads.availability import ReadAvailability
 from confman_tui.checks.stalled_writes import StalledWriteCounter
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.downtime.write_stream import WriteActivity
-from confman_tui.cluster.election_analysis.claims import LeaderClaims
-from confman_tui.cluster.election_analysis.meter import ElectionMeter
-from confman_tui.cluster.election_analysis.open_election import with_current_downtime
-from confman_tui.cluster.elections import Election, Fault, WriteWindow
-from confman_tui.cluster.observation import without_unobserved_steps
+from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, Fact, Poll
 from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.core.clock import Clock
+from confman_tui.elections.election import Election
+from confman_tui.elections.record.limits import with_event_limit
+from confman_tui.elections.tracking.claims import LeaderClaims
+from confman_tui.elections.tracking.meter import ElectionMeter
+from confman_tui.elections.tracking.unobserved_steps import without_unobserved_steps
+from confman_tui.elections.write_downtime import with_current_downtime
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.recovery_timer import RecoveryTimer
 from confman_tui.faults.report import graceful_kill
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.load.run_model import SecondSample
-from confman_tui.results.elections.limits import with_event_limit
 from confman_tui.results.timeline.roles import MAX_RECORDS
 from confman_tui.results.timeline.run_timeline import elected_at
 from confman_tui.session.events import (

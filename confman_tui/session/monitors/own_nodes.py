@@ -14,9 +14,9 @@ from confman_tui.core.child_process.start import StartChild
 from confman_tui.core.clock import Clock
 from confman_tui.core.secret import Secret
 from confman_tui.core.text.secret_forms import redact_secrets
+from confman_tui.elections.text.of_logs import unread_logs_text
 from confman_tui.observer.logs.log_command import MAX_PARSED_LINES_PER_S, MAX_QUICK_FAILURES, CommandTrouble
 from confman_tui.observer.node_reader import SourcesRead
-from confman_tui.results.elections.log_text import unread_logs_text
 from confman_tui.session.events import Level, LogSourcesChanged, NoticeGiven, Sink
 from confman_tui.session.monitors.reader_client import ReaderClient
 from confman_tui.settings import Settings

@@ -12,7 +12,7 @@ from math import floor
 from msgspec import structs
 
 from confman_tui.checks.reads.analysis import ReadGuarantee, Register, StaleRead
-from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NodeState
 from confman_tui.core.clock import Clock
 from confman_tui.history.operation import Kind, Operation

@@ -7,11 +7,11 @@ from collections.abc import Callable
 from dataclasses import replace
 from math import inf
 
-from confman_tui.cluster.elections import Election
 from confman_tui.cluster.restarts.detector import RestartDetector
 from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.clock import Clock
+from confman_tui.elections.election import Election
 from confman_tui.results.timeline.roles import MAX_RECORDS
 from confman_tui.session.events import ClusterRestarted, Sink
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from confman_tui.checks.client_stall import ClientStall
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
 from confman_tui.load.run_model import SecondSample
 
 _HISTORY_SECONDS = 3600

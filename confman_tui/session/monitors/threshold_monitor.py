@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.cluster.elections import Election
 from confman_tui.core.clock import Clock
+from confman_tui.elections.election import Election
 from confman_tui.load.engine import Engine
 from confman_tui.load.run_model import SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome

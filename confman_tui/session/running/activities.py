@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from confman_tui.clients.leader_requests import StoppedError
-from confman_tui.cluster.elections import BY_USER, FaultKind
+from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.core.errors import EXIT_USAGE, ClusterError, ConfmanTuiError, Reason, UsageError
 from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.faults.control import FaultRefusedError
@@ -27,6 +27,7 @@ from confman_tui.session.events import (
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
 from confman_tui.session.shutdown_deadline import CHECK_INTERVAL_S
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.faults.schedule import ALL
 from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
 

@@ -9,10 +9,12 @@ from dataclasses import replace
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.cluster.downtime.write_stream import WriteStream
-from confman_tui.cluster.elections import Election, Fault, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.core.event_loop import sleep_or_until_set
+from confman_tui.elections.election import Election
 from confman_tui.faults.confirmation import confirmation_required_error, preview_drill, restart_order
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.node_recovery import NodeRecovery

@@ -10,16 +10,15 @@ from dataclasses import replace
 from typing import Protocol
 
 from confman_tui.checks.client_stall import ClientStall
-from confman_tui.cluster.downtime.measured import (
-    NO_DOWNTIME,
-    MeasuredDowntime,
-    longest_of,
-    unproven_downtime,
-)
+from confman_tui.cluster.downtime.measured import NO_DOWNTIME, MeasuredDowntime, longest_of
 from confman_tui.cluster.downtime.write_stream import WriteStream
-from confman_tui.cluster.elections import Election, Fault, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import ClusterError
+from confman_tui.elections.election import Election
+from confman_tui.elections.record.limits import MAX_EVENTS_PER_RUN, with_event_limit
+from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.fault_log import external_undo
 from confman_tui.faults.lifecycle import EFFECT_WITHIN_S, MAX_HOLD_UP_S, FaultCycle, FaultDuration
@@ -34,7 +33,6 @@ from confman_tui.faults.report import (
     without_effect,
 )
 from confman_tui.history.statement import Statement
-from confman_tui.results.elections.limits import MAX_EVENTS_PER_RUN, with_event_limit
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.reasons.statements import NodeLost
 from confman_tui.session.events import DrillEnded, DrillRound

@@ -10,7 +10,6 @@ from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.measured import MeasuredDowntime
 from confman_tui.cluster.downtime.write_stream import WriteStream
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeView
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_NO_SUCCESS, EXIT_OK, EXIT_UNAVAILABLE
 from confman_tui.faults.report import FAULTS_CHECK_NAME
@@ -29,6 +28,7 @@ from confman_tui.results.reasons.statements import (
 )
 from confman_tui.results.statistics.drill_rounds import measured_downtimes
 from confman_tui.session.events import DrillEnded, DrillRound
+from confman_tui.settings.faults.kinds import FaultKind
 
 MIN_WRITES_PER_S = 5.0
 """The minimum rate of acknowledged writes for a steady state, without which no fault is injected."""

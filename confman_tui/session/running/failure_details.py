@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from confman_tui.checks.examples.surroundings import Surroundings
-from confman_tui.cluster.elections import BY_USER
+from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.unsynced_report import POWER_CUT_KEPT_UNSYNCED, unsynced_finding
 from confman_tui.history.finding import Finding

@@ -12,7 +12,6 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from math import inf
 
 from confman_tui.checks.progress.tracker import ProgressTracker
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.clock import Clock
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.lifecycle import MAX_HOLD_UP_S, FaultCycle, FaultDuration
@@ -26,7 +25,7 @@ from confman_tui.session.running.schedule.waiting import MissedEvent, Waiting
 from confman_tui.session.saving.run_faults import BY_SCHEDULE, RunFaults
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
-from confman_tui.settings.faults.kinds import UNDONE_BY
+from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 from confman_tui.settings.faults.schedule import ALL, END, REVIVE, FaultStep, ends_the_run, waits_for_events
 from confman_tui.settings.faults.waits import Waits
 

@@ -7,8 +7,9 @@ from dataclasses import replace
 from math import inf
 
 from confman_tui.checks.end_state import NodeOutOfService
-from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NodeState
+from confman_tui.elections.election import Election
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.faults.report import failed_to_recover, faults_finding, left_down

@@ -17,6 +17,7 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.core.machine.cores import usable_cores
+from confman_tui.elections.record.limits import with_run_limit
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
@@ -25,7 +26,6 @@ from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
 from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.elections.limits import with_run_limit
 from confman_tui.results.model import NodeMetrics, ScenarioResult, Trend
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding
 from confman_tui.results.shown_names import NodeNames, display_names

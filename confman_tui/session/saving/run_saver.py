@@ -12,7 +12,6 @@ from typing import Any, Protocol
 
 import msgspec
 
-from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import threadsafe
 from confman_tui.core.secret import hide_in_own_text
@@ -29,6 +28,7 @@ from confman_tui.results.manifest import (
 from confman_tui.results.model import DrillEnded, RunSeries, SeriesKind
 from confman_tui.results.reasons.own_findings import unsaved_file_finding
 from confman_tui.results.suites import suite_id_for
+from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import Verdict
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.event_log.recording import Recording, StateEvents

@@ -12,13 +12,13 @@ from confman_tui.cluster.health.model import CONTRADICTIONS, HealthFinding, Prob
 from confman_tui.cluster.health.record import SeenFinding
 from confman_tui.cluster.restarts.model import MAX_STARTUP_S
 from confman_tui.cluster.unobserved import Blindness
-from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.errors import EXIT_OK, EXIT_UNHEALTHY, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.history.statement import Quote
 from confman_tui.results.timeline.long_outages import time_without_leader
 from confman_tui.results.timeline.node_times import MIN_OUT_OF_SERVICE_S, REJOIN_AFTER_ELECTION_S, unexplained_absences
 from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.timeline.watch_summary import WatchSummary
 
 LONGEST_ELECTION_S = 30.0
 """An upper bound for one election on any system: Consul takes over 20 s with its default settings."""

@@ -8,7 +8,6 @@ from dataclasses import replace
 from typing import Any
 
 from confman_tui.cluster.health.model import Problem
-from confman_tui.cluster.metrics.endpoint import MetricsEndpoint
 from confman_tui.core.errors import (
     EXIT_NO_CLUSTER,
     EXIT_THRESHOLD,
@@ -33,6 +32,7 @@ from confman_tui.session.events import (
     Sink,
 )
 from confman_tui.session.session import CLEANUP_TIMEOUT_S, Session
+from confman_tui.session.watch.metrics_endpoint import MetricsEndpoint
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.session.watch.watch_findings import watch_findings
 from confman_tui.settings import Settings

@@ -10,10 +10,10 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
+from confman_tui.elections.text.explanation import explanation_text
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Breach, Verification
-from confman_tui.results.elections.explanation_text import explanation_text
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.repeats import VERIFICATION_COUNT_FIELDS

@@ -13,12 +13,13 @@ from typing import Annotated
 import msgspec
 
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.cluster.election_analysis.claims import LeaderClaim
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
+from confman_tui.elections.tracking.claims import LeaderClaim
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import MAX_SAVED_OPERATIONS, RECORD, OperationLog
 from confman_tui.history.operation import Kind
 from confman_tui.results.reasons.statements import HistoryTruncated
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.output_folder import ResultsError, replacing
 
 HISTORY_FILE_NAME = "history.bin.gz"

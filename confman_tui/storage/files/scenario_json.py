@@ -10,10 +10,10 @@ from dataclasses import fields, replace
 from typing import Any
 
 from confman_tui.clients.metrics.activity import Durations
-from confman_tui.cluster.elections import cause_counts
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.percentiles import PERCENTILES, AllPercentiles
+from confman_tui.elections.election import cause_counts
 from confman_tui.history.finding import Finding
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
 from confman_tui.load.run_model import SAVED_CAUSE_TEXT, Cause, NodeOutcome, OperationOutcome, ServerReply

@@ -11,9 +11,10 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from confman_tui.clients.metrics.activity import NodeActivity
-from confman_tui.cluster.elections import Election, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.states import ClusterView
+from confman_tui.elections.election import Election
 from confman_tui.load.metrics.generator_use import gauges_of
 from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause, SecondSample

@@ -11,10 +11,11 @@ from statistics import fmean
 
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.node_names import short_names
-from confman_tui.cluster.elections import Election, WriteWindow
-from confman_tui.cluster.raft_logs.reader import RaftLogReader
+from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.elections.election import Election
+from confman_tui.elections.raft_logs.reader import RaftLogReader
+from confman_tui.elections.record.sources import ElectionSources
 from confman_tui.load.metrics.saturation import GeneratorSample
-from confman_tui.results.elections.sources import ElectionSources
 from confman_tui.results.formatting import node_display_name
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.timeline.cluster_events import ClusterChanged, FaultCaused, WritesAcknowledged

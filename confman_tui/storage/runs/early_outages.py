@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.downtime.parts import DowntimeDivider, Failure
-from confman_tui.cluster.elections import DowntimePart, WriteWindow
+from confman_tui.cluster.downtime.write_window import DowntimePart, WriteWindow
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.cluster_events import (

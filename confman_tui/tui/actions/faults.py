@@ -6,10 +6,9 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING, TypeVar
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, UNDONE_BY
+from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, UNDONE_BY, FaultKind
 from confman_tui.settings.faults.schedule import ALL
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import applicable_faults, followers

@@ -8,11 +8,11 @@ from itertools import groupby
 from rich.cells import cell_len
 from textual.content import Content
 
-from confman_tui.cluster.election_events import ElectionEventKind
 from confman_tui.cluster.states import NodeState
+from confman_tui.elections.events import ElectionEventKind
+from confman_tui.elections.record.phases import ElectionPhase
 from confman_tui.presentation.graphs.election_lanes import ElectionLane, LaneMark, LaneState
 from confman_tui.presentation.graphs.of_election import ElectionPicture, phase_text
-from confman_tui.results.elections.phases import ElectionPhase
 from confman_tui.tui.charts.marks import DOWNTIME_GLYPH
 from confman_tui.tui.charts.palette import LANE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles

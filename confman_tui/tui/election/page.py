@@ -13,8 +13,8 @@ from dataclasses import dataclass
 from rich.cells import cell_len
 from textual.content import Content
 
-from confman_tui.cluster.election_events import ElectionEventKind
 from confman_tui.core.text.log_lines import message_of
+from confman_tui.elections.events import ElectionEventKind
 from confman_tui.presentation.graphs.of_election import ElectionPicture
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election.lanes import LaneDrawing, mark_style, short_name

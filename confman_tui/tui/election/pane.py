@@ -8,7 +8,7 @@ from textual.content import Content
 from textual.events import Click, MouseScrollDown, MouseScrollUp
 from textual.message import Message
 
-from confman_tui.cluster.election_events import ElectionEvent
+from confman_tui.elections.events import ElectionEvent
 from confman_tui.presentation.graphs.of_election import ElectionPicture
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election.page import ElectionPage, ListLine, election_page, event_lines

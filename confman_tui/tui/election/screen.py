@@ -12,10 +12,10 @@ from textual.content import Content
 from textual.events import Key
 from textual.widgets import Static
 
-from confman_tui.cluster.election_events import EventSource
-from confman_tui.cluster.elections import Election
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text.log_lines import LogLevel
+from confman_tui.elections.election import Election
+from confman_tui.elections.events import EventSource
 from confman_tui.presentation.graphs.election_lanes import with_present_state
 from confman_tui.presentation.graphs.of_election import election_picture
 from confman_tui.results.shown_names import NodeNames

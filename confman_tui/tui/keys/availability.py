@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.states import HEALTHY_STATES, NO_RESPONSE_STATES, STATE_TEXT, ClusterView, NodeState
 from confman_tui.results.model import DrillRound, ScenarioResult
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import Phase
-from confman_tui.settings.faults.kinds import ALL_FAULTS
+from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
 from confman_tui.settings.faults.relay_advice import can_use_relay
 from confman_tui.tui.keys.table import ACTIONS, RUN_ACTION_PREFIX, shown_key
 from confman_tui.tui.layout import Pane

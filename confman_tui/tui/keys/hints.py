@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.session.events import Phase
-from confman_tui.settings.faults.kinds import UNDONE_BY
+from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 from confman_tui.tui.keys.availability import KeyContext, why_unavailable
 from confman_tui.tui.keys.border import BorderKeys
 from confman_tui.tui.keys.table import (

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from textual.events import Key
 
-from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NodeState
 from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 from confman_tui.tui.node_names import name_of

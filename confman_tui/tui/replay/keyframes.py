@@ -6,7 +6,7 @@ from bisect import bisect_right
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import ElectionAdvanced, ElectionMeasured, Event, FaultCaused
 from confman_tui.tui.charts.axis import TimeWindow

@@ -12,7 +12,7 @@ from textual.binding import Binding, BindingType
 from textual.containers import Container
 from textual.widgets import Static
 
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
 from confman_tui.presentation.building.comparisons import comparison_page
 from confman_tui.presentation.graphs.of_comparison import comparison_graphs
 from confman_tui.presentation.tables.table import Table

@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from itertools import combinations
 
-from confman_tui.cluster.elections import FaultKind
-from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART
+from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, FaultKind
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.choice import ChoiceDialog
 

@@ -7,7 +7,7 @@ from typing import ClassVar, cast
 
 from textual.binding import Binding, BindingType
 
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
 from confman_tui.tui.election_messages import ElectionChosen
 from confman_tui.tui.keys.border import border_line
 from confman_tui.tui.screens.dialog import Box, DialogHost

@@ -10,13 +10,14 @@ from dataclasses import dataclass, replace
 from confman_tui.checks.client_stall import CHECK as STALL_CHECK
 from confman_tui.checks.downtime import CHECK as DOWNTIME_CHECK
 from confman_tui.cluster.downtime.part_lists import parts_text_with_advice
-from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import FactKind
-from confman_tui.cluster.watch_summary import PROBLEMS_OF_A_RESTART
+from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline import run_timeline
+from confman_tui.results.timeline.watch_summary import PROBLEMS_OF_A_RESTART
 from confman_tui.results.verdict import label_of
 from confman_tui.session import event_text
 from confman_tui.session.event_text import EventLine

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from confman_tui.cluster.election_events import ElectionEvent, EventSource, LoggedEvent
-from confman_tui.cluster.elections import Election
 from confman_tui.cluster.node_logs import LogSource
+from confman_tui.elections.election import Election
+from confman_tui.elections.events import ElectionEvent, EventSource, LoggedEvent
 
 MAX_EVENT_LINES = 5000
 _SAME_TIME_S = 0.005

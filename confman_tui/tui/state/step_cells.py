@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from confman_tui.cluster.downtime.measured import unproven_downtime
+from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.page import Tone
 from confman_tui.presentation.tables.drill_table import faulted_node_name, winner_name

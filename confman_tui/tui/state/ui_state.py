@@ -6,17 +6,19 @@ import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from confman_tui.cluster.elections import Election, Fault, FaultKind, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_logs import BoundedLog
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.states import ClusterView
-from confman_tui.cluster.watch_summary import WatchSummary
+from confman_tui.elections.election import Election
+from confman_tui.elections.text.of_logs import unread_logs_text
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.load.run_model import SecondSample
-from confman_tui.results.elections.log_text import unread_logs_text
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult, ThresholdOutcome
 from confman_tui.results.timeline.incidents import first_request_at
+from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import (
     ConfigurationChanged,
@@ -26,6 +28,7 @@ from confman_tui.session.events import (
     RunDeferred,
     WatchModeChanged,
 )
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.event_log import EventLog

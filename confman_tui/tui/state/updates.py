@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from confman_tui.checks.restarts import KeysLostInRestart
-from confman_tui.cluster.elections import Election
-from confman_tui.results.elections.log_text import followed_logs_text
+from confman_tui.elections.election import Election
+from confman_tui.elections.text.of_logs import followed_logs_text
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.tree import with_run

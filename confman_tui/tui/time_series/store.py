@@ -7,7 +7,7 @@ from copy import copy
 from dataclasses import dataclass, replace
 from itertools import pairwise
 
-from confman_tui.cluster.elections import Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
 from confman_tui.results.disruptions import Outage

@@ -12,12 +12,11 @@ from textual.css.types import EdgeType
 from textual.events import Click
 
 from confman_tui.clients.metrics.activity import Durations
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
 from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, STATE_TEXT, NodeState, NodeView
 from confman_tui.results.formatting import node_display_name
-from confman_tui.settings.faults.kinds import ALL_FAULTS, PAST_TENSE, format_amount
+from confman_tui.settings.faults.kinds import ALL_FAULTS, PAST_TENSE, FaultKind, format_amount
 from confman_tui.settings.values import MB, format_size
 from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import STATE_GLYPHS

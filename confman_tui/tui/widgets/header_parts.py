@@ -12,12 +12,12 @@ from confman_tui.cluster.states import (
     ClusterView,
     NodeState,
 )
-from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.text.plural import plural_s
 from confman_tui.load.metrics.saturation import CPU_LIMIT, GeneratorLimit, exceeded_limit
 from confman_tui.load.run_model import REFUSAL_CAUSES, SecondSample
 from confman_tui.presentation.tables.result_notes import read_routing_text
 from confman_tui.results.formatting import name_list
+from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.session.events import ConfigurationChanged, Phase
 from confman_tui.settings.options.demo import timeout_range_text, timing_text
 from confman_tui.settings.options.run_parameters import NextRuns

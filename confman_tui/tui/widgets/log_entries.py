@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from textual.content import Content
 
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key

@@ -11,7 +11,7 @@ from textual.content import Content
 from textual.events import Click, MouseScrollDown, MouseScrollUp
 from textual.message import Message
 
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_messages import ElectionChosen

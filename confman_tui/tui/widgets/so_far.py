@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from confman_tui.checks.client_stall import ClientStall, worst_stall
-from confman_tui.cluster.elections import Election
+from confman_tui.elections.election import Election
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics, measured_downtimes
 from confman_tui.results.timeline.run_timeline import RunTimeline

@@ -4,9 +4,10 @@ from msgspec.structs import replace
 
 from confman_tui.checks.durability.evidence import Violations
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.history.operation import Kind
 from confman_tui.history.write_verdict import Breach
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.operations import log_of, put
 
 A, B = "http://a:1", "http://b:1"

@@ -13,9 +13,10 @@ from confman_tui.checks.examples.surroundings import Surroundings
 from confman_tui.checks.reads.finding import check_reads
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.checks.values import check_values
-from confman_tui.cluster.elections import Election, Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text.log_lines import LogLevel
+from confman_tui.elections.election import Election
 from confman_tui.history.example import ClueKind, ExampleKind, FinalState, StepKind, StepOutcome
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
@@ -27,6 +28,7 @@ from confman_tui.results.hunt.model import ViolationKind
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.verdict import finding_label
 from confman_tui.session.hunt.proof import narrowed_to
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.wording.finding_text import finding_text
 from tests.support.operations import log_of, register_read, register_write
 

@@ -8,11 +8,12 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from confman_tui.checks.reads.analysis import ReadGuarantee, analyse_reads
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.history.linearizability import Interval, Search
 from confman_tui.history.operation import Operation
 from confman_tui.history.register import INVALID_VALUE, NOT_READY, apply_to_register, register_history
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.every_order import fits_in_some_order
 from tests.support.operations import register_read, register_write
 

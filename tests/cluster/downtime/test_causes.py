@@ -4,7 +4,8 @@ import pytest
 
 from confman_tui.checks.downtime import downtime_finding
 from confman_tui.cluster.downtime.causes import DowntimeExplainer
-from confman_tui.cluster.elections import Fault, FaultKind, WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.faults.lifecycle import FaultCycle, FaultTimeLimits
 from confman_tui.faults.report import faults_finding
@@ -14,6 +15,7 @@ from confman_tui.results.disruptions import Outage
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import DrillEnded
 from confman_tui.results.timeline.incidents import cluster_incidents
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.wording.finding_text import finding_text
 from tests.support import result_samples
 from tests.support.operations import put

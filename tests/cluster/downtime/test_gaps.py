@@ -12,7 +12,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.cluster.downtime.write_stream import WriteStream
-from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 
 EPOCH = 1_700_000_000.0
 

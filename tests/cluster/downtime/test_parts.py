@@ -7,9 +7,11 @@ from hypothesis import strategies as st
 from confman_tui.checks.downtime import reasons_text
 from confman_tui.cluster.downtime.causes import DowntimeExplainer
 from confman_tui.cluster.downtime.part_lists import latest_parts, parts_text, parts_text_with_advice
-from confman_tui.cluster.elections import DowntimeKind, DowntimePart, Fault, FaultKind, WriteWindow
+from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimePart, WriteWindow
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.operations import put
 
 NONE = NodeState.NOT_READY

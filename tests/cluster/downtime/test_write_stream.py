@@ -9,9 +9,10 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.cluster.downtime.write_stream import WriteStream
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.results.timeline.cluster_events import FaultCaused
 from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.settings.faults.kinds import FaultKind
 
 EPOCH = 1_700_000_000.0
 TIMEOUT_S = 2.0

@@ -6,8 +6,8 @@ from datetime import UTC, datetime
 import pytest
 
 from confman_tui.cluster.node_logs import BoundedLog, most_important
-from confman_tui.cluster.raft_logs.event_limit import MAX_ROUTINE_EVENTS_PER_S
 from confman_tui.core.errors import ResultsError
+from confman_tui.elections.raft_logs.event_limit import MAX_ROUTINE_EVENTS_PER_S
 from confman_tui.observer.logs import log_tail
 from confman_tui.observer.logs.cluster_logs import ClusterLogs
 from confman_tui.results.shown_names import NodeNames

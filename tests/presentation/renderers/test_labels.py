@@ -7,7 +7,6 @@ import pytest
 
 from confman_tui.checks import registry
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.presentation.building.conditions import cluster_text
@@ -15,6 +14,7 @@ from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.html.evidence import evidence_chart
 from confman_tui.presentation.html.rendering import render_html
 from confman_tui.results.disruptions import RunFault
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.runs.run_data import RunData, load_run_data
 from tests.support.report_runs import keep
 from tests.support.result_samples import NODES

@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.elections import ElectionCause
+from confman_tui.elections.election import ElectionCause
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.renderers.markdown import MAX_BYTES, escape_markdown, render_markdown

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import msgspec
 import pytest
 
-from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.presentation.building.saved import saved_page
 from confman_tui.presentation.graphs.chart_data import MAX_ROWS_DRAWN, time_chart_data

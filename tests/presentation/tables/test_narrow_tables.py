@@ -5,8 +5,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from rich.cells import cell_len
 
-from confman_tui.cluster.elections import ElectionCause
 from confman_tui.core.text.cell_width import cell_width, wrapped
+from confman_tui.elections.election import ElectionCause
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.renderers.plain_text import render_text
 from confman_tui.presentation.tables.election_text import elections_table

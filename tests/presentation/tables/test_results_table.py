@@ -5,8 +5,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
-from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
+from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause
 from confman_tui.presentation.building.run_pages import scenarios_page

@@ -6,7 +6,6 @@ from dataclasses import replace
 import msgspec
 import pytest
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.core.errors import UsageError
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import LatencyCounts, encode
@@ -14,6 +13,7 @@ from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError
 from confman_tui.results.comparison.text import summary_line
 from confman_tui.results.manifest import ClusterInfo, MonitoringInfo
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.runs.run_store import StoredRun
 from tests.support.compared_runs import MACHINE, in_turn, keep, keep_drill, result_of_seed, rounds_of
 from tests.support.pages import comparison_text

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
-from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.percentiles import percentile
+from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
 from confman_tui.load.metrics.histogram import LatencyCounts, decode_buckets, encode
 from confman_tui.results.disruptions import Outage

@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.core.percentiles import percentile
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import Cause, OperationSample

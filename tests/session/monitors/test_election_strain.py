@@ -3,8 +3,8 @@
 from dataclasses import replace
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape
-from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.metrics.history import MetricsHistory
+from confman_tui.elections.election import ElectionCause
 from confman_tui.session.monitors.election_strain import METRICS_TIMEOUT_S, ElectionOverloadExplainer
 from tests.support import result_samples
 

@@ -5,15 +5,15 @@ from types import SimpleNamespace
 
 import pytest
 
-from confman_tui.cluster.election_events import ElectionEventKind, LoggedEvent, RaftLibrary
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_logs import LogSource, LogState, NodeLogLine
 from confman_tui.core.errors import UsageError
 from confman_tui.core.text.log_lines import LogLevel
+from confman_tui.elections.events import ElectionEventKind, LoggedEvent, RaftLibrary
+from confman_tui.elections.text.of_events import hidden_votes_text
 from confman_tui.observer.logs.log_command import CommandTrouble
 from confman_tui.observer.node_reader import EventsRead, NodeReading, ReaderCommand, SourcesRead
 from confman_tui.observer.on_loop import TaskAsChild
-from confman_tui.results.elections.event_text import hidden_votes_text
 from confman_tui.session.cluster_access.other_endpoints import with_endpoints
 from confman_tui.session.events import LogSourcesChanged, NoticeGiven, UnsavedLinesRead
 from confman_tui.session.monitors.election_records import ElectionRecords

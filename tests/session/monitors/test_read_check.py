@@ -11,7 +11,7 @@ from confman_tui.checks.reads.analysis import ReadGuarantee, ReadsVerdict
 from confman_tui.checks.reads.finding import check_reads, reads_finding
 from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE
 from confman_tui.history.operation import Operation
@@ -19,6 +19,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.results.command import CommandResult
 from confman_tui.session.events import Event, RegistersRead
 from confman_tui.session.monitors.read_check import ReadCheck
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.resolution import resolve
 from confman_tui.storage.files.election_files import write_reads
 from confman_tui.wording.finding_text import finding_text

@@ -4,8 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.elections import Election, Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.core.errors import ClusterError
+from confman_tui.elections.election import Election
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.tables.drill_table import rounds_table
@@ -16,6 +17,7 @@ from confman_tui.session.events import DrillRound
 from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import DrillPlan
 from confman_tui.settings.faults.injection import FaultInjectionMethods
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.drill_files import read_drill, save_drill
 from confman_tui.wording.verdicts import drill_sentence
 from tests.support.operations import register_read

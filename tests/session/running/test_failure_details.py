@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui import cli
-from confman_tui.cluster.elections import BY_USER, FaultKind
+from confman_tui.cluster.injected_fault import BY_USER
 from confman_tui.core import errors
 from confman_tui.core.errors import Reason
 from confman_tui.faults.control import UnsyncedLoss
@@ -19,6 +19,7 @@ from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.saving.node_data import NodeDataKeeper
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import open_session, run_command, settings_of
 from tests.support.unsynced import skip_unless_unsynced_data_is_known

@@ -6,12 +6,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.elections import ElectionCause, FaultKind
+from confman_tui.elections.election import ElectionCause
 from confman_tui.history.finding import FindingStatus
 from confman_tui.session.events import FaultCaused
 from confman_tui.session.running.fault_scheduler import FaultScheduler
 from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.settings.faults.injection import FAULT_CMD_KINDS, FaultInjectionMethods
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.faults.schedule import parse
 from confman_tui.wording.finding_text import finding_text
 from tests.support.simulation.host import SimulatedHost

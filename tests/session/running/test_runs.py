@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import errors
 from confman_tui.history.finding import FindingStatus
 from confman_tui.presentation.commands.results_only import load
@@ -31,6 +30,7 @@ from confman_tui.session.events import (
     ThresholdsChanged,
 )
 from confman_tui.session.running.series import run_scenarios_in_turn
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.runs.run_data import load_run_data
 from confman_tui.storage.runs.run_store import LATEST, RunStore
 from confman_tui.tui.saved_runs.reading import load_graph_data

@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.core import errors
 from confman_tui.history.finding import FindingStatus
 from confman_tui.session.events import Phase, PhaseChanged
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.runs.run_store import LATEST, RunStore
 from confman_tui.storage.saved_checks import check_saved
 from tests.support.lying_servers import SEEDED, Whole, WritesOfTheRun

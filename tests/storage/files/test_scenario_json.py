@@ -5,11 +5,11 @@ from dataclasses import replace
 from pathlib import Path
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
-from confman_tui.cluster.elections import ElectionCause
 from confman_tui.cluster.node_usage import NodeResources
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.core.errors import ExitReason
+from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.saturation import GeneratorBound

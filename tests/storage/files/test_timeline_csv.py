@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.clients.metrics.activity import Durations
-from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.load.run_model import Cause
 from confman_tui.results.formatting import from_iso
 from confman_tui.results.timeline.run_timeline import fault_text, rate_change_text

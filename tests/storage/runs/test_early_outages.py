@@ -5,7 +5,7 @@ import json
 
 import pytest
 
-from confman_tui.cluster.elections import DowntimeKind, DowntimePart, DowntimeReason, WriteWindow
+from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimePart, DowntimeReason, WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.timeline.cluster_events import ClusterChanged, WindowClosed, WritesAcknowledged

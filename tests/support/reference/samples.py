@@ -20,12 +20,11 @@ from confman_tui.checks.client_stall import ClientStall, stall_finding
 from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.registry import CHECKS, run_checks
 from confman_tui.checks.run_history import RunHistory
-from confman_tui.cluster.election_analysis.claims import LeaderClaim
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem
 from confman_tui.cluster.states import ClusterView, Fact
 from confman_tui.cluster.unobserved import Unobserved
-from confman_tui.cluster.watch_summary import WatchSummary
 from confman_tui.core.errors import ExitReason
+from confman_tui.elections.tracking.claims import LeaderClaim
 from confman_tui.faults.report import faults_finding
 from confman_tui.faults.unsynced_report import unsynced_finding
 from confman_tui.history import jepsen
@@ -47,6 +46,7 @@ from confman_tui.results.hunt.model import Hunt, HuntTrial
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillEnded, ScenarioResult, SeriesKind
+from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.session import events
 from confman_tui.session.cluster_access.connection import ClusterConnection

@@ -3,8 +3,8 @@
 import asyncio
 from urllib.parse import urlsplit
 
-from confman_tui.cluster.elections import FaultKind
 from confman_tui.faults.control import EndedNode
+from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.lying_servers import Whole
 from tests.support.simulation.loop import simulated_now
 from tests.support.simulation.model import NODES, ClusterModel

@@ -8,10 +8,11 @@ from types import SimpleNamespace
 from typing import Any, cast
 
 from confman_tui.checks.recorder import HistoryRecorder
-from confman_tui.cluster.election_analysis.meter import ElectionMeter
-from confman_tui.cluster.elections import Election, Fault
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
+from confman_tui.elections.election import Election
+from confman_tui.elections.tracking.meter import ElectionMeter
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.lifecycle import FaultTimeLimits

@@ -3,9 +3,10 @@
 from functools import partial
 from typing import NamedTuple
 
-from confman_tui.cluster.elections import Fault, FaultCommand, FaultKind
+from confman_tui.cluster.fault_command import FaultCommand
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.faults.control import FaultRefusedError
-from confman_tui.settings.faults.kinds import UNDONE_BY
+from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 
 NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
 

@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.states import NodeState
 from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.load.run_model import Cause

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from rich.style import Style
 
-from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.states import NodeState
 from confman_tui.load.run_model import Cause
 from confman_tui.presentation.graphs.graph import (

@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.election_events import AgainstUsual, ElectionContext, ElectionEventKind, OldLeaderActivity
-from confman_tui.cluster.elections import WriteWindow
+from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core.text.glyphs import ASCII_TABLE, CONSOLE_TABLE
+from confman_tui.elections.events import AgainstUsual, ElectionContext, ElectionEventKind, OldLeaderActivity
 from confman_tui.presentation.graphs.election_lanes import MARK_SYMBOLS, LaneState, with_present_state
 from confman_tui.presentation.graphs.of_election import election_picture
 from confman_tui.results.shown_names import NodeNames

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.elections import Fault, FaultKind
+from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.core.text.log_lines import LogLevel
 from confman_tui.session.events import (
@@ -16,6 +16,7 @@ from confman_tui.session.events import (
     Phase,
     PhaseChanged,
 )
+from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.event_list import EventsDialog
 from confman_tui.tui.screens.fault import FaultDialog

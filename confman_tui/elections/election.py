@@ -1,0 +1,153 @@
+"""The data classes of an election."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from enum import StrEnum
+
+from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
+from confman_tui.elections.events import NO_CONTEXT, ElectionContext, ElectionEvent, ElectionEventKind
+
+
+class ElectionCause(StrEnum):
+    INJECTED = "injected"
+    """An injected fault: `Election.fault`."""
+    NODE_GONE = "node_gone"
+    """Without an injected fault, the old leader died, hung or lost its quorum."""
+    SPURIOUS = "spurious"
+    """No fault: the old leader kept responding while another was elected. A heartbeat was late or lost."""
+    UNKNOWN = "unknown"
+    TRANSFER = "transfer"
+    """The old leader handed over, because someone else requested a transfer or stopped it gracefully."""
+    PARTITION = "partition"
+    """The old leader kept responding to us, but was cut off from the other members."""
+
+    @property
+    def text(self) -> str:
+        return self.value.replace("_", " ")
+
+
+@dataclass(frozen=True, slots=True)
+class Election:
+    """One election, or a stall after which the old leader went on in its term. The times of the steps are measured from
+    `origin`, and are None if not observed."""
+
+    origin: float
+    """The injected fault's time or, without one, the last moment at which the old leader was seen to work."""
+    fault: Fault | None
+    old_leader: str | None
+    new_leader: str | None
+    term_before: int | None
+    term_after: int | None
+    rounds: int
+    """Number of terms used: term_after minus term_before."""
+    lost_s: float | None
+    """Seconds until the first poll was sent that showed the old leader to be lost."""
+    term_s: float | None
+    """Seconds until the first higher term was seen."""
+    claim_s: float | None
+    """Seconds until any node reported a new leader."""
+    serving_s: float | None
+    """Seconds until the new leader reported the leader role, and so served requests."""
+    agree_s: float | None
+    """Seconds until all live nodes reported the new leader."""
+    first_write_s: float | None
+    """Seconds until the first acknowledged write."""
+    without_writes_s: float | None
+    """The write downtime, ± ``write_uncertainty_s``; None if too short to count."""
+    uncertainty_s: float
+    """The uncertainty of the steps that were seen by polling."""
+    write_uncertainty_s: float
+    detected_s: float | None = None
+    """Seconds until this program learned of the loss, from the response or timeout of the poll in `lost_s`."""
+    intended_writes: int = 0
+    """The number of writes started during the write downtime."""
+    longest_wait_s: float = 0.0
+    """The longest wait of a write that was held up by the downtime and finally succeeded."""
+    reads_ok: int = 0
+    """Reads served between origin and the first acknowledged write."""
+    reads_failed: int = 0
+    recover90_s: float | None = None
+    """Seconds until throughput was back at 90 % of the rate before the election."""
+    writes_missed: float | None = None
+    """How many fewer writes succeeded until `recover90_s` than at the rate before the election."""
+    writes_from_poll: bool = False
+    """Whether the downtime counts from the last poll of a working leader, for lack of write attempts."""
+    stuck_writes: int = 0
+    """Writes still pending over a second after other writes succeeded again; the longest took ``stuck_s``."""
+    stuck_s: float = 0.0
+    stuck_on: str | None = None
+    """The nodes on which writes stalled, separated by spaces."""
+    cause: ElectionCause | None = None
+    """None: nobody was elected (yet), or the run was saved by a version that did not determine causes."""
+    evidence: str = ""
+    """The evidence for the cause, as text."""
+    transfer: bool = False
+    """Whether this was a leadership transfer, requested by this program or by anyone else."""
+    client_stall_s: float | None = None
+    stalled_users: int = 0
+    """The number of load users whose requests stalled, for up to ``client_stall_s`` seconds."""
+    events: tuple[ElectionEvent, ...] = ()
+    """What the nodes were seen to do, in order. No verdict depends on it."""
+    context: ElectionContext = NO_CONTEXT
+    restart_away_s: float | None = None
+    """How long the cluster was away, if somebody restarted it meanwhile. The two terms are then not comparable."""
+
+    @property
+    def is_restart(self) -> bool:
+        return self.restart_away_s is not None
+
+    @property
+    def elected_s(self) -> float | None:
+        """`serving_s` for display: no later than the first write, which can precede the poll that shows the leader."""
+        if self.serving_s is None or self.first_write_s is None:
+            return self.serving_s
+        return min(self.serving_s, self.first_write_s)
+
+    @property
+    def old_leader_fate(self) -> str:
+        """``gone`` or ``unresponsive`` if the old leader was seen to fail in that way, or else ``lost``."""
+        if self.cause is not ElectionCause.NODE_GONE:
+            return "lost"
+        kinds = {event.kind for event in self.events if event.node == self.old_leader}
+        if ElectionEventKind.DOWN in kinds:
+            return "gone"
+        return "unresponsive" if ElectionEventKind.UNRESPONSIVE in kinds else "lost"
+
+    @property
+    def cause_label(self) -> str:
+        """The cause for people, to whom a node that only times out is not gone."""
+        if self.is_restart:
+            return "restart"
+        if self.cause is not ElectionCause.NODE_GONE:
+            return (self.cause or ElectionCause.UNKNOWN).text
+        return "leader lost" if self.old_leader_fate == "lost" else f"node {self.old_leader_fate}"
+
+    @property
+    def earlier_downtime_s(self) -> float:
+        """For how long writes had been down before `origin`; 0 if the downtime began with the election."""
+        if self.without_writes_s is None or self.first_write_s is None:
+            return 0.0
+        earlier_s = self.without_writes_s - self.first_write_s
+        return earlier_s if earlier_s > self.write_uncertainty_s + SAME_ONSET_S else 0.0
+
+    @property
+    def stalled(self) -> bool:
+        """Whether the old leader was lost for a while but continues in its term."""
+        if self.term_after is None:  # a client agent reports no term
+            return self.new_leader is not None and self.new_leader == self.old_leader
+        return self.new_leader is not None and self.term_after == self.term_before
+
+    @property
+    def leader_stayed(self) -> bool:
+        """Whether people can be told so. Where terms began anew, a `stalled` election has the same term by chance."""
+        return self.stalled and self.new_leader == self.old_leader and not self.is_restart
+
+
+def cause_counts(elections: Iterable[Election]) -> Mapping[ElectionCause, int] | None:
+    """Count elections by cause, except stalls in which the leader stayed; None if any saved cause is missing."""
+    causes = [election.cause for election in elections if not election.stalled]
+    if None in causes:
+        return None
+    return {cause: causes.count(cause) for cause in ElectionCause}

@@ -1,0 +1,166 @@
+"""Parses the lines of etcd's raft library, in etcd or in any other server. Nodes are named by their member IDs."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+
+from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.elections.events import ElectionEventKind as Kind
+from confman_tui.elections.events import RaftLibrary, RejectionReason, StepDownReason
+from confman_tui.elections.raft_logs.go_lines import split_go_line
+from confman_tui.elections.raft_logs.parser import NUMBER, LogParser, ParsedEvent
+
+_ID = r"[0-9a-f]{1,16}"
+_PEER = rf"(?P<peer>{_ID})"
+_TERM = rf"(?P<term>{NUMBER})"
+_MESSAGE = re.compile(rf"(?:raft\.node: |newRaft )?(?P<own_id>{_ID}) (?P<rest>.*)")
+_STARTED = re.compile(rf"\[peers: \[[0-9a-f,]*\], term: {_TERM}, commit: [\w ,:]+\]")
+_ELECTION_STARTED = re.compile(rf"is starting a new election at term {_TERM}")
+_BECAME = re.compile(rf"became (?P<role>follower|pre-candidate|candidate|leader) at term {_TERM}")
+_TALLY = re.compile(rf"(?:\[quorum:\d+\] )?has received ({NUMBER}) MsgVoteResp votes and \d+ vote rejections")
+_BALLOT = re.compile(
+    rf"\[logterm: (?P<log_term>{NUMBER}), index: (?P<index>{NUMBER}), vote: (?P<vote>{_ID})\] "
+    rf"(?P<decision>cast|rejected|ignored) Msg(?P<pre>Pre)?Vote (?:for|from) {_PEER} "
+    rf"\[logterm: (?P<peer_log_term>{NUMBER}), index: (?P<peer_index>{NUMBER})\] at term {_TERM}"
+    r"(?:: lease is not expired \(remaining ticks: -?\d+\))?"
+)
+_LOWER_TERM = re.compile(rf"\[term: \d+\] ignored a MsgVote message with lower term from {_PEER} \[term: {_TERM}\]")
+_HIGHER_TERM = re.compile(rf"\[term: \d+\] received a \w+ message with higher term from {_PEER} \[term: {_TERM}\]")
+_NO_QUORUM = "stepped down to follower since quorum is not active"
+_TRANSFER_STARTED = re.compile(rf"\[term {_TERM}\] starts to transfer leadership to {_PEER}")
+_TRANSFER_RECEIVED = re.compile(rf"\[term {_TERM}\] received MsgTimeoutNow from ")
+_LEADER_CHANGED = re.compile(
+    rf"(?:elected leader|(?:lost leader|changed leader from) (?P<old>{_ID})(?: to)?)(?: {_PEER})? at term {_TERM}"
+)
+_SNAPSHOT = re.compile(r"(?:triggering|saved) snapshot(?: to disk)?$|start to snapshot \(|saved snapshot at index \d+$")
+_GROUP_FIELD = re.compile(r"(?i) [\w.-]*(?:shard|group|range|region|partition|tablet)[\w.-]*=")
+"""A field that says which of a server's several Raft groups a line is about."""
+_TRAILING_FIELDS = re.compile(r'(?:\s+[\w.-]{1,40}=(?:"[^"]*"|[^\s"]*))+$')
+_MAX_TRANSFER_S = 5.0
+
+
+class EtcdParser(LogParser):
+    library = RaftLibrary.ETCD
+    keywords = (
+        " became ",
+        "new election",
+        "Vote",
+        "raft.node: ",
+        "newRaft ",
+        "higher term",
+        "stepped down",
+        "leadership",
+        " snapshot",
+    )
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._campaign_term = 0
+        self._votes: int | None = None
+        self._step_down: ParsedEvent | None = None
+        """What made the node a follower. It was a step-down if the leader that the node then gives up is itself."""
+        self._transfer: tuple[str, float] = ("", 0.0)
+        """To whom the node last began to transfer its leadership, and when."""
+        self._was_told_to_campaign = False
+
+    def parse(self, line: NodeLogLine) -> Iterator[ParsedEvent]:
+        split = split_go_line(line.text) if self.has_keyword(line) else None
+        if split is None:
+            return
+        if "etcdserver" in line.text and split.logger in ("", "etcdserver") and _SNAPSHOT.match(split.message):
+            yield ParsedEvent(Kind.SNAPSHOT)
+        elif split.may_be_from_raft and (found := _MESSAGE.fullmatch(split.message)):
+            if _GROUP_FIELD.search(split.message_with_fields):
+                return
+            message = _TRAILING_FIELDS.sub("", found["rest"])
+            events = list(self._parse_message(found["own_id"], message, line))
+            if events or _BECAME.fullmatch(message):
+                self.note_own_name(found["own_id"])
+            yield from events
+
+    def _parse_message(self, own_id: str, message: str, line: NodeLogLine) -> Iterator[ParsedEvent]:
+        if found := _STARTED.fullmatch(message):
+            self._campaign_term = 0
+            self._step_down = None
+            yield ParsedEvent(Kind.BACK, int(found["term"]))
+        elif found := _ELECTION_STARTED.fullmatch(message):
+            if not self._was_told_to_campaign:
+                yield ParsedEvent(Kind.TIMEOUT, int(found["term"]))
+        elif found := _BECAME.fullmatch(message):
+            yield from self._change_role(found["role"], int(found["term"]))
+        elif found := _BALLOT.fullmatch(message):
+            yield from _ballot_events(found)
+        elif found := _LOWER_TERM.fullmatch(message):
+            yield ParsedEvent(Kind.REJECTION, int(found["term"]), found["peer"], RejectionReason.OLDER_TERM)
+        elif found := _LEADER_CHANGED.fullmatch(message):
+            yield from self._change_leader(own_id, found["old"], found["peer"], int(found["term"]))
+        else:
+            self._note_circumstance(message, line)
+
+    def _note_circumstance(self, message: str, line: NodeLogLine) -> None:
+        if found := _TALLY.fullmatch(message):
+            self._votes = int(found[1])
+        elif found := _TRANSFER_STARTED.fullmatch(message):
+            self._transfer = (found["peer"], line.at)
+        elif _TRANSFER_RECEIVED.match(message):
+            self._was_told_to_campaign = True
+        elif message == _NO_QUORUM:
+            self._step_down = ParsedEvent(Kind.STEP_DOWN, reason=StepDownReason.NO_QUORUM, line=line)
+        elif self._step_down is None and (found := _HIGHER_TERM.fullmatch(message)):
+            successor, began_at = self._transfer
+            reason = StepDownReason.HIGHER_TERM
+            if found["peer"] == successor and line.at - began_at <= _MAX_TRANSFER_S:
+                reason = StepDownReason.TRANSFER
+            self._step_down = ParsedEvent(Kind.STEP_DOWN, int(found["term"]), found["peer"], reason, line=line)
+
+    def _change_role(self, role: str, term: int) -> Iterator[ParsedEvent]:
+        if role == "pre-candidate":
+            yield ParsedEvent(Kind.PRE_VOTE, term + 1)
+        elif role == "candidate":
+            if term == self._campaign_term:
+                self.has_several_groups = True
+            self._campaign_term = term
+            yield ParsedEvent(Kind.CAMPAIGN, term)
+        elif role == "leader":
+            self._step_down = None
+            yield ParsedEvent(Kind.WIN, term, votes=self._votes)
+        elif self._step_down is not None and self._step_down.term is None:
+            self._step_down = replace(self._step_down, term=term)
+        self._votes = None
+        self._was_told_to_campaign = False
+
+    def _change_leader(self, own_id: str, old: str | None, new: str | None, term: int) -> Iterator[ParsedEvent]:
+        if old == own_id:
+            yield self._step_down or ParsedEvent(Kind.STEP_DOWN, term)
+        elif old and not new:
+            yield ParsedEvent(Kind.LEADER_LOST, term, old)
+        if new:
+            yield ParsedEvent(Kind.FOLLOW, term, new)
+        self._step_down = None
+
+
+def _ballot_events(ballot: re.Match[str]) -> Iterator[ParsedEvent]:
+    """The line has the voter's term, which is the candidate's only if the voter considered a real vote."""
+    in_pre_vote = ballot["pre"] is not None
+    term = None if in_pre_vote or ballot["decision"] == "ignored" else int(ballot["term"])
+    if ballot["decision"] != "cast":
+        yield ParsedEvent(Kind.REJECTION, term, ballot["peer"], _rejection_reason(ballot), in_pre_vote)
+    elif not in_pre_vote:
+        yield ParsedEvent(Kind.VOTE, term, ballot["peer"])
+
+
+def _rejection_reason(ballot: re.Match[str]) -> str:
+    """The library logs no reason, but all that it decided by."""
+    if ballot["decision"] == "ignored":
+        return RejectionReason.HAS_LEADER
+    own_log = (int(ballot["log_term"]), int(ballot["index"]))
+    has_older_log = (int(ballot["peer_log_term"]), int(ballot["peer_index"])) < own_log
+    if ballot["pre"]:
+        return RejectionReason.OLDER_LOG if has_older_log else RejectionReason.OLDER_TERM
+    if ballot["vote"] not in ("0", ballot["peer"]):
+        return RejectionReason.ALREADY_VOTED
+    if has_older_log and ballot["log_term"] != ballot["term"]:
+        return RejectionReason.OLDER_LOG
+    return ""  # the request came after the term was won, perhaps by this very candidate

@@ -1,0 +1,308 @@
+"""Finds where an election's time went.
+
+Each rule names a period, and needs events that show it. The periods don't overlap; time that no rule explains is left
+out. Counters from metrics have neither a term nor an exact time, so no rule uses them.
+
+Example: the leader is killed. Two nodes campaign for term 3 at 1.1 s, one campaigns for term 4 at 2.9 s and wins, and
+the first write follows at 4.0 s. The delays are the timeout (1.1 s), a split vote (1.8 s) and a slow leader (1.1 s).
+Polls alone would show that term 3 began and that no leader was seen in it, but not who campaigned.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from enum import Enum, auto
+from itertools import pairwise
+
+from confman_tui.elections.election import Election
+from confman_tui.elections.events import (
+    ElectionEvent,
+    ElectionEventKind,
+    EventSource,
+    RaftLibrary,
+    RejectionReason,
+)
+from confman_tui.elections.record.own_events import is_of_earlier_term, is_return
+from confman_tui.elections.record.participation import Participation
+from confman_tui.elections.record.phases import final_win, first_detection
+from confman_tui.settings.faults.kinds import FaultKind
+
+MIN_DELAY_S = 0.05
+MIN_SLOW_START_S = 0.5
+"""A new leader that takes less than this to serve is not called slow."""
+_MAX_UNCERTAINTY_S = 1.5
+"""An event that is dated less exactly, as after this program was suspended, times nothing."""
+_SPLIT_WITHIN_S = 0.5
+"""A later second candidate has had time to get the first one's request, so their requests did not cross."""
+_RACE_WITHIN_S = 0.15
+"""A pre-vote this shortly before another node's campaign may have been overtaken, and not rejected."""
+_RELEASED_WITHIN_S = 0.4
+"""A step that follows this soon after a request's timeout has waited for that request."""
+_SILENCING_FAULTS = frozenset({FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE, FaultKind.MUTE})
+
+
+class DelayKind(Enum):
+    NO_QUORUM = auto()
+    AFTER_QUORUM = auto()
+    """From the return of enough voters to the win, which includes their start."""
+    TIMEOUT = auto()
+    """Waiting for election timeouts. The ``node``, if any, timed out earlier, but its pre-vote led to nothing."""
+    DETECTION = auto()
+    """The time until a follower gave up the leader, if it may hold more than a timeout."""
+    SPLIT_VOTE = auto()
+    OLDER_LOG = auto()
+    NO_WINNER = auto()
+    NO_WINNER_SEEN = auto()
+    """Polls showed no leader in these terms, but may have missed a brief one."""
+    WINNER_FELL = auto()
+    SILENT_NODE = auto()
+    VOTING = auto()
+    SLOW_LEADER = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class ElectionDelay:
+    kind: DelayKind
+    seconds: float
+    node: str | None = None
+    terms: tuple[int, ...] = ()
+    """The lost terms or, of a long vote whose events were limited, those that are known to have been split."""
+    count: int = 0
+    """The number of waits for a silent node, or of the terms that voting took."""
+
+
+@dataclass(frozen=True, slots=True)
+class _SilentWaits:
+    """The seconds for which the winner waited for a reply from ``peer``, in each of its steps."""
+
+    peer: str | None = None
+    pre_vote_s: float = 0.0
+    vote_s: float = 0.0
+    replication_s: float = 0.0
+
+
+def delays_of(election: Election) -> list[ElectionDelay]:
+    """Return the delays in the order in which they occurred; none for a stall, or before anybody has won."""
+    win = final_win(election)
+    if win is None or election.stalled:
+        return []
+    if election.new_leader is not None and election.serving_s is None:  # its time was not observed
+        return []
+    return [delay for delay in _DelayFinder(election, win).delays() if delay.seconds >= MIN_DELAY_S]
+
+
+class _DelayFinder:
+    def __init__(self, election: Election, win: ElectionEvent) -> None:
+        self._election = election
+        self._win = win
+        participation = Participation(election)
+        self._without_quorum = participation.period_without_quorum(win.at_s)
+        self._since_s = 0.0 if self._without_quorum is None else self._without_quorum[1]
+        """Nobody could have won before this."""
+        self._events = [
+            event
+            for event in election.events[: election.events.index(win) + 1]
+            if event.source is not EventSource.METRICS
+            and event.uncertainty_s <= _MAX_UNCERTAINTY_S
+            and not is_of_earlier_term(election, event)
+            and not participation.is_cut_off(event.node, event.at_s)
+        ]
+        """The dated events up to the win, of the nodes that could reach the others."""
+        self._campaigns = self._of_kind(ElectionEventKind.CAMPAIGN)
+
+    def _of_kind(self, *kinds: ElectionEventKind) -> list[ElectionEvent]:
+        return [event for event in self._events if event.kind in kinds]
+
+    def delays(self) -> Iterator[ElectionDelay]:
+        context = self._election.context
+        if context.events_left_out or context.has_only_some_logs:  # the other rules also rest on what did not happen
+            yield from self._detection()
+            yield from (replace(voting, terms=self._proven_split_terms()) for voting in self._voting())
+            yield from self._slow_leader()
+            return
+        silent = self._silent_waits()
+        lost_terms = self._lost_terms()
+        if self._without_quorum is not None:
+            yield ElectionDelay(DelayKind.NO_QUORUM, self._since_s - self._without_quorum[0])
+        else:
+            yield from self._before_first_campaign(silent)
+        yield from lost_terms
+        # after a lost term, the winner's pre-vote is part of that term's cost
+        waits = list(filter(None, (0.0 if lost_terms else silent.pre_vote_s, silent.vote_s, silent.replication_s)))
+        if waits:
+            yield ElectionDelay(DelayKind.SILENT_NODE, sum(waits), silent.peer, count=len(waits))
+        elif not lost_terms:
+            yield from self._voting()
+        if not silent.replication_s:
+            yield from self._slow_leader()
+
+    # -- until the first campaign
+
+    def _before_first_campaign(self, silent: _SilentWaits) -> Iterator[ElectionDelay]:
+        if self._election.transfer:
+            return
+        if not (self._campaigns and self._was_leader_silent()):
+            yield from self._detection()
+            return
+        campaign = self._campaigns[0]
+        earlier = [event for event in self._events if event.at_s <= campaign.at_s]
+        # a pre-vote succeeds only once the voters have timed out too, so the last timeout counts
+        timeouts_s = (event.at_s for event in earlier if event.kind is ElectionEventKind.TIMEOUT)
+        timed_out_s = max(timeouts_s, default=campaign.at_s - silent.pre_vote_s)
+        for event in earlier:
+            if event.reason == RejectionReason.OLDER_LOG and event.in_pre_vote and event.peer != campaign.node:
+                yield ElectionDelay(DelayKind.TIMEOUT, event.at_s)
+                yield ElectionDelay(DelayKind.OLDER_LOG, timed_out_s - event.at_s, event.peer)
+                return
+        candidates = {event.node for event in self._campaigns if event.term == campaign.term}
+        pre_votes = self._of_kind(ElectionEventKind.PRE_VOTE)
+        first = next((event.node for event in pre_votes if event.at_s < campaign.at_s - _RACE_WITHIN_S), None)
+        yield ElectionDelay(DelayKind.TIMEOUT, timed_out_s, None if first in candidates else first)
+
+    def _was_leader_silent(self) -> bool:
+        """Return whether the followers heard nothing of the old leader from the origin until they campaigned."""
+        election = self._election
+        own = {event.kind for event in self._events if event.node == election.old_leader}
+        if ElectionEventKind.BACK in own:
+            return False
+        if election.fault is None:
+            return ElectionEventKind.DOWN in own
+        return election.fault.node == election.old_leader and election.fault.kind in _SILENCING_FAULTS
+
+    def _detection(self) -> Iterator[ElectionDelay]:
+        election = self._election
+        detection = first_detection(election)
+        if detection is None or detection not in self._events or election.transfer:
+            return
+        has_exited = any(event.node == election.old_leader for event in self._of_kind(ElectionEventKind.DOWN))
+        if has_exited and self._was_leader_silent():  # no pre-vote waits for a node that refuses connections
+            yield ElectionDelay(DelayKind.TIMEOUT, detection.at_s)
+        elif detection.at_s > (election.lost_s or 0.0) + MIN_SLOW_START_S or election.fault is not None:
+            yield ElectionDelay(DelayKind.DETECTION, detection.at_s)
+
+    # -- terms that led to nothing
+
+    def _lost_terms(self) -> list[ElectionDelay]:
+        """Return a delay for each reason for which terms were lost. A term costs the time until the next one begins."""
+        began_s: dict[int, float] = {}
+        for event in self._of_kind(ElectionEventKind.CAMPAIGN, ElectionEventKind.NEW_TERM, ElectionEventKind.WIN):
+            if event.term is not None and self._win.term is not None and event.term <= self._win.term:
+                began_s.setdefault(event.term, max(event.at_s, self._since_s))
+        by_reason: dict[tuple[DelayKind, str | None], ElectionDelay] = {}
+        for term, next_term in pairwise(sorted(began_s)):
+            seconds = began_s[next_term] - began_s[term]
+            if seconds > 0:
+                kind, node = self._why_lost(term)
+                total = by_reason.get((kind, node), ElectionDelay(kind, 0.0, node))
+                by_reason[kind, node] = replace(total, seconds=total.seconds + seconds, terms=(*total.terms, term))
+        return list(by_reason.values())
+
+    def _why_lost(self, term: int) -> tuple[DelayKind, str | None]:
+        if wins := [event for event in self._of_kind(ElectionEventKind.WIN) if event.term == term]:
+            return DelayKind.WINNER_FELL, wins[0].node
+        campaigns = [event for event in self._campaigns if event.term == term]
+        if not campaigns:
+            return DelayKind.NO_WINNER_SEEN, None
+        rejections = [event for event in self._of_kind(ElectionEventKind.REJECTION) if _may_answer(event, campaigns)]
+        if campaigns[0].at_s >= self._since_s or self._without_quorum is None:
+            if _is_split_vote(campaigns, rejections):
+                return DelayKind.SPLIT_VOTE, None
+            for rejection in rejections:
+                if rejection.reason == RejectionReason.OLDER_LOG and rejection.peer == campaigns[0].node:
+                    return DelayKind.OLDER_LOG, rejection.peer
+        return DelayKind.NO_WINNER, None
+
+    def _proven_split_terms(self) -> tuple[int, ...]:
+        """Return the terms without a win in which several candidates were rejected for a vote that was already cast."""
+        won = {event.term for event in self._election.events if event.kind is ElectionEventKind.WIN}
+        too_late: defaultdict[int, set[str]] = defaultdict(set)
+        for event in self._of_kind(ElectionEventKind.REJECTION):
+            if event.reason == RejectionReason.ALREADY_VOTED and event.term is not None and event.peer is not None:
+                too_late[event.term].add(event.peer)
+        return tuple(term for term, candidates in too_late.items() if len(candidates) > 1 and term not in won)
+
+    # -- the winner's term
+
+    def _silent_waits(self) -> _SilentWaits:
+        """Time the winner's waits for a silent member. Only DotNext waits for replies once it has a majority."""
+        win = self._win
+        own = [event for event in self._events if event.node == win.node and event.term == win.term]
+        campaign = next((event for event in own if event.kind is ElectionEventKind.CAMPAIGN), None)
+        if campaign is None or self._election.context.library is not RaftLibrary.DOTNEXT:
+            return _SilentWaits()
+        in_vote = self._timeout_that_released(win.at_s, campaign.at_s)
+        if in_vote is None:
+            return _SilentWaits()
+        waits = _SilentWaits(in_vote.peer, vote_s=in_vote.at_s - campaign.at_s)
+        if self._timeout_that_released(campaign.at_s, self._since_s + waits.vote_s - _RELEASED_WITHIN_S):
+            waits = replace(waits, pre_vote_s=waits.vote_s)  # its start is not logged, but its timeout is the same
+        in_replication = self._timeout_that_released(self._served_s(), win.at_s)
+        if in_replication is not None and in_replication.at_s - win.at_s < waits.vote_s + _RELEASED_WITHIN_S:
+            waits = replace(waits, replication_s=in_replication.at_s - win.at_s)
+        return waits
+
+    def _timeout_that_released(self, step_s: float, began_s: float) -> ElectionEvent | None:
+        """Return the winner's request that timed out just before a step, and long after the wait for it began."""
+        earliest_s = max(step_s - _RELEASED_WITHIN_S, began_s + _RELEASED_WITHIN_S / 2)
+        for event in self._election.events:
+            is_own = event.kind is ElectionEventKind.NO_REPLY and event.node == self._win.node
+            if is_own and earliest_s <= event.at_s <= step_s + MIN_DELAY_S:
+                return event
+        return None
+
+    def _voting(self) -> Iterator[ElectionDelay]:
+        """Yield the time of a long vote for which no reason was observed."""
+        election = self._election
+        began = first_detection(election)
+        if self._campaigns and self._was_leader_silent():
+            began = self._campaigns[0]
+        if self._without_quorum is not None:
+            yield ElectionDelay(DelayKind.AFTER_QUORUM, self._win.at_s - self._since_s)
+        elif began is not None and began in self._events and self._win in self._events:
+            seconds = self._win.at_s - max(0.0, began.at_s)
+            if seconds >= MIN_SLOW_START_S:
+                # etcd 3.4 reports a term only once it has a leader, so only their number is known
+                is_counted = election.fault is not None and not election.context.cut_off
+                yield ElectionDelay(DelayKind.VOTING, seconds, count=election.rounds if is_counted else 0)
+
+    def _served_s(self) -> float:
+        """Return until when the winner is known not to have served. A late write alone may only have been sent late."""
+        election = self._election
+        servings = (event for event in election.events if event.kind is ElectionEventKind.SERVING)
+        dated = (event for event in servings if event.uncertainty_s <= _MAX_UNCERTAINTY_S)
+        served_s = max((event.at_s for event in dated if event.node == self._win.node), default=self._win.at_s)
+        if election.first_write_s is None:
+            return served_s
+        is_proven = (
+            election.without_writes_s is not None
+            and 4 * election.write_uncertainty_s < election.first_write_s - self._win.at_s
+        )
+        return election.first_write_s if is_proven else min(served_s, election.first_write_s)
+
+    def _slow_leader(self) -> Iterator[ElectionDelay]:
+        seconds = self._served_s() - self._win.at_s
+        later = (event for event in self._election.events if 0 < event.at_s - self._win.at_s < seconds)
+        had_new_fault = any(event.kind is ElectionEventKind.FAULT and not is_return(event) for event in later)
+        if seconds >= MIN_SLOW_START_S and not had_new_fault:
+            yield ElectionDelay(DelayKind.SLOW_LEADER, seconds, self._win.node)
+
+
+def _may_answer(rejection: ElectionEvent, campaigns: Sequence[ElectionEvent]) -> bool:
+    """Return whether a rejection can be of one of a term's campaigns. HashiCorp's raft logs most without a term."""
+    if rejection.in_pre_vote:
+        return False
+    if rejection.term is not None:
+        return rejection.term == campaigns[0].term
+    return any(0 <= rejection.at_s - campaign.at_s <= _SPLIT_WITHIN_S for campaign in campaigns)
+
+
+def _is_split_vote(campaigns: Sequence[ElectionEvent], rejections: Sequence[ElectionEvent]) -> bool:
+    """Return whether several candidates of one term lost only because each had taken votes from the other."""
+    unfit = {event.peer for event in rejections if event.reason not in ("", RejectionReason.ALREADY_VOTED)}
+    rivals = [campaign for campaign in campaigns if campaign.node not in unfit]
+    if len(rivals) < 2 or None in unfit:
+        return False
+    too_late = {event.peer for event in rejections if event.reason == RejectionReason.ALREADY_VOTED}
+    return rivals[1].at_s - rivals[0].at_s <= _SPLIT_WITHIN_S or {rivals[0].node, rivals[1].node} <= too_late

@@ -1,0 +1,112 @@
+"""Words the events of an election, for its view and the report."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from confman_tui.clients.node_names import NodeNamer, full_name
+from confman_tui.elections.election import Election
+from confman_tui.elections.events import (
+    ElectionEvent,
+    ElectionEventKind,
+    EventSource,
+    RaftLibrary,
+    RejectionReason,
+    StepDownReason,
+)
+from confman_tui.elections.text.of_logs import unread_logs_text
+from confman_tui.settings.faults.kinds import FaultKind
+
+DOTNEXT_VOTES_SETTING = "Serilog__MinimumLevel__Override__DotNext=Debug"
+
+_PLAIN_TEXTS = {
+    ElectionEventKind.DOWN: "is down",
+    ElectionEventKind.UNRESPONSIVE: "is unresponsive",
+    ElectionEventKind.BACK: "is back",
+    ElectionEventKind.TIMEOUT: "times out",
+    ElectionEventKind.SERVING: "serves as the leader",
+    ElectionEventKind.FIRST_WRITE: "first write acknowledged",
+    ElectionEventKind.SNAPSHOT: "logs a snapshot",
+}
+_FAULT_TEXTS = {kind.value: f"is {kind.traits.past_tense}" for kind in FaultKind}
+_REJECTION_TEXTS: dict[str, str] = {
+    RejectionReason.HAS_LEADER: "it still has a leader",
+    RejectionReason.ALREADY_VOTED: "it has already voted",
+    RejectionReason.OLDER_LOG: "the candidate's log is older",
+    RejectionReason.OLDER_TERM: "the candidate's term is older",
+    RejectionReason.NOT_A_VOTER: "the candidate is not a voter",
+}
+
+
+def election_event_text(event: ElectionEvent, election: Election, name_of: NodeNamer) -> str:
+    """Return what the event's node did, without that node's name: ``campaigns for term 3``."""
+    text = _action_text(event, election, name_of)
+    if event.source is EventSource.METRICS:
+        return f"{text} (up to {event.uncertainty_s:.1f} s earlier)"
+    return text
+
+
+def _action_text(event: ElectionEvent, election: Election, name_of: NodeNamer) -> str:
+    peer = "another node" if event.peer is None else name_of(event.peer)
+    in_term = "" if event.term is None else f" in term {event.term}"
+    for_term = "" if event.term is None else f" for term {event.term}"
+    match event.kind:
+        case ElectionEventKind.FAULT:
+            return _FAULT_TEXTS.get(event.reason, "gets a fault") + ("" if event.peer is None else f" (link to {peer})")
+        case ElectionEventKind.LEADER_LOST:
+            return "has no leader" if event.peer is None else f"stops following {peer}"
+        case ElectionEventKind.PRE_VOTE:
+            return f"holds a pre-vote{for_term}"
+        case ElectionEventKind.CAMPAIGN:
+            return f"campaigns{for_term}"
+        case ElectionEventKind.VOTE:
+            return f"votes for {peer}{in_term}"
+        case ElectionEventKind.REJECTION:
+            rejects = f"rejects {peer}'s pre-vote" if event.in_pre_vote else f"rejects {peer}{in_term}"
+            return ": ".join(filter(None, (rejects, _REJECTION_TEXTS.get(event.reason))))
+        case ElectionEventKind.NO_REPLY:
+            return f"gets no reply from {peer}"
+        case ElectionEventKind.NEW_TERM:
+            return f"is in term {event.term}"
+        case ElectionEventKind.WIN:
+            return _win_text(event, election.context.voters)
+        case ElectionEventKind.STEP_DOWN:
+            return _step_down_text(event.reason, peer)
+        case ElectionEventKind.FOLLOW:
+            return f"follows {peer}"
+        case _:
+            return _PLAIN_TEXTS[event.kind]
+
+
+def _win_text(win: ElectionEvent, voters: int) -> str:
+    text = "wins" if win.term is None else f"wins term {win.term}"
+    if win.votes is None:
+        return text
+    return f"{text} with {win.votes} of {voters} votes" if win.votes <= voters else f"{text} with {win.votes} votes"
+
+
+def _step_down_text(reason: str, peer: str) -> str:
+    match reason:
+        case StepDownReason.HIGHER_TERM:
+            return f"steps down: {peer} has a higher term"
+        case StepDownReason.NO_QUORUM:
+            return "steps down: it has no quorum"
+        case StepDownReason.TRANSFER:
+            return f"hands over to {peer}"
+        case _:
+            return "is no longer the leader"
+
+
+def hidden_votes_text(election: Election, name_of: Callable[[str], str] = full_name) -> str:
+    """Return a sentence on why a finished election shows no votes; empty if it shows them, or had none."""
+    if election.new_leader is None or election.stalled or election.is_restart:
+        return ""
+    if any(event.kind is ElectionEventKind.VOTE for event in election.events):
+        return ""
+    if why_unread := unread_logs_text(election.context.unread_logs, name_of):
+        return f"Votes are not visible. {why_unread}"
+    if election.context.library is RaftLibrary.DOTNEXT:
+        return f"Votes are not visible: Confman logs them with {DOTNEXT_VOTES_SETTING}."
+    if any(event.source is EventSource.LOG for event in election.events):
+        return "Votes are not visible: the nodes did not log them."
+    return "Votes are not visible: they need the nodes' logs, in a known format."

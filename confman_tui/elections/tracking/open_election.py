@@ -1,0 +1,198 @@
+"""Records when each step of an election in progress was seen. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, replace
+
+from confman_tui.cluster.downtime.write_stream import WriteStream
+from confman_tui.cluster.injected_fault import Fault
+from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.elections.tracking.cause import (
+    GONE_AFTER_SILENCE_S,
+    ElectionEvidence,
+    RecentResponses,
+    ResponseLog,
+    diagnose_cause,
+)
+from confman_tui.elections.tracking.transfer import transfer_evidence
+from confman_tui.elections.write_downtime import with_write_gap
+
+LEFT_WITHIN_S = 3.0
+"""If the old leader is removed from the member list this soon after the election, it left on purpose."""
+
+
+@dataclass(frozen=True, slots=True)
+class ElectionStep:
+    """An election step, seen by a poll sent at ``at``. It may have happened up to ``uncertainty`` seconds earlier."""
+
+    at: float
+    uncertainty: float
+
+
+@dataclass(slots=True)
+class OpenElection:
+    """An election in progress. Its steps are: leader ``lost``, higher ``term`` seen, a node's ``claim`` to lead, new
+    leader ``serving``, and all nodes ``agree``. Times are absolute; ``*_seen_at`` is when a step's response arrived."""
+
+    fault: Fault | None
+    origin: float
+    """The time of the injected fault, or else when the old leader last worked."""
+    old_leader: str
+    term_before: int | None
+    lost: ElectionStep
+    lost_seen_at: float
+    term: ElectionStep | None = None
+    claim: ElectionStep | None = None
+    serving: ElectionStep | None = None
+    serving_seen_at: float = 0.0
+    agree: ElectionStep | None = None
+    new_leader: str | None = None
+    term_after: int | None = None
+    ended: Election | None = None
+    """The measured election, set when it is over and only the throughput recovery is still unknown."""
+    steady_load_since: float = 0.0
+    """The start of the period of constant load that preceded the leader's loss."""
+    last_lost_at: float = 0.0
+    """When the old leader was last lost: it may lead again for a moment without serving a write."""
+    old_leader_since: float = 0.0
+    """When the old leader began to lead."""
+    old_leader_rejoined_at: float | None = None
+    """When the old leader first named a leader in a higher term. A cut-off node may raise its term alone."""
+    old_leader_stepped_down: bool = False
+    old_leader_left: bool = False
+    """Whether the old leader left the cluster, or exited after stepping down."""
+    may_have_resigned: bool = False
+    """See `ElectionEvidence.may_have_resigned`."""
+    responses: RecentResponses | None = None
+    """The polls and writes around the successor's `campaign`; None until they are all collected."""
+
+    def record_poll(self, poll: Poll, log: ResponseLog) -> None:
+        if poll.node == self.old_leader and self.old_leader_rejoined_at is None:
+            if poll.kind is not PollKind.ANSWER:
+                self.old_leader_left = self.old_leader_left or (
+                    self.old_leader_stepped_down and poll.kind is PollKind.REFUSED and self.ended is None
+                )
+            elif poll.ready and self._is_past_old_term(poll):
+                self.old_leader_rejoined_at = poll.sent
+            elif not poll.ready and poll.term == self.term_before:
+                self.old_leader_stepped_down = True
+        if (
+            self.responses is None
+            and self.campaign is not None
+            and poll.answered >= self.campaign.at + GONE_AFTER_SILENCE_S
+        ):
+            self.responses = log.snapshot()
+
+    def _is_past_old_term(self, poll: Poll) -> bool:
+        """Return whether the old leader is in a higher term or, without terms, has stopped claiming to lead."""
+        return poll.role != "leader" if poll.term is None else poll.term > (self.term_before or 0)
+
+    @property
+    def campaign(self) -> ElectionStep | None:
+        """The step that first showed a successor: `term` or, on a system without terms, `claim`."""
+        return self.term or (self.claim if self.term_before is None else None)
+
+    def on_old_leader_removed(self, at: float) -> None:
+        self.old_leader_left = self.old_leader_left or self.serving is None or at - self.serving.at < LEFT_WITHIN_S
+
+    def has_write_since_serving(self, writes: WriteStream) -> bool:
+        until = writes.last_processed_ack
+        return self.serving is not None and until is not None and until > self.serving.at
+
+    @property
+    def _terms_passed(self) -> int:
+        return 0 if self.term_before is None or self.term_after is None else max(0, self.term_after - self.term_before)
+
+    def measure(self, writes: WriteStream, reads: Iterable[tuple[float, float, int, int]]) -> Election:
+        """Return the election as known so far. ``reads`` holds intervals of (start, end, succeeded, failed); the reads
+        of an interval count in proportion to its overlap with the election."""
+        serving = self.serving
+        steps = (self.lost, self.term, self.claim, serving, self.agree)
+
+        def since(step: ElectionStep | None) -> float | None:
+            # A poll sent just before the fault can be the first to be affected.
+            return None if step is None else max(0.0, step.at - self.origin)
+
+        rounds = self._terms_passed
+        election = Election(
+            origin=self.origin,
+            fault=self.fault,
+            old_leader=self.old_leader,
+            new_leader=self.new_leader,
+            term_before=self.term_before,
+            term_after=self.term_after,
+            rounds=rounds,
+            lost_s=since(self.lost),
+            term_s=since(self.term) if rounds else None,
+            claim_s=since(self.claim),
+            serving_s=since(serving),
+            agree_s=since(self.agree),
+            first_write_s=None,
+            without_writes_s=None,
+            uncertainty_s=max(step.uncertainty for step in steps if step is not None),
+            write_uncertainty_s=0.0,
+            detected_s=max(0.0, self.lost_seen_at - self.origin),
+        )
+        until = (serving or self.lost).at
+        if self.has_write_since_serving(writes):
+            election = with_write_gap(election, writes.longest_gap(self.origin, until))
+        if election.first_write_s is not None:
+            until = self.origin + election.first_write_s
+        reads_ok, reads_failed = _reads_between(reads, self.origin, until)
+        return replace(election, reads_ok=reads_ok, reads_failed=reads_failed)
+
+    def with_cause(
+        self, election: Election, voters: Collection[str], log: ResponseLog, suspected_action: str, *, transfers: bool
+    ) -> Election:
+        """Return the election with its cause, if known. ``suspected_action`` describes anything this program did that
+        may have caused it; ``transfers`` is whether the system supports leadership transfers."""
+        if election.stalled:
+            return election
+        fault, known = self.fault, self._evidence(voters, log, suspected_action)
+        handover = transfer_evidence(known, election) if transfers and known is not None else ""
+        if fault is not None:
+            of = "the old leader" if fault.node == self.old_leader else "another node, which left no quorum"
+            evidence = f"{fault.kind} of {of}" + (", which handed over" if handover else "")
+            return replace(election, cause=ElectionCause.INJECTED, evidence=evidence, transfer=bool(handover))
+        if handover:
+            return replace(election, cause=ElectionCause.TRANSFER, evidence=handover, transfer=True)
+        if known is None:
+            return election
+        found = diagnose_cause(known)
+        return replace(election, cause=found.cause, evidence=found.evidence)
+
+    def _evidence(self, voters: Collection[str], log: ResponseLog, suspected_action: str) -> ElectionEvidence | None:
+        recent = self.responses or log.snapshot()
+        if self.serving is None or self.campaign is None or not recent.polls:
+            return None
+        polls = [poll for poll in recent.polls if poll.node in voters or poll.node == self.old_leader]
+        return ElectionEvidence(
+            self.old_leader,
+            len({*voters, self.old_leader}),
+            self.old_leader_since,
+            self.last_lost_at,
+            self.campaign.at,
+            self.serving.at,
+            self.old_leader_rejoined_at,
+            replace(recent, polls=polls),
+            suspected_action,
+            log.look_back_s,
+            self.old_leader_stepped_down,
+            self.old_leader_left,
+            self.may_have_resigned,
+        )
+
+
+def _reads_between(intervals: Iterable[tuple[float, float, int, int]], since: float, until: float) -> tuple[int, int]:
+    """Return (succeeded, failed) reads in the period, from intervals of (start, end, succeeded, failed)."""
+    ok = failed = 0.0
+    for start, end, some_ok, some_failed in intervals:
+        length = end - start
+        within = min(end, until) - max(start, since)
+        share = within / length if length > 0 else float(since <= start <= until)
+        if share > 0:
+            ok += some_ok * share
+            failed += some_failed * share
+    return round(ok), round(failed)

@@ -1,0 +1,108 @@
+"""Recognizes a leadership transfer from the polls around a change of leader. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from itertools import pairwise
+
+from confman_tui.cluster.injected_fault import Fault
+from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.elections.election import Election
+from confman_tui.elections.tracking.cause import GONE_AFTER_SILENCE_S, ElectionEvidence
+from confman_tui.settings.faults.kinds import FaultKind
+
+MAX_TRANSFER_S = 0.7
+"""A leader change faster than this is a leadership transfer: on etcd and Consul, an election timeout takes longer, even
+when one heartbeat interval is subtracted."""
+_HANDOVER_S = 0.3
+"""How long followers may still name a leader that has closed its port and is handing over."""
+_LEADERLESS_S = 0.2
+"""A longer time without a working leader means an election timeout, not a leadership transfer."""
+
+
+def transfer_evidence(evidence: ElectionEvidence, election: Election) -> str:
+    """Return the evidence that this election was a transfer, as text; empty if there is none. Nodes don't report
+    transfers, so a successor that leads sooner than an election timeout is taken as evidence."""
+    fault = election.fault
+    if election.rounds != 1 or election.new_leader == election.old_leader:
+        return ""
+    if fault is not None and (fault.command is None or not fault.kind.ends_process):
+        return ""  # SIGKILL, a pause and a cut link leave no chance to hand over
+    polls = [poll for poll in evidence.responses.polls if poll.sent >= evidence.leading_since]
+    if (change := _leader_change(evidence, polls, election.term_before or 0)) is None:
+        return ""
+    if (closed_at := _port_closed_at(evidence, polls, change.last_led_at)) is not None:
+        handed_over = _handed_over_at_shutdown(evidence, change, closed_at, fault)
+        return "the old leader handed over and shut down" if handed_over else ""
+    seamless = change.is_quick and (election.without_writes_s or 0.0) < MAX_TRANSFER_S
+    if seamless and evidence.old_leader_rejoined_at is not None and _old_leader_kept_responding(evidence, polls):
+        return "the old leader kept responding and followed its successor at once"
+    return ""
+
+
+@dataclass(frozen=True, slots=True)
+class _LeaderChange:
+    """When the old leader last claimed to lead, and when any node last reported its term and first a higher one."""
+
+    last_led_at: float
+    old_term_seen_at: float
+    new_term_seen_at: float
+
+    @property
+    def is_quick(self) -> bool:
+        return self.new_term_seen_at - self.last_led_at < MAX_TRANSFER_S
+
+
+def _leader_change(evidence: ElectionEvidence, polls: Sequence[Poll], old_term: int) -> _LeaderChange | None:
+    """Return the times of the change; None if the polls don't show them, or rule out a transfer: the old leader did not
+    know of its successor, or a follower had already given it up."""
+    replies = [poll for poll in polls if poll.kind is PollKind.ANSWER]
+    before = [poll for poll in replies if poll.term == old_term]
+    led = [poll.sent for poll in before if poll.node == evidence.old_leader and poll.role == "leader"]
+    after = [poll.answered for poll in replies if (poll.term or 0) > old_term]
+    if not led or not after or max(led) > min(after) + _LEADERLESS_S or _was_given_up(evidence, before):
+        return None
+    return _LeaderChange(max(led), max(poll.sent for poll in before), min(after))
+
+
+def _was_given_up(evidence: ElectionEvidence, replies: Iterable[Poll]) -> bool:
+    """Return whether a node knew no leader while the old leader still led, shortly before the election."""
+    recent = (poll for poll in replies if poll.sent >= evidence.campaigned_at - evidence.look_back_s)
+    return any(not poll.ready and _sent_during_old_leadership(poll, evidence) for poll in recent)
+
+
+def _port_closed_at(evidence: ElectionEvidence, polls: Iterable[Poll], since: float) -> float | None:
+    own = (poll for poll in polls if poll.node == evidence.old_leader and poll.sent > since)
+    return min((poll.answered for poll in own if poll.kind in (PollKind.REFUSED, PollKind.RESET)), default=None)
+
+
+def _handed_over_at_shutdown(
+    evidence: ElectionEvidence, change: _LeaderChange, closed_at: float, fault: Fault | None
+) -> bool:
+    # After our own stop a handover is expected, and may be slow on a busy machine.
+    patience_s = MAX_TRANSFER_S if fault is not None and fault.kind is FaultKind.STOP else _HANDOVER_S
+    followers_waited = change.old_term_seen_at > closed_at + patience_s
+    # etcd closes its client port first, and keeps leading until the open requests have ended.
+    return _wrote_throughout(evidence, change.last_led_at) or (change.is_quick and not followers_waited)
+
+
+def _old_leader_kept_responding(evidence: ElectionEvidence, polls: Iterable[Poll]) -> bool:
+    since = evidence.campaigned_at - evidence.look_back_s
+    own = [poll for poll in polls if poll.node == evidence.old_leader and poll.sent >= since]
+    no_gap = all(later.answered - one.sent < GONE_AFTER_SILENCE_S for one, later in pairwise(own))
+    return no_gap and all(poll.kind is PollKind.ANSWER for poll in own)
+
+
+def _wrote_throughout(evidence: ElectionEvidence, since: float) -> bool:
+    """Return whether writes succeeded from ``since`` until less than an election timeout before the new term."""
+    acknowledged = sorted(
+        at
+        for _, sent, at in evidence.responses.writes
+        if since + _LEADERLESS_S < sent and at < evidence.campaigned_at - _LEADERLESS_S
+    )
+    return bool(acknowledged) and evidence.campaigned_at - acknowledged[-1] < MAX_TRANSFER_S
+
+
+def _sent_during_old_leadership(poll: Poll, evidence: ElectionEvidence) -> bool:
+    return evidence.leading_since + _LEADERLESS_S < poll.sent < evidence.campaigned_at - _LEADERLESS_S

@@ -1,0 +1,31 @@
+"""Takes from an election what lies in time that was not observed."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from math import inf
+
+from confman_tui.cluster.unobserved import Blindness, UnobservedTime
+from confman_tui.elections.election import Election, ElectionCause
+
+_CAUSE_LOOK_BACK_S = 3.0
+"""An election's cause lies within this time before its leader was lost."""
+_ELECTION_STEPS = ("lost_s", "detected_s", "term_s", "claim_s", "serving_s", "agree_s")
+
+
+def without_unobserved_steps(election: Election, unobserved: UnobservedTime) -> Election:
+    """Return the election without the durations, and the cause, that lie in time that was not observed. An injected
+    fault explains the election, and also nodes that don't respond."""
+    steps: dict[str, float | None] = {step: getattr(election, step) for step in _ELECTION_STEPS}
+    end = election.origin + max(filter(None, steps.values()), default=0.0)
+    gaps = unobserved.of_cluster(election.origin - _CAUSE_LOOK_BACK_S, end)
+    if election.fault is not None:
+        gaps = tuple(gap for gap in gaps if gap.cause is Blindness.NOT_POLLED)
+    if not gaps:
+        return election
+    blind_from = min((gap.start for gap in gaps if (gap.end or inf) > election.origin), default=inf)
+    seen = {step: s if s is not None and election.origin + s <= blind_from else None for step, s in steps.items()}
+    election = replace(election, **seen)  # type: ignore[arg-type]
+    if election.cause is None or election.fault is not None:
+        return election
+    return replace(election, cause=ElectionCause.UNKNOWN, evidence=gaps[-1].cause.text, transfer=False)
