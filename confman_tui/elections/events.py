@@ -158,6 +158,8 @@ class ElectionContext:
     """None if an injected fault caused the election, or nothing was observed."""
     unread_logs: tuple[LogSource, ...] = ()
     """The user's own nodes whose logs were not followed when the election began, and why."""
+    non_voters: tuple[str, ...] = ()
+    """The endpoints that had no vote when the election began: learners, proxies and removed members."""
 
     @property
     def has_only_some_logs(self) -> bool:

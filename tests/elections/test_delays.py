@@ -1,9 +1,23 @@
 """Each delay is named when it is planted, and not when its evidence is missing."""
 
+from dataclasses import replace
+
 import pytest
 
 from confman_tui.elections.events import RaftLibrary
+from confman_tui.elections.record.delays import DelayKind, delays_of
+from confman_tui.elections.record.phases import first_detection
 from tests.support.observed_election import A, B, C, ObservedElection
+
+D, E = (f"http://127.0.0.1:{port}" for port in (6400, 6500))
+
+
+def kinds_of_delays(election, **context):
+    return [delay.kind for delay in delays_of(with_context(election, **context))]
+
+
+def with_context(election, **context):
+    return replace(election, context=replace(election.context, **context))
 
 
 def test_a_plain_election_waited_for_the_timeout():
@@ -57,27 +71,69 @@ def test_only_a_clearly_earlier_pre_vote_has_failed(pre_vote_s, has_failed):
     assert ("c timed out first, but failed its pre-vote" in seen.explanation(1.55)) == has_failed
 
 
-def lost_term(fault="kill"):
-    seen = ObservedElection(fault)
+def lost_term(fault="kill", library=RaftLibrary.HASHICORP):
+    seen = ObservedElection(fault, library)
     seen.log(1.1, C, "campaign", 3)
     seen.log_win(2.9, term=4)
     return seen
 
 
-def test_two_campaigns_at_once_are_a_split_vote():
-    seen = lost_term()
+def two_candidates(rejected_at_s, library=RaftLibrary.HASHICORP):
+    """``rejected_at_s`` says when each of them rejected the other. HashiCorp's raft does not name the candidate."""
+    seen = lost_term(library=library)
     seen.log(1.12, B, "campaign", 3)
-    assert seen.explanation(2.95, term=4) == "a was killed. Term 3 had a split vote, which cost 1.8 s."
+    for voter, at_s in rejected_at_s.items():
+        candidate = None if library is RaftLibrary.HASHICORP else {B: C, C: B}[voter]
+        seen.log(at_s, voter, "rejection", 3, peer=candidate, reason="already_voted")
+    return seen
 
 
-@pytest.mark.parametrize(("reason", "is_split"), [("already_voted", True), ("has_leader", False)])
-def test_a_storm_names_only_the_split_votes_that_its_remaining_events_prove(reason, is_split):
+@pytest.mark.parametrize("library", [RaftLibrary.HASHICORP, RaftLibrary.ETCD])
+@pytest.mark.parametrize(
+    ("rejected_at_s", "kind"),
+    [
+        pytest.param({B: 1.13, C: 1.13}, DelayKind.SPLIT_VOTE, id="working links"),
+        pytest.param({}, DelayKind.NO_WINNER, id="cut links"),
+        pytest.param({B: 1.13}, DelayKind.NO_WINNER, id="cut one way"),
+        pytest.param({B: 2.3, C: 2.3}, DelayKind.NO_WINNER, id="slow links"),
+    ],
+)
+def test_a_split_vote_needs_candidates_that_reached_each_other(library, rejected_at_s, kind):
+    assert kinds_of_delays(two_candidates(rejected_at_s, library).election(2.95, term=4)) == [DelayKind.TIMEOUT, kind]
+
+
+def test_a_split_vote_costs_the_time_until_the_next_term():
+    explanation = two_candidates({B: 1.13, C: 1.13}).explanation(2.95, term=4)
+    assert explanation.endswith("Term 3 had a split vote, which cost 1.8 s.")
+
+
+@pytest.mark.parametrize(
+    ("pre_voters", "silent", "is_split"), [((B, C), A, True), ((B, C), C, False), ((B,), A, False)]
+)
+def test_dotnext_shows_a_split_vote_by_pre_votes_and_no_timeout_between_the_candidates(pre_voters, silent, is_split):
+    seen = two_candidates({}, RaftLibrary.DOTNEXT)
+    for node in pre_voters:
+        seen.log(1.09, node, "pre_vote", 3)
+    seen.log(2.0, B, "no_reply", peer=silent)
+    assert (DelayKind.SPLIT_VOTE in kinds_of_delays(seen.election(2.95, term=4))) == is_split
+
+
+def test_a_candidate_without_a_vote_splits_none():
+    election = two_candidates({B: 1.13, C: 1.13}).election(2.95, term=4)
+    assert DelayKind.SPLIT_VOTE not in kinds_of_delays(election, non_voters=(C,))
+
+
+@pytest.mark.parametrize(
+    ("reason", "late_s", "is_split"),
+    [("already_voted", 0, True), ("has_leader", 0, False), ("already_voted", 0.9, False)],
+)
+def test_a_storm_names_only_the_split_votes_that_its_remaining_events_prove(reason, late_s, is_split):
     seen = ObservedElection()
     for term in range(3, 60):
         seen.log(term, B, "campaign", term)
         seen.log(term, C, "campaign", term)
-        seen.log(term, B, "rejection", term, peer=C, reason=reason)
-        seen.log(term, C, "rejection", term, peer=B, reason="already_voted")
+        seen.log(term + late_s, B, "rejection", term, peer=C, reason=reason)
+        seen.log(term + late_s, C, "rejection", term, peer=B, reason="already_voted")
     seen.log_win(60, term=60)
     explanation = seen.explanation(60.1, term=60)
     assert "voting took 57.0 s and 58 terms" in explanation
@@ -136,6 +192,37 @@ def test_an_older_log_can_fail_a_pre_vote():
     assert seen.explanation(1.85).endswith("1.0 s; then candidate c was rejected for its older log, which cost 0.8 s.")
 
 
+@pytest.mark.parametrize(
+    ("rejecting", "voting", "late_s", "has_cost"),
+    [((B, D), (), 0, True), ((B,), (D,), 0, True), ((B,), (), 0, False), ((B, D), (), 1.2, False)],
+)
+def test_an_older_log_costs_a_term_only_if_the_candidate_would_have_had_a_quorum(rejecting, voting, late_s, has_cost):
+    seen = lost_term(library=RaftLibrary.ETCD)
+    for voter in rejecting:
+        seen.log(1.11 + late_s, voter, "rejection", 3, peer=C, reason="older_log")
+    for voter in voting:
+        seen.log(1.11, voter, "vote", 3, peer=C)
+    kinds = kinds_of_delays(seen.election(2.95, term=4), voters=5, nodes=(A, B, C, D, E))
+    assert kinds == [DelayKind.TIMEOUT, DelayKind.OLDER_LOG if has_cost else DelayKind.NO_WINNER]
+
+
+@pytest.mark.parametrize(
+    ("rejecting", "context", "has_cost"),
+    [
+        ((B, D), {"voters": 5}, True),
+        ((B,), {"voters": 5}, False),
+        ((D,), {"non_voters": (D,)}, False),
+        ((B,), {"non_voters": (C,)}, False),
+    ],
+)
+def test_an_older_log_costs_a_pre_vote_only_if_the_candidate_would_have_had_a_quorum(rejecting, context, has_cost):
+    seen = ObservedElection()
+    for voter in rejecting:
+        seen.log(1.0, voter, "rejection", 3, peer=C, reason="older_log", in_pre_vote=True)
+    seen.log_win(1.8)
+    assert (DelayKind.OLDER_LOG in kinds_of_delays(seen.election(1.85), **context)) == has_cost
+
+
 def test_a_term_whose_winner_fell_had_a_winner():
     seen = lost_term()
     seen.log(1.2, C, "win", 3)
@@ -191,6 +278,37 @@ def test_time_without_a_quorum_is_not_blamed_on_the_candidates():
     seen.fault(6, C, "heal")
     seen.log_win(6.02, term=4)
     assert seen.explanation(6.1, term=4) == "a was killed. For 6.0 s, too many voters were away for a quorum."
+
+
+@pytest.mark.parametrize("non_voters", [(D,), ()], ids=["listed", "only counted"])
+@pytest.mark.parametrize(("fault", "undoing"), [("kill", "restart"), ("isolate", "heal")])
+@pytest.mark.parametrize(("paused", "has_quorum"), [((), True), ((C,), False)])
+def test_a_learner_is_no_missing_voter(non_voters, fault, undoing, paused, has_quorum):
+    seen = ObservedElection()
+    for node in paused:
+        seen.fault(0.1, node, "pause")
+        seen.fault(1.2, node, "resume")
+    seen.fault(0.1, D, fault)
+    seen.fault(1.2, D, undoing)
+    seen.log_win(1.5)
+    assert (DelayKind.NO_QUORUM not in kinds_of_delays(seen.election(1.55), non_voters=non_voters)) == has_quorum
+
+
+def test_a_learner_does_not_make_up_for_a_missing_voter():
+    seen = ObservedElection()
+    seen.fault(0.1, C, "pause")
+    seen.log(1.0, D, "leader_lost", 2, peer=A)
+    seen.fault(1.2, C, "resume")
+    seen.log_win(1.5)
+    assert DelayKind.NO_QUORUM in kinds_of_delays(seen.election(1.55), non_voters=(D,))
+
+
+@pytest.mark.parametrize(("non_voters", "first"), [((D,), B), ((), D), ((B, D), B)])
+def test_only_a_voter_detects_the_loss_and_a_winner_is_one(non_voters, first):
+    seen = ObservedElection()
+    seen.log(0.5, D, "leader_lost", 2, peer=A)
+    seen.log_win(1.5)
+    assert first_detection(with_context(seen.election(1.55), non_voters=non_voters)).node == first
 
 
 def test_missed_polls_are_no_lost_quorum():

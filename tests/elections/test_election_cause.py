@@ -2,6 +2,7 @@
 
 import json
 from dataclasses import replace
+from itertools import pairwise
 
 import pytest
 from hypothesis import given, settings
@@ -23,6 +24,7 @@ from tests.support.replay import DATA, EPOCH, NODES, Replay, cluster, led_by, ti
 
 A, B, C = NODES
 GONE, SPURIOUS, UNKNOWN = ElectionCause.NODE_GONE, ElectionCause.SPURIOUS, ElectionCause.UNKNOWN
+TRANSFER = ElectionCause.TRANSFER
 
 
 def judged(replay):
@@ -290,6 +292,93 @@ def test_a_leader_that_was_not_polled_for_a_while_is_not_said_to_have_handed_ove
 def with_transfers(replay):
     replay.transfers = True
     return replay
+
+
+def handed_on(*leaders, every=0.05, gap_s=0.1, writes=False):
+    """A leads until 5 s; then each of ``leaders`` does, for ``gap_s`` and the last until the end."""
+    replay = with_transfers(Replay())
+    later = [(5.0 + number * gap_s, led_by(leader, number + 2)) for number, leader in enumerate(leaders)]
+    cluster(replay, [(0.0, led_by(A, 1)), *later], 12.0, every)
+    if writes:
+        replay.writes(EPOCH, EPOCH + 12.0, 0.02)
+    return replay
+
+
+def summaries(replay):
+    latest = {one.origin: one for one in replay.run()}
+    return [(one.old_leader, one.new_leader, one.rounds, one.cause) for one in latest.values()]
+
+
+@pytest.mark.parametrize("writes", [False, True])
+@pytest.mark.parametrize("gap_s", [0.1, 0.4, 0.9])
+@pytest.mark.parametrize("leaders", [(B, C), (B, A), (C, B, A)])
+def test_each_of_several_quick_handovers_is_a_transfer(leaders, gap_s, writes):
+    expected = [(old, new, 1, TRANSFER) for old, new in pairwise((A, *leaders))]
+    assert summaries(handed_on(*leaders, gap_s=gap_s, writes=writes)) == expected
+
+
+@pytest.mark.parametrize("writes", [False, True])
+@pytest.mark.parametrize("leaders", [(B, C), (B, A), (C, B, A)])
+def test_handovers_between_two_polls_are_one_transfer(leaders, writes):
+    replay = handed_on(*leaders, gap_s=0.03, every=0.3, writes=writes)
+    assert summaries(replay) == [(A, leaders[-1], len(leaders), TRANSFER)]
+
+
+def test_a_handover_waits_for_its_old_leader_although_the_next_one_has_begun():
+    replay = handed_on(B, C)
+    replay.polls = [poll for poll in replay.polls if poll.node != A or not 4.99 < poll.sent - EPOCH < 5.4]
+    assert summaries(replay) == [(A, B, 1, TRANSFER), (B, C, 1, TRANSFER)]
+
+
+def test_an_old_leader_that_is_busy_after_its_handover_has_handed_over():
+    replay = changed(handed_on(B), [A], 5.2, 7.0, kind=PollKind.TIMEOUT)
+    assert summaries(replay) == [(A, B, 1, TRANSFER)]
+
+
+def test_a_late_response_that_shows_the_successors_campaign_is_no_timeout():
+    replay = handed_on(B, every=0.25)
+    campaigning = next(poll for poll in replay.polls if poll.node == B and poll.sent - EPOCH > 4.7)
+    replay.polls.remove(campaigning)
+    replay.polls.append(replace(campaigning, answered=campaigning.sent + 0.23, **LEADERLESS))
+    assert summaries(replay) == [(A, B, 1, TRANSFER)]
+
+
+@pytest.mark.parametrize(("hang_since", "are_transfers"), [(5.1, True), (3.5, False)])
+def test_only_writes_that_hung_before_the_handovers_show_an_election_timeout(hang_since, are_transfers):
+    replay = handed_on(B, C)
+    replay.writes(EPOCH, EPOCH + hang_since, 0.02)
+    replay.writes(EPOCH + hang_since, EPOCH + 7.0, 0.02, served=False)
+    replay.writes(EPOCH + 7.0, EPOCH + 12.0, 0.02)
+    assert {cause is TRANSFER for *_, cause in summaries(replay)} == {are_transfers}
+
+
+def test_a_successor_that_dies_at_once_did_not_hand_over():
+    replay = with_transfers(Replay())
+    spans = [(0.0, led_by(A, 1)), (5.0, led_by(B, 2)), (5.2, {B: "ConnectError"}), (6.5, led_by(C, 3, A, C))]
+    cluster(replay, spans, 12.0, 0.05)
+    assert summaries(replay) == [(A, B, 1, TRANSFER), (B, C, 1, GONE)]
+
+
+@pytest.mark.parametrize(
+    ("nodes", "since", "until", "changes"),
+    [
+        pytest.param([C], 1.0, 5.0, LEADERLESS, id="the winner was cut off"),
+        pytest.param([C], 1.0, 4.9, {"kind": PollKind.REFUSED}, id="the winner was down"),
+        pytest.param(NODES, 5.0, 6.2, {**LEADERLESS, "term": 2}, id="a term had no winner"),
+        pytest.param(NODES, 5.0, 6.2, {"role": "follower", "leader": A, "term": 2}, id="nodes name the old leader"),
+    ],
+)
+def test_terms_that_passed_by_timeouts_are_no_transfer(nodes, since, until, changes):
+    replay = changed(with_transfers(replaced(every=0.05)), NODES, 5.0, 99, term=3)
+    assert not judged(changed(replay, nodes, since, until, **changes)).transfer
+
+
+@pytest.mark.parametrize(("non_voters", "cause"), [(1, SPURIOUS), (0, GONE)])
+def test_a_node_that_may_be_a_learner_is_no_missing_voter(non_voters, cause):
+    polls = [Poll(A, at / 10, at / 10 + 0.002, PollKind.ANSWER) for at in range(70)]
+    polls += [replace(poll, node=node, kind=PollKind.REFUSED) for poll in polls for node in (B, C)]
+    evidence = ElectionEvidence(A, 3, 0.0, 4.0, 5.0, 5.1, 5.1, RecentResponses(polls))
+    assert diagnose_cause(replace(evidence, unidentified_non_voters=non_voters)).cause is cause
 
 
 def test_followers_that_were_not_observed_are_no_lost_quorum_where_a_leader_may_resign():

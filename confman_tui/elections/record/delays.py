@@ -3,29 +3,23 @@
 Each rule names a period, and needs events that show it. The periods don't overlap; time that no rule explains is left
 out. Counters from metrics have neither a term nor an exact time, so no rule uses them.
 
-Example: the leader is killed. Two nodes campaign for term 3 at 1.1 s, one campaigns for term 4 at 2.9 s and wins, and
-the first write follows at 4.0 s. The delays are the timeout (1.1 s), a split vote (1.8 s) and a slow leader (1.1 s).
-Polls alone would show that term 3 began and that no leader was seen in it, but not who campaigned.
+Example: the leader is killed. Two nodes campaign for term 3 at 1.1 s and reject each other, one campaigns for term 4 at
+2.9 s and wins, and the first write follows at 4.0 s. The delays are the timeout (1.1 s), a split vote (1.8 s) and a
+slow leader (1.1 s). Polls alone would show that term 3 began and that no leader was seen in it, but not who campaigned.
 """
 
 from __future__ import annotations
 
-from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 from itertools import pairwise
 
 from confman_tui.elections.election import Election
-from confman_tui.elections.events import (
-    ElectionEvent,
-    ElectionEventKind,
-    EventSource,
-    RaftLibrary,
-    RejectionReason,
-)
+from confman_tui.elections.events import ElectionEvent, ElectionEventKind, EventSource, RaftLibrary
+from confman_tui.elections.record.lost_votes import LostVotes
 from confman_tui.elections.record.own_events import is_of_earlier_term, is_return
-from confman_tui.elections.record.participation import Participation
+from confman_tui.elections.record.participation import Participation, non_voters_of
 from confman_tui.elections.record.phases import final_win, first_detection
 from confman_tui.settings.faults.kinds import FaultKind
 
@@ -34,8 +28,6 @@ MIN_SLOW_START_S = 0.5
 """A new leader that takes less than this to serve is not called slow."""
 _MAX_UNCERTAINTY_S = 1.5
 """An event that is dated less exactly, as after this program was suspended, times nothing."""
-_SPLIT_WITHIN_S = 0.5
-"""A later second candidate has had time to get the first one's request, so their requests did not cross."""
 _RACE_WITHIN_S = 0.15
 """A pre-vote this shortly before another node's campaign may have been overtaken, and not rejected."""
 _RELEASED_WITHIN_S = 0.4
@@ -101,6 +93,7 @@ class _DelayFinder:
         self._without_quorum = participation.period_without_quorum(win.at_s)
         self._since_s = 0.0 if self._without_quorum is None else self._without_quorum[1]
         """Nobody could have won before this."""
+        non_voters = non_voters_of(election)
         self._events = [
             event
             for event in election.events[: election.events.index(win) + 1]
@@ -108,8 +101,10 @@ class _DelayFinder:
             and event.uncertainty_s <= _MAX_UNCERTAINTY_S
             and not is_of_earlier_term(election, event)
             and not participation.is_cut_off(event.node, event.at_s)
+            and (event.node not in non_voters or event.kind is ElectionEventKind.CAMPAIGN)
         ]
-        """The dated events up to the win, of the nodes that could reach the others."""
+        """The dated events up to the win, of the voters that could reach the others. Any campaign begins a term."""
+        self._lost_votes = LostVotes(election, self._events, participation)
         self._campaigns = self._of_kind(ElectionEventKind.CAMPAIGN)
 
     def _of_kind(self, *kinds: ElectionEventKind) -> list[ElectionEvent]:
@@ -119,7 +114,7 @@ class _DelayFinder:
         context = self._election.context
         if context.events_left_out or context.has_only_some_logs:  # the other rules also rest on what did not happen
             yield from self._detection()
-            yield from (replace(voting, terms=self._proven_split_terms()) for voting in self._voting())
+            yield from (replace(voting, terms=self._lost_votes.proven_split_terms()) for voting in self._voting())
             yield from self._slow_leader()
             return
         silent = self._silent_waits()
@@ -152,7 +147,7 @@ class _DelayFinder:
         timeouts_s = (event.at_s for event in earlier if event.kind is ElectionEventKind.TIMEOUT)
         timed_out_s = max(timeouts_s, default=campaign.at_s - silent.pre_vote_s)
         for event in earlier:
-            if event.reason == RejectionReason.OLDER_LOG and event.in_pre_vote and event.peer != campaign.node:
+            if event.peer != campaign.node and self._lost_votes.failed_pre_vote_for_older_log(event):
                 yield ElectionDelay(DelayKind.TIMEOUT, event.at_s)
                 yield ElectionDelay(DelayKind.OLDER_LOG, timed_out_s - event.at_s, event.peer)
                 return
@@ -205,23 +200,12 @@ class _DelayFinder:
         campaigns = [event for event in self._campaigns if event.term == term]
         if not campaigns:
             return DelayKind.NO_WINNER_SEEN, None
-        rejections = [event for event in self._of_kind(ElectionEventKind.REJECTION) if _may_answer(event, campaigns)]
         if campaigns[0].at_s >= self._since_s or self._without_quorum is None:
-            if _is_split_vote(campaigns, rejections):
+            if self._lost_votes.is_split(campaigns):
                 return DelayKind.SPLIT_VOTE, None
-            for rejection in rejections:
-                if rejection.reason == RejectionReason.OLDER_LOG and rejection.peer == campaigns[0].node:
-                    return DelayKind.OLDER_LOG, rejection.peer
+            if self._lost_votes.failed_for_older_log(campaigns[0]):
+                return DelayKind.OLDER_LOG, campaigns[0].node
         return DelayKind.NO_WINNER, None
-
-    def _proven_split_terms(self) -> tuple[int, ...]:
-        """Return the terms without a win in which several candidates were rejected for a vote that was already cast."""
-        won = {event.term for event in self._election.events if event.kind is ElectionEventKind.WIN}
-        too_late: defaultdict[int, set[str]] = defaultdict(set)
-        for event in self._of_kind(ElectionEventKind.REJECTION):
-            if event.reason == RejectionReason.ALREADY_VOTED and event.term is not None and event.peer is not None:
-                too_late[event.term].add(event.peer)
-        return tuple(term for term, candidates in too_late.items() if len(candidates) > 1 and term not in won)
 
     # -- the winner's term
 
@@ -287,22 +271,3 @@ class _DelayFinder:
         had_new_fault = any(event.kind is ElectionEventKind.FAULT and not is_return(event) for event in later)
         if seconds >= MIN_SLOW_START_S and not had_new_fault:
             yield ElectionDelay(DelayKind.SLOW_LEADER, seconds, self._win.node)
-
-
-def _may_answer(rejection: ElectionEvent, campaigns: Sequence[ElectionEvent]) -> bool:
-    """Return whether a rejection can be of one of a term's campaigns. HashiCorp's raft logs most without a term."""
-    if rejection.in_pre_vote:
-        return False
-    if rejection.term is not None:
-        return rejection.term == campaigns[0].term
-    return any(0 <= rejection.at_s - campaign.at_s <= _SPLIT_WITHIN_S for campaign in campaigns)
-
-
-def _is_split_vote(campaigns: Sequence[ElectionEvent], rejections: Sequence[ElectionEvent]) -> bool:
-    """Return whether several candidates of one term lost only because each had taken votes from the other."""
-    unfit = {event.peer for event in rejections if event.reason not in ("", RejectionReason.ALREADY_VOTED)}
-    rivals = [campaign for campaign in campaigns if campaign.node not in unfit]
-    if len(rivals) < 2 or None in unfit:
-        return False
-    too_late = {event.peer for event in rejections if event.reason == RejectionReason.ALREADY_VOTED}
-    return rivals[1].at_s - rivals[0].at_s <= _SPLIT_WITHIN_S or {rivals[0].node, rivals[1].node} <= too_late

@@ -20,11 +20,18 @@ class _Missing(NamedTuple):
     cut_off: frozenset[str | None]
 
 
+def non_voters_of(election: Election) -> frozenset[str | None]:
+    """Return the nodes without a vote. A leader has one, even if the member list is older than its promotion."""
+    return frozenset(election.context.non_voters) - {election.old_leader, election.new_leader}
+
+
 class Participation:
-    """A node is missing while a fault halts it or cuts it off, or while it is down. Slow polls alone don't count."""
+    """A voter is missing while a fault halts it or cuts it off, or while it is down. Slow polls alone don't count."""
 
     def __init__(self, election: Election) -> None:
-        self._voters = election.context.voters
+        self._voter_count = election.context.voters
+        self._possible_voters = frozenset[str | None](election.context.nodes) - non_voters_of(election)
+        """The voters that were seen. If the member list has only their number, this may include learners."""
         halted = frozenset[str | None](election.context.absent)
         cut_off = frozenset[str | None](election.context.cut_off)
         self._changes = [_Missing(0.0, halted, cut_off)]
@@ -41,17 +48,21 @@ class Participation:
             if (halted, cut_off) != self._changes[-1][1:]:
                 self._changes.append(_Missing(max(0.0, event.at_s), halted, cut_off))
 
+    def is_quorum(self, votes: int) -> bool:
+        return votes >= quorum_of(self._voter_count or len(self._possible_voters))
+
     def is_cut_off(self, node: str | None, at_s: float) -> bool:
         return node in next(missing for missing in reversed(self._changes) if missing.since_s <= max(0.0, at_s)).cut_off
 
     def period_without_quorum(self, won_s: float) -> tuple[float, float] | None:
         """Return the last period before the win in which too many voters were missing, if its end was seen."""
-        if not self._voters:
+        if not self._voter_count:
             return None
         period = None
         began_s = None
+        at_most = max(self._voter_count, len(self._possible_voters))
         for missing in self._changes:
-            has_quorum = self._voters - len(missing.halted | missing.cut_off) >= quorum_of(self._voters)
+            has_quorum = self.is_quorum(at_most - len((missing.halted | missing.cut_off) & self._possible_voters))
             if not has_quorum and began_s is None:
                 began_s = missing.since_s
             elif has_quorum and began_s is not None and missing.since_s <= won_s:

@@ -8,6 +8,7 @@ from math import inf
 
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind, EventSource
+from confman_tui.elections.record.participation import non_voters_of
 
 _SIGNS_OF_DETECTION = frozenset(
     {
@@ -55,8 +56,9 @@ def won_s(election: Election) -> float | None:
 
 
 def first_detection(election: Election) -> ElectionEvent | None:
-    """Return the first event in which a follower gave up the old leader. Metrics are too coarse to date that."""
-    not_followers = (election.old_leader, *election.context.absent, *election.context.cut_off)
+    """Return the first event in which a voting follower gave up the old leader. Metrics are too coarse to date that."""
+    context = election.context
+    not_followers = (election.old_leader, *context.absent, *context.cut_off, *non_voters_of(election))
     for event in election.events:
         if event.kind is ElectionEventKind.WIN:
             break

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections import deque
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
@@ -94,6 +94,8 @@ class ElectionEvidence:
     """Whether the old leader left the cluster, or exited after stepping down."""
     may_have_resigned: bool = False
     """Whether the system may let an operator depose its leader in a way that polls can't tell from a late heartbeat."""
+    unidentified_non_voters: int = 0
+    """How many of the polled nodes may have no vote, beyond ``voter_count``, without the member list saying which."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,8 +104,11 @@ class CauseDiagnosis:
     evidence: str
 
 
+LEADER_REFUSED = CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader refused connections: its process had ended")
+
+
 @dataclass(frozen=True, slots=True)
-class _Silence:
+class Silence:
     """The time between two responses of a node."""
 
     since: float
@@ -141,7 +146,7 @@ def diagnose_cause(evidence: ElectionEvidence) -> CauseDiagnosis:
     if any(poll.proxy for poll in evidence.responses.polls if poll.node == evidence.old_leader):
         return _unknown_cause_diagnosis("the old leader was polled through a load balancer")
     if own.refused or _exited_before_new_term(evidence):
-        return CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader refused connections: its process had ended")
+        return LEADER_REFUSED
     if own.is_node_dead_or_hung and not _others_responded_during(evidence, own):
         silent = f"the old leader {_format_silence(evidence, own)}"
         return _unknown_cause_diagnosis(f"no node answered the polls, which may have been held up themselves: {silent}")
@@ -150,15 +155,20 @@ def diagnose_cause(evidence: ElectionEvidence) -> CauseDiagnosis:
     if evidence.old_leader_left:
         return CauseDiagnosis(ElectionCause.NODE_GONE, "the old leader stepped down and left the cluster")
     gone = [silence for silence in silences.values() if silence is not None and silence.is_node_dead_or_hung]
-    away = len(gone) if gone and not _had_quorum_during(evidence, gone) else 0
-    if evidence.voter_count - away < quorum_of(evidence.voter_count):
-        text = f"{away} of {evidence.voter_count} nodes did not answer: the old leader had no majority"
-        return CauseDiagnosis(ElectionCause.NODE_GONE, text)
+    away = max(0, len(gone) - evidence.unidentified_non_voters)
+    if (found := lost_majority(away, evidence.voter_count)) is not None and not _had_quorum_during(evidence, gone):
+        return found
     if own.seconds >= GONE_AFTER_SILENCE_S:
         return _unknown_cause_diagnosis(f"the old leader's state is unknown: it was not polled for {own.seconds:.1f} s")
-    return _cause_of_live_leader(
-        evidence, _describe_leader_responses(evidence, own), len(gone), len(silences) - len(gone)
-    )
+    return _cause_of_live_leader(evidence, _describe_leader_responses(evidence, own), away, len(silences) - len(gone))
+
+
+def lost_majority(away: int, voter_count: int) -> CauseDiagnosis | None:
+    """Return the cause, if so many voters were away that the others were no quorum."""
+    if away <= 0 or voter_count - away >= quorum_of(voter_count):
+        return None
+    text = f"{away} of {voter_count} nodes did not answer: the old leader had no majority"
+    return CauseDiagnosis(ElectionCause.NODE_GONE, text)
 
 
 def _cause_of_live_leader(
@@ -206,10 +216,17 @@ def _unknown_cause_diagnosis(evidence: str) -> CauseDiagnosis:
     return CauseDiagnosis(ElectionCause.UNKNOWN, evidence)
 
 
-def _silences(
-    replies: Iterable[tuple[float, float]], failed_polls: Sequence[Poll], end_time: float
-) -> Iterator[_Silence]:
-    """Yield the periods between one node's responses, given as (sent, received), up to ``end_time``."""
+def silences_of(responses: RecentResponses, node: str, begins: float, ends: float) -> Iterator[Silence]:
+    """Yield the periods between one node's responses, the latest first. They cover at least ``begins`` to ``ends``."""
+    polls = [poll for poll in responses.polls if poll.node == node]
+    failed_polls = sorted((poll for poll in polls if poll.kind is not PollKind.ANSWER), key=lambda poll: poll.sent)
+    replies = [(poll.sent, poll.answered) for poll in polls if poll.kind is PollKind.ANSWER]
+    replies += [(sent, came) for by, sent, came in responses.writes if by == node]
+    if all(sent > begins for sent, _ in replies):
+        # of the time before, only the failed polls are known
+        begun = min(begins, failed_polls[0].sent) if failed_polls else begins
+        replies.append((begun, begun))
+    end_time = max((ends, *(poll.answered for poll in responses.polls)))
     bounds: list[tuple[float, float]] = [(end_time, end_time)]
     for sent, came in sorted(replies, reverse=True):
         # a response that came after a later poll's response adds nothing
@@ -217,26 +234,16 @@ def _silences(
             bounds.append((sent, came))
     starts = [poll.sent for poll in failed_polls]
     for (_, until), (since, _) in pairwise(bounds):
-        yield _Silence(since, until, tuple(failed_polls[bisect_left(starts, since) : bisect_left(starts, until)]))
+        yield Silence(since, until, tuple(failed_polls[bisect_left(starts, since) : bisect_left(starts, until)]))
 
 
-def _worst_silence(evidence: ElectionEvidence, node: str) -> _Silence | None:
+def _worst_silence(evidence: ElectionEvidence, node: str) -> Silence | None:
     """Return the node's silence that best explains the election; None if it was not polled then."""
     begins = max(evidence.leading_since, min(evidence.lost_at, evidence.campaigned_at) - evidence.look_back_s)
-    polls = [poll for poll in evidence.responses.polls if poll.node == node]
-    failed = sorted((poll for poll in polls if poll.kind is not PollKind.ANSWER), key=lambda poll: poll.sent)
-    replies = [(poll.sent, poll.answered) for poll in polls if poll.kind is PollKind.ANSWER]
-    replies += [(sent, came) for by, sent, came in evidence.responses.writes if by == node]
-    first = min((sent for sent, _ in replies), default=evidence.campaigned_at)
-    if first > begins:
-        # of the time before, only the failed polls are known
-        begun = min(begins, failed[0].sent) if failed else begins
-        replies.append((begun, begun))
-    ends = max(evidence.campaigned_at, *(poll.answered for poll in evidence.responses.polls))
     return max(
         (
             silence
-            for silence in _silences(replies, failed, ends)
+            for silence in silences_of(evidence.responses, node, begins, evidence.campaigned_at)
             if silence.until > begins and silence.since <= evidence.campaigned_at - MIN_SILENCE_BEFORE_CAMPAIGN_S
         ),
         key=lambda silence: (silence.refused, silence.is_node_dead_or_hung, silence.seconds),
@@ -244,7 +251,7 @@ def _worst_silence(evidence: ElectionEvidence, node: str) -> _Silence | None:
     )
 
 
-def _others_responded_during(evidence: ElectionEvidence, leader_silence: _Silence) -> bool:
+def _others_responded_during(evidence: ElectionEvidence, leader_silence: Silence) -> bool:
     return any(
         poll.node != evidence.old_leader
         and poll.kind is PollKind.ANSWER
@@ -253,7 +260,7 @@ def _others_responded_during(evidence: ElectionEvidence, leader_silence: _Silenc
     )
 
 
-def _had_quorum_during(evidence: ElectionEvidence, silences: Sequence[_Silence]) -> bool:
+def _had_quorum_during(evidence: ElectionEvidence, silences: Sequence[Silence]) -> bool:
     """Return whether the old leader acknowledged a write while all these nodes were silent. Writes after the loss of
     the leader don't count: a restarted node votes before it responds to polls."""
     since = max(silence.failed_polls[0].sent for silence in silences)
@@ -263,14 +270,14 @@ def _had_quorum_during(evidence: ElectionEvidence, silences: Sequence[_Silence])
     )
 
 
-def _format_silence(evidence: ElectionEvidence, silence: _Silence) -> str:
+def _format_silence(evidence: ElectionEvidence, silence: Silence) -> str:
     """Describe how long the node was silent, counting at most until another node campaigned."""
     if silence.until <= evidence.campaigned_at:
         return f"did not answer for {silence.seconds:.1f} s"
     return f"had not answered for {evidence.campaigned_at - silence.since:.1f} s when another node campaigned"
 
 
-def _describe_leader_responses(evidence: ElectionEvidence, leader_silence: _Silence) -> str:
+def _describe_leader_responses(evidence: ElectionEvidence, leader_silence: Silence) -> str:
     since = evidence.campaigned_at - evidence.look_back_s
     until = evidence.campaigned_at
     polled = [

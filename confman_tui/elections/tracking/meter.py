@@ -4,15 +4,18 @@ from __future__ import annotations
 
 from collections import deque
 from dataclasses import replace
+from math import inf
 from typing import Protocol
 
 from confman_tui.cluster.downtime.write_stream import LATE_REPORT_WAIT_S, WriteStream
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.recovery import MAX_MEASURING_SPAN_S, rate_before, recovered_at
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, Fact, FactKind, Poll
+from confman_tui.cluster.unobserved import UnobservedTime
 from confman_tui.elections.election import Election
-from confman_tui.elections.tracking.cause import ResponseLog
+from confman_tui.elections.tracking.cause import CauseDiagnosis, ResponseLog
 from confman_tui.elections.tracking.open_election import ElectionStep, OpenElection
+from confman_tui.elections.tracking.unobserved_steps import without_unobserved_steps
 
 RECOVERY_LIMIT_S = 60.0
 """How long to wait for throughput to recover after an election; after that the recovery time stays unknown."""
@@ -46,7 +49,7 @@ class ElectionMeter:
     An election lasts from the loss of the leader until a leader serves, a write is acknowledged and all live nodes
     agree. It is timed from the injected fault that explains it, or else from when the old leader last worked. A leader
     that comes back by itself counts too. A second fault, or a leader that falls before any write was acknowledged,
-    belongs to the same election.
+    belongs to the same election, unless that began with a handover.
 
     `on_fact` and `tick` return each election twice: when it is over, and when its recovery is known.
     """
@@ -73,6 +76,10 @@ class ElectionMeter:
         self._term: int | None = None
         self._term_increases: deque[tuple[ElectionStep, int]] = deque(maxlen=64)
         self._open_election: OpenElection | None = None
+        self._earlier_handovers: deque[OpenElection] = deque()
+        """Those whose successor was lost in turn, before their old leader was seen to follow it."""
+        self._first_failures: deque[tuple[float, CauseDiagnosis | None]] = deque(maxlen=64)
+        """The `OpenElection.first_failure` of the latest elections, each after its origin."""
         self._agreed_leader: tuple[str, float] | None = None
         self._reads: deque[tuple[float, float, int, int]] = deque(maxlen=_MAX_READ_INTERVALS)
         self._load_since = float("-inf")
@@ -93,8 +100,8 @@ class ElectionMeter:
     def record_poll(self, poll: Poll) -> None:
         """Record a poll. Call this after `on_fact` for the cluster changes that the poll revealed."""
         self._responses.add_poll(poll)
-        if self._open_election is not None:
-            self._open_election.record_poll(poll, self._responses)
+        for opened in filter(None, (*self._earlier_handovers, self._open_election)):
+            opened.record_poll(poll, self._responses)
 
     def on_agreement(self, leader: str | None, since: float | None) -> None:
         """Record the leader that all nodes report (None if they differ), and since when. Call after each poll."""
@@ -157,12 +164,17 @@ class ElectionMeter:
         """Update the measurement; call after each `WriteStream.drain`. Without ``may_end``, an election stays open."""
         for node, (sent, acknowledged) in self._writes.latest_write_by_node.items():
             self._responses.add_write(node, sent, acknowledged)
+        handovers = self._finish_handovers(now - FOLLOWING_LIMIT_S)
         opened = self._open_election
         if opened is None or opened.serving is None:
-            return ()
-        if opened.ended is None:
-            return self._finish_election(opened, now) if may_end and self._is_over(opened, now) else ()
-        return self._measure_recovery(opened, now)
+            return handovers
+        if opened.ended is not None:
+            return self._measure_recovery(opened, now)
+        return handovers + self._finish_election(opened, now) if may_end and self._is_over(opened, now) else handovers
+
+    def as_observed(self, election: Election, unobserved: UnobservedTime) -> Election:
+        """Return a reported election without what lies in time that was not observed."""
+        return without_unobserved_steps(election, unobserved, dict(self._first_failures).get(election.origin))
 
     def unfinished_election(self) -> Election | None:
         """Return the election in progress as far as it is known, for a run that ends during the election."""
@@ -171,9 +183,8 @@ class ElectionMeter:
 
     def _measure(self, open_election: OpenElection) -> Election:
         election = open_election.measure(self._writes, self._reads)
-        voters = [] if self._view is None else [member.label for member in self._view.membership.voters]
         suspect = self._faults.describe_suspected_action(open_election.lost.at)
-        return open_election.with_cause(election, voters, self._responses, suspect, transfers=self._supports_transfer)
+        return open_election.with_cause(election, self._responses, suspect, transfers=self._supports_transfer)
 
     # Steps of an election
 
@@ -181,11 +192,16 @@ class ElectionMeter:
         ended: tuple[Election, ...] = ()
         opened = self._open_election
         if opened is not None and opened.ended is None:
-            if opened.serving is None or not opened.has_write_since_serving(self._writes):
+            if self._supports_transfer and opened.may_be_transfer(self._writes, self._responses):
+                opened.is_handed_on = True
+                self._earlier_handovers.append(opened)
+                ended = self._finish_handovers(step.at - FOLLOWING_LIMIT_S)
+            elif opened.has_write_since_serving(self._writes):
+                ended = self._finish_election(opened, step.at)
+            else:
                 opened.serving = opened.agree = opened.new_leader = opened.term_after = None
                 opened.last_lost_at = step.at if node == opened.old_leader else opened.last_lost_at
                 return ()
-            ended = self._finish_election(opened, step.at)
         known = fact.term if fact.term is not None else self._term
         lost_seen = max(fact.at, fact.seen)
         if self._view is not None and all(one.node != node for one in self._view.nodes):
@@ -194,6 +210,8 @@ class ElectionMeter:
         opened.steady_load_since = max(self._load_since, self._undisturbed_since)
         opened.last_lost_at, opened.old_leader_since = step.at, self._leading_since
         opened.may_have_resigned = self._may_resign
+        if self._view is not None:
+            opened.membership = self._view.membership
         self._attribute_to_fault(opened)
         return ended
 
@@ -258,11 +276,20 @@ class ElectionMeter:
         settled = open_election.agree is not None or bool(self._faults.isolated) or open_election.term_after is None
         return given_up or (settled and (quiet or open_election.has_write_since_serving(self._writes)))
 
+    def _finish_handovers(self, given_up_before: float) -> tuple[Election, ...]:
+        """Return, in their order, the earlier handovers whose old leader has followed or is no longer waited for."""
+        waiting = self._earlier_handovers
+        ended = []
+        while waiting and (waiting[0].old_leader_rejoined_at or waiting[0].serving_seen_at < given_up_before):
+            ended.append(self._measure(waiting.popleft()))
+        return tuple(ended)
+
     def _finish_election(self, open_election: OpenElection, now: float) -> tuple[Election, ...]:
         open_election.ended = self._measure(open_election)
+        self._first_failures.append((open_election.origin, open_election.first_failure))
         first = open_election.ended.first_write_s
         self._undisturbed_since = now if first is None else open_election.origin + first
-        return (open_election.ended,)
+        return (*self._finish_handovers(inf), open_election.ended)
 
     def _measure_recovery(self, open_election: OpenElection, now: float) -> tuple[Election, ...]:
         ended = open_election.ended

@@ -2,21 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
-from dataclasses import dataclass, replace
+from collections.abc import Iterable
+from dataclasses import dataclass, field, replace
+from math import inf
 
 from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.injected_fault import Fault
+from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.elections.tracking.cause import (
     GONE_AFTER_SILENCE_S,
+    MIN_SILENCE_BEFORE_CAMPAIGN_S,
+    CauseDiagnosis,
     ElectionEvidence,
     RecentResponses,
     ResponseLog,
     diagnose_cause,
 )
-from confman_tui.elections.tracking.transfer import transfer_evidence
+from confman_tui.elections.tracking.first_failure import FirstFailure
+from confman_tui.elections.tracking.transfer import MAX_TRANSFER_S, transfer_evidence
 from confman_tui.elections.write_downtime import with_write_gap
 
 LEFT_WITHIN_S = 3.0
@@ -65,10 +70,26 @@ class OpenElection:
     """Whether the old leader left the cluster, or exited after stepping down."""
     may_have_resigned: bool = False
     """See `ElectionEvidence.may_have_resigned`."""
+    is_handed_on: bool = False
+    """Whether it seemed to be a transfer when its successor was lost in turn."""
     responses: RecentResponses | None = None
     """The polls and writes around the successor's `campaign`; None until they are all collected."""
+    membership: Membership = field(default_factory=lambda: Membership.assumed(()))
+    """The members when the leader was lost. A learner that is promoted afterwards had no vote in this election."""
+    _first_failure: FirstFailure = field(init=False)
+
+    def __post_init__(self) -> None:
+        self._first_failure = FirstFailure(self.old_leader, self.term_before, self.lost.at)
+
+    @property
+    def first_failure(self) -> CauseDiagnosis | None:
+        """The cause that holds whatever became of the later polls, if there is one."""
+        if self.campaign is not None and self.campaign.at - self.origin < MIN_SILENCE_BEFORE_CAMPAIGN_S:
+            return None
+        return self._first_failure.found
 
     def record_poll(self, poll: Poll, log: ResponseLog) -> None:
+        self._first_failure.record_poll(poll, log, self.membership)
         if poll.node == self.old_leader and self.old_leader_rejoined_at is None:
             if poll.kind is not PollKind.ANSWER:
                 self.old_leader_left = self.old_leader_left or (
@@ -143,15 +164,24 @@ class OpenElection:
         reads_ok, reads_failed = _reads_between(reads, self.origin, until)
         return replace(election, reads_ok=reads_ok, reads_failed=reads_failed)
 
-    def with_cause(
-        self, election: Election, voters: Collection[str], log: ResponseLog, suspected_action: str, *, transfers: bool
-    ) -> Election:
+    def may_be_transfer(self, writes: WriteStream, log: ResponseLog) -> bool:
+        """Return whether the election is a transfer by someone else, provided that the old leader follows."""
+        known = self._evidence(log, "")
+        if known is None or self.fault is not None:
+            return False
+        lasting = (window for window in writes.windows[-1:] if (window.end or inf) > self.origin)
+        if any(window.likely_start < known.campaigned_at - MAX_TRANSFER_S for window in lasting):
+            return False
+        known = replace(known, old_leader_rejoined_at=self.old_leader_rejoined_at or inf)
+        return bool(transfer_evidence(known, self.measure(writes, ()), is_handed_on=True))
+
+    def with_cause(self, election: Election, log: ResponseLog, suspected_action: str, *, transfers: bool) -> Election:
         """Return the election with its cause, if known. ``suspected_action`` describes anything this program did that
         may have caused it; ``transfers`` is whether the system supports leadership transfers."""
         if election.stalled:
             return election
-        fault, known = self.fault, self._evidence(voters, log, suspected_action)
-        handover = transfer_evidence(known, election) if transfers and known is not None else ""
+        fault, known = self.fault, self._evidence(log, suspected_action)
+        handover = transfer_evidence(known, election, is_handed_on=self.is_handed_on) if transfers and known else ""
         if fault is not None:
             of = "the old leader" if fault.node == self.old_leader else "another node, which left no quorum"
             evidence = f"{fault.kind} of {of}" + (", which handed over" if handover else "")
@@ -161,16 +191,20 @@ class OpenElection:
         if known is None:
             return election
         found = diagnose_cause(known)
+        if found.cause is ElectionCause.UNKNOWN:
+            found = self.first_failure or found
         return replace(election, cause=found.cause, evidence=found.evidence)
 
-    def _evidence(self, voters: Collection[str], log: ResponseLog, suspected_action: str) -> ElectionEvidence | None:
+    def _evidence(self, log: ResponseLog, suspected_action: str) -> ElectionEvidence | None:
         recent = self.responses or log.snapshot()
         if self.serving is None or self.campaign is None or not recent.polls:
             return None
-        polls = [poll for poll in recent.polls if poll.node in voters or poll.node == self.old_leader]
+        # the member list may be older than the promotion of either leader
+        voters = {self.old_leader, *(member.label for member in self.membership.voters)}
+        polls = [poll for poll in recent.polls if poll.node in voters or poll.node == self.new_leader]
         return ElectionEvidence(
             self.old_leader,
-            len({*voters, self.old_leader}),
+            len(voters) - self.membership.unidentified_non_voters,
             self.old_leader_since,
             self.last_lost_at,
             self.campaign.at,
@@ -182,6 +216,7 @@ class OpenElection:
             self.old_leader_stepped_down,
             self.old_leader_left,
             self.may_have_resigned,
+            self.membership.unidentified_non_voters,
         )
 
 

@@ -1,10 +1,16 @@
-"""Recognizes a leadership transfer from the polls around a change of leader. No I/O."""
+"""Recognizes a leadership transfer from the polls around a change of leader. No I/O.
+
+Several handovers can pass between two polls. They are then one transfer of several terms, perhaps to the same node.
+Terms also pass in a vote without a winner, which takes an election timeout, and while a member campaigns alone, which
+does not follow the leader meanwhile.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
+from math import inf
 
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Poll, PollKind
@@ -21,24 +27,33 @@ _LEADERLESS_S = 0.2
 """A longer time without a working leader means an election timeout, not a leadership transfer."""
 
 
-def transfer_evidence(evidence: ElectionEvidence, election: Election) -> str:
+def transfer_evidence(evidence: ElectionEvidence, election: Election, *, is_handed_on: bool = False) -> str:
     """Return the evidence that this election was a transfer, as text; empty if there is none. Nodes don't report
-    transfers, so a successor that leads sooner than an election timeout is taken as evidence."""
+    transfers, so a successor that leads sooner than an election timeout is taken as evidence.
+    ``is_handed_on``: whether the successor was lost in turn before the election was over."""
     fault = election.fault
-    if election.rounds != 1 or election.new_leader == election.old_leader:
+    if election.rounds < (2 if election.new_leader == election.old_leader else 1):
         return ""
     if fault is not None and (fault.command is None or not fault.kind.ends_process):
         return ""  # SIGKILL, a pause and a cut link leave no chance to hand over
     polls = [poll for poll in evidence.responses.polls if poll.sent >= evidence.leading_since]
     if (change := _leader_change(evidence, polls, election.term_before or 0)) is None:
         return ""
+    if election.rounds > 1 and not _is_series_of_handovers(evidence, election, change):
+        return ""
     if (closed_at := _port_closed_at(evidence, polls, change.last_led_at)) is not None:
         handed_over = _handed_over_at_shutdown(evidence, change, closed_at, fault)
         return "the old leader handed over and shut down" if handed_over else ""
-    seamless = change.is_quick and (election.without_writes_s or 0.0) < MAX_TRANSFER_S
+    seamless = change.is_quick and _downtime_s(evidence, election, change, is_handed_on=is_handed_on) < MAX_TRANSFER_S
     if seamless and evidence.old_leader_rejoined_at is not None and _old_leader_kept_responding(evidence, polls):
-        return "the old leader kept responding and followed its successor at once"
+        return _describe_seamless_change(election.rounds)
     return ""
+
+
+def _describe_seamless_change(terms: int) -> str:
+    if terms > 1:
+        return f"the old leader kept responding, and {terms} terms passed without an election timeout"
+    return "the old leader kept responding and followed its successor at once"
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,11 +74,39 @@ def _leader_change(evidence: ElectionEvidence, polls: Sequence[Poll], old_term: 
     know of its successor, or a follower had already given it up."""
     replies = [poll for poll in polls if poll.kind is PollKind.ANSWER]
     before = [poll for poll in replies if poll.term == old_term]
-    led = [poll.sent for poll in before if poll.node == evidence.old_leader and poll.role == "leader"]
+    # its only claim may be older than the poll that confirmed it
+    own = (poll for poll in evidence.responses.polls if poll.node == evidence.old_leader and poll.term == old_term)
+    led = [poll.sent for poll in own if poll.role == "leader"]
     after = [poll.answered for poll in replies if (poll.term or 0) > old_term]
     if not led or not after or max(led) > min(after) + _LEADERLESS_S or _was_given_up(evidence, before):
         return None
-    return _LeaderChange(max(led), max(poll.sent for poll in before), min(after))
+    return _LeaderChange(max(led), max((poll.sent for poll in before), default=max(led)), min(after))
+
+
+def _downtime_s(evidence: ElectionEvidence, election: Election, change: _LeaderChange, *, is_handed_on: bool) -> float:
+    """Return the write downtime that may be an election timeout. In a series of handovers, that is only the part before
+    the new term: each drops the writes that the previous leader has forwarded, which then hang."""
+    downtime_s = election.without_writes_s or 0.0
+    if is_handed_on or election.rounds > 1 or evidence.lost_at - evidence.leading_since < GONE_AFTER_SILENCE_S:
+        return downtime_s - max(0.0, election.origin + (election.first_write_s or 0.0) - change.new_term_seen_at)
+    return downtime_s
+
+
+def _is_series_of_handovers(evidence: ElectionEvidence, election: Election, change: _LeaderChange) -> bool:
+    """Return whether the winner had followed the old leader, and no election timeout fits between the leaders."""
+    since = max(evidence.leading_since, evidence.campaigned_at - evidence.look_back_s)
+    polls = [poll for poll in evidence.responses.polls if since <= poll.sent <= evidence.successor_served_at]
+    of_winner = [poll for poll in polls if poll.node == election.new_leader]
+    if election.fault is not None or not of_winner or any(poll.kind is not PollKind.ANSWER for poll in of_winner):
+        return False
+    old_term = election.term_before or 0
+    # a node can go on naming the old leader in a term that has none
+    old_names = {poll.leader for poll in polls if poll.node == evidence.old_leader and poll.role == "leader"}
+    led_at = (
+        poll.sent for poll in polls if poll.ready and (poll.term or 0) > old_term and poll.leader not in old_names
+    )
+    moments = sorted((change.last_led_at, *led_at, evidence.successor_served_at))
+    return all(later - earlier < MAX_TRANSFER_S for earlier, later in pairwise(moments))
 
 
 def _was_given_up(evidence: ElectionEvidence, replies: Iterable[Poll]) -> bool:
@@ -88,8 +131,10 @@ def _handed_over_at_shutdown(
 
 
 def _old_leader_kept_responding(evidence: ElectionEvidence, polls: Iterable[Poll]) -> bool:
+    """Return whether it did so until it followed its successor. Its maintenance may begin right after that."""
     since = evidence.campaigned_at - evidence.look_back_s
-    own = [poll for poll in polls if poll.node == evidence.old_leader and poll.sent >= since]
+    until = evidence.old_leader_rejoined_at or inf
+    own = [poll for poll in polls if poll.node == evidence.old_leader and since <= poll.sent <= until]
     no_gap = all(later.answered - one.sent < GONE_AFTER_SILENCE_S for one, later in pairwise(own))
     return no_gap and all(poll.kind is PollKind.ANSWER for poll in own)
 
@@ -105,4 +150,5 @@ def _wrote_throughout(evidence: ElectionEvidence, since: float) -> bool:
 
 
 def _sent_during_old_leadership(poll: Poll, evidence: ElectionEvidence) -> bool:
-    return evidence.leading_since + _LEADERLESS_S < poll.sent < evidence.campaigned_at - _LEADERLESS_S
+    """A late response may show the successor's own campaign."""
+    return evidence.leading_since + _LEADERLESS_S < poll.sent and poll.answered < evidence.campaigned_at - _LEADERLESS_S

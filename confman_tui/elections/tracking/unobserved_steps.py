@@ -7,15 +7,18 @@ from math import inf
 
 from confman_tui.cluster.unobserved import Blindness, UnobservedTime
 from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.elections.tracking.cause import CauseDiagnosis
 
 _CAUSE_LOOK_BACK_S = 3.0
 """An election's cause lies within this time before its leader was lost."""
 _ELECTION_STEPS = ("lost_s", "detected_s", "term_s", "claim_s", "serving_s", "agree_s")
 
 
-def without_unobserved_steps(election: Election, unobserved: UnobservedTime) -> Election:
+def without_unobserved_steps(
+    election: Election, unobserved: UnobservedTime, first_failure: CauseDiagnosis | None = None
+) -> Election:
     """Return the election without the durations, and the cause, that lie in time that was not observed. An injected
-    fault explains the election, and also nodes that don't respond."""
+    fault explains the election, and also nodes that don't respond. So does a ``first_failure``, which was observed."""
     steps: dict[str, float | None] = {step: getattr(election, step) for step in _ELECTION_STEPS}
     end = election.origin + max(filter(None, steps.values()), default=0.0)
     gaps = unobserved.of_cluster(election.origin - _CAUSE_LOOK_BACK_S, end)
@@ -28,4 +31,5 @@ def without_unobserved_steps(election: Election, unobserved: UnobservedTime) -> 
     election = replace(election, **seen)  # type: ignore[arg-type]
     if election.cause is None or election.fault is not None:
         return election
-    return replace(election, cause=ElectionCause.UNKNOWN, evidence=gaps[-1].cause.text, transfer=False)
+    found = first_failure or CauseDiagnosis(ElectionCause.UNKNOWN, gaps[-1].cause.text)
+    return replace(election, cause=found.cause, evidence=found.evidence, transfer=False)

@@ -17,7 +17,6 @@ from confman_tui.elections.election import Election
 from confman_tui.elections.record.limits import with_event_limit
 from confman_tui.elections.tracking.claims import LeaderClaims
 from confman_tui.elections.tracking.meter import ElectionMeter
-from confman_tui.elections.tracking.unobserved_steps import without_unobserved_steps
 from confman_tui.elections.write_downtime import with_current_downtime
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.node_recovery import NodeRecovery
@@ -231,7 +230,9 @@ class IncidentTracker(ChangeListener):
         known = overload_added or stalled_writes_added
         if not known:
             elections = [self.restarts.with_restart(election) for election in elections]
-        for measured in (without_unobserved_steps(one, self._monitor.observation.unobserved) for one in elections):
+        for measured in (
+            self._election_meter.as_observed(one, self._monitor.observation.unobserved) for one in elections
+        ):
             if known:
                 measured = with_current_downtime(measured, self._monitor.recorder.stream)
             else:
