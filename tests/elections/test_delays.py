@@ -96,6 +96,7 @@ def two_candidates(rejected_at_s, library=RaftLibrary.HASHICORP):
         pytest.param({}, DelayKind.NO_WINNER, id="cut links"),
         pytest.param({B: 1.13}, DelayKind.NO_WINNER, id="cut one way"),
         pytest.param({B: 2.3, C: 2.3}, DelayKind.NO_WINNER, id="slow links"),
+        pytest.param({B: 1.55, C: 1.55}, DelayKind.NO_WINNER, id="requests that were held until the links returned"),
     ],
 )
 def test_a_split_vote_needs_candidates_that_reached_each_other(library, rejected_at_s, kind):

@@ -15,10 +15,21 @@ from confman_tui.elections.election import Election
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind, RaftLibrary, RejectionReason
 from confman_tui.elections.record.participation import Participation, non_voters_of
 
-_REACHED_WITHIN_S = 0.5
-"""A working link delivers a request within this time, which is half of the shortest usual election timeout."""
+_REACHED_WITHIN_S = 0.25
+"""A working link delivers a request within this time, even between continents."""
+_TOGETHER_WITHIN_S = 0.5
+"""Lines this close may be of one exchange of requests. It is half of the shortest usual election timeout."""
 _RIVALRY = ("", RejectionReason.ALREADY_VOTED)
 """The reasons for which one candidate rejects another. DotNext logs none."""
+
+
+def _is_timely(rejection: ElectionEvent, request: ElectionEvent) -> bool:
+    """Return whether the rejection came soon after the request. Only a line that names its candidate and its term may
+    seem much earlier, as when the nodes' clocks differ."""
+    took_s = rejection.at_s - request.at_s
+    is_identified = rejection.peer is not None and rejection.term is not None
+    is_soon = took_s <= min(_REACHED_WITHIN_S + rejection.uncertainty_s, _TOGETHER_WITHIN_S)
+    return is_soon and (is_identified or took_s >= -request.uncertainty_s)
 
 
 class LostVotes:
@@ -40,8 +51,7 @@ class LostVotes:
             and rejection.node != request.node
             and rejection.peer in (None, request.node)
             and rejection.term in (None, request.term)
-            and rejection.at_s - request.at_s <= _REACHED_WITHIN_S
-            and (rejection.term is not None or rejection.at_s >= request.at_s)
+            and _is_timely(rejection, request)
         ]
 
     # -- split votes
@@ -66,7 +76,7 @@ class LostVotes:
     def _crossed_on_dotnext(self, first: ElectionEvent, second: ElectionEvent) -> bool:
         """Without its debug lines, DotNext logs no rejection. But it campaigns only after a pre-vote that has passed,
         and logs each request that times out."""
-        if self._election.context.library is not RaftLibrary.DOTNEXT or second.at_s - first.at_s > _REACHED_WITHIN_S:
+        if self._election.context.library is not RaftLibrary.DOTNEXT or second.at_s - first.at_s > _TOGETHER_WITHIN_S:
             return False
         pair = {first.node, second.node}
         if not pair <= {event.node for event in self._by_kind[ElectionEventKind.PRE_VOTE] if event.term == first.term}:
@@ -74,7 +84,7 @@ class LostVotes:
         later = (event for event in self._by_kind[ElectionEventKind.CAMPAIGN] if (event.term or 0) > (first.term or 0))
         until_s = min((event.at_s for event in later), default=inf)
         return not any(
-            {event.node, event.peer} == pair and first.at_s - _REACHED_WITHIN_S <= event.at_s <= until_s
+            {event.node, event.peer} == pair and first.at_s - _TOGETHER_WITHIN_S <= event.at_s <= until_s
             for event in self._by_kind[ElectionEventKind.NO_REPLY]
         )
 
@@ -102,14 +112,14 @@ class LostVotes:
         if not rejection.in_pre_vote or rejection.reason != RejectionReason.OLDER_LOG:
             return False
         asked = [event for event in self._by_kind[ElectionEventKind.PRE_VOTE] if event.node == rejection.peer]
-        if asked and all(abs(rejection.at_s - event.at_s) > _REACHED_WITHIN_S for event in asked):
+        if asked and not any(_is_timely(rejection, pre_vote) for pre_vote in asked):
             return False
         together = [
             other
             for other in self._by_kind[ElectionEventKind.REJECTION]
             if other.in_pre_vote
             and other.peer == rejection.peer
-            and 0 <= other.at_s - rejection.at_s <= _REACHED_WITHIN_S
+            and 0 <= other.at_s - rejection.at_s <= _TOGETHER_WITHIN_S
         ]
         return self._would_have_won(rejection.peer, together, set())
 
