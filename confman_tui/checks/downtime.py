@@ -28,6 +28,7 @@ def downtime_finding(
     reasons: Sequence[DowntimeReason | None] = (),
     verification: Verification | None = None,
     parts: Sequence[DowntimePart] = (),
+    cause: str = "",
 ) -> Finding:
     """Build the finding from the outages' lengths and, if known, the reason for each and the parts of all."""
     known = [reason for reason in reasons if reason is not None]
@@ -37,16 +38,20 @@ def downtime_finding(
         max_s=max(outages_s, default=0.0),
         gaps=len(outages_s),
         total_s=sum(outages_s),
-        why=reasons_text(known, verification, parts),
+        why=reasons_text(known, verification, parts, cause),
     )
     status = FindingStatus.WARNING if outages_s else FindingStatus.PASSED
     return Finding.of_check(CHECK, status, statement, metrics={"outages": events, "max_s": statement.max_s})
 
 
 def reasons_text(
-    reasons: Sequence[DowntimeReason], verification: Verification | None, parts: Sequence[DowntimePart] = ()
+    reasons: Sequence[DowntimeReason],
+    verification: Verification | None,
+    parts: Sequence[DowntimePart] = (),
+    cause: str = "",
 ) -> str:
-    """Say what caused the outages, which have one of ``reasons`` each, with the advice of the longest cause."""
+    """Say what caused the outages, which have one of ``reasons`` each, with the advice for the longest, or
+    else its diagnosed ``cause``."""
     causes = totals_by_cause(parts)
     if not parts:
         texts = list(dict.fromkeys(reason.text for reason in reasons))
@@ -56,6 +61,8 @@ def reasons_text(
         texts = [parts_text(parts)]
     else:
         texts = [totals_text(parts)]
+    if cause:
+        return "; ".join([*texts, cause])
     main = main_reason(parts, next((reason for reason in reasons if reason.advice), None))
     if main is None or not main.advice:
         return "; ".join(texts)

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
-from confman_tui.elections.events import NO_CONTEXT, ElectionContext, ElectionEvent, ElectionEventKind
+from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
+from confman_tui.elections.events import NO_CONTEXT, ElectionContext, ElectionEvent
 
 
 class ElectionCause(StrEnum):
@@ -93,6 +94,8 @@ class Election:
     context: ElectionContext = NO_CONTEXT
     restart_away_s: float | None = None
     """How long the cluster was away, if somebody restarted it meanwhile. The two terms are then not comparable."""
+    diagnosis: ElectionDiagnosis | None = None
+    """What people are told of the cause. No verdict depends on it. None until the election has its record."""
 
     @property
     def is_restart(self) -> bool:
@@ -106,23 +109,11 @@ class Election:
         return min(self.serving_s, self.first_write_s)
 
     @property
-    def old_leader_fate(self) -> str:
-        """``gone`` or ``unresponsive`` if the old leader was seen to fail in that way, or else ``lost``."""
-        if self.cause is not ElectionCause.NODE_GONE:
-            return "lost"
-        kinds = {event.kind for event in self.events if event.node == self.old_leader}
-        if ElectionEventKind.DOWN in kinds:
-            return "gone"
-        return "unresponsive" if ElectionEventKind.UNRESPONSIVE in kinds else "lost"
-
-    @property
     def cause_label(self) -> str:
-        """The cause for people, to whom a node that only times out is not gone."""
+        """The cause for people, in a few words."""
         if self.is_restart:
             return "restart"
-        if self.cause is not ElectionCause.NODE_GONE:
-            return (self.cause or ElectionCause.UNKNOWN).text
-        return "leader lost" if self.old_leader_fate == "lost" else f"node {self.old_leader_fate}"
+        return (self.cause or ElectionCause.UNKNOWN).text if self.diagnosis is None else self.diagnosis.label
 
     @property
     def earlier_downtime_s(self) -> float:

@@ -9,6 +9,8 @@ from confman_tui.cluster.node_logs import LogSource
 
 BRIEF_SILENCE = "brief_silence"
 """The ``reason`` of `ElectionEventKind.BACK` for a node that had only missed a few polls."""
+SNAPSHOT_BEGUN = "begun"
+"""The ``reason`` of `ElectionEventKind.SNAPSHOT` for a snapshot's beginning."""
 
 
 class ElectionEventKind(StrEnum):
@@ -46,6 +48,10 @@ class ElectionEventKind(StrEnum):
     FIRST_WRITE = "first_write"
     SNAPSHOT = "snapshot"
     """The node logged that it began or finished taking a snapshot."""
+    SHUTDOWN = "shutdown"
+    """The node logged that it was told to stop, to leave the cluster or to seal itself."""
+    SLOW_FSYNC = "slow_fsync"
+    """The node logged that an fsync, which has just ended, took ``seconds``."""
 
 
 class RejectionReason(StrEnum):
@@ -98,6 +104,7 @@ class ElectionEvent:
     """How much earlier it may have happened."""
     line: str = ""
     """The log line, which is a server's text. Empty on the user's own cluster, unless its lines may be saved."""
+    seconds: float | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,11 +123,12 @@ class LoggedEvent:
     in_pre_vote: bool = False
     votes: int | None = None
     uncertainty_s: float = 0.0
+    seconds: float | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class AgainstUsual:
-    """A value just before an election, and its median in the time before that; None if that is unknown."""
+    """A value as the leader was lost, and its median in the time before that; None if that is unknown."""
 
     value: float
     usual: float | None = None
@@ -128,7 +136,7 @@ class AgainstUsual:
 
 @dataclass(frozen=True, slots=True)
 class OldLeaderActivity:
-    """What the old leader was doing just before an election. A field is None if it was not observed."""
+    """What the old leader was doing as it was lost. A field is None if it was not observed."""
 
     cpu_cores: AgainstUsual | None = None
     fsync_ms: AgainstUsual | None = None

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from confman_tui.cluster.downtime.part_lists import main_reason, parts_text
 from confman_tui.cluster.downtime.write_window import DowntimePart, DowntimeReason
 from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
+from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.settings.faults.kinds import FaultKind
 
 
@@ -77,6 +78,15 @@ class Outage:
     """The error (±) of each edge, which add up to ``uncertainty_s``. Early versions saved neither."""
     parts: tuple[DowntimePart, ...] = ()
     """Its causes in their order, whose lengths add up to ``seconds``. Empty if they are not known."""
+    diagnosis: ElectionDiagnosis | None = None
+    """That of its election or, if it had none and was long enough, its own."""
+    had_election: bool = False
+
+    @property
+    def own_diagnosis(self) -> ElectionDiagnosis | None:
+        """The diagnosis, if it tells something that neither a fault nor an election tells."""
+        is_told = self.had_election or self.fault is not None
+        return None if is_told or self.diagnosis is None or self.diagnosis.is_unknown else self.diagnosis
 
     @property
     def why(self) -> str:
@@ -97,6 +107,12 @@ class Outage:
     @property
     def latest_end(self) -> float:
         return self.end + self.end_uncertainty_s
+
+
+def cause_in_place_of_advice(outages: Sequence[Outage]) -> str:
+    """Return the label of the longest outage's cause, if a longer request timeout would only hide that."""
+    diagnosis = max(outages, key=lambda outage: outage.seconds).own_diagnosis if outages else None
+    return "" if diagnosis is None or diagnosis.may_be_only_slow else diagnosis.label
 
 
 def parts_of_all(outages: Sequence[Outage]) -> list[DowntimePart]:

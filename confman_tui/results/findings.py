@@ -22,7 +22,7 @@ from confman_tui.history.statement import Statement
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.client_findings import client_findings
-from confman_tui.results.disruptions import Outage, parts_of_all
+from confman_tui.results.disruptions import Outage, cause_in_place_of_advice, parts_of_all
 from confman_tui.results.formatting import counted
 from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
@@ -95,7 +95,8 @@ def _scenario_downtime_findings(runs: Sequence[ScenarioResult], verification: Ve
 
 def _outages_finding(outages: Sequence[Outage], verification: Verification | None) -> Finding:
     reasons = [outage.reason for outage in outages]
-    return downtime_finding([outage.seconds for outage in outages], reasons, verification, parts_of_all(outages))
+    lengths_s = [outage.seconds for outage in outages]
+    return downtime_finding(lengths_s, reasons, verification, parts_of_all(outages), cause_in_place_of_advice(outages))
 
 
 def _had_leader(outage: Outage) -> bool:

@@ -9,13 +9,15 @@ from enum import StrEnum
 from confman_tui.checks.client_stall import worst_stall
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import format_stale_read, reads_finding
-from confman_tui.cluster.downtime.part_lists import parts_text_with_advice
+from confman_tui.cluster.downtime.part_lists import main_reason, parts_text, parts_text_with_advice
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.health.model import HealthFinding, Problem, Role, Severity
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.errors import Reason
+from confman_tui.elections.diagnosis.causes import DiagnosedCause
 from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.elections.record.downtime import DIAGNOSED_DOWNTIME_S
 from confman_tui.elections.text.explanation import explanation_text
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
@@ -37,7 +39,7 @@ from confman_tui.results.statistics.drill_rounds import round_downtime
 from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_failure_text
 from confman_tui.results.timeline.run_timeline import (
     NodeNamer,
-    election_cause_text,
+    downtime_diagnosis_text,
     election_text,
     fault_text,
     recovery_impact_text,
@@ -52,6 +54,7 @@ from confman_tui.session.events import (
     ClusterRestarted,
     ConfirmationNeeded,
     DeferredRunDropped,
+    DowntimeDiagnosed,
     DrillEnded,
     DrillRound,
     DrillRoundEnded,
@@ -120,7 +123,7 @@ def _election_line(
         case ElectionMeasured(election, freed=True):
             return EventLine(now, "…", stalled_writes_text(election, node_name), Topic.CLUSTER, Level.WARNING)
         case ElectionMeasured(election, explained=True):
-            return _later_finding_line(election, election_cause_text(election), node_name, now)
+            return _later_finding_line(election, explanation_text(election, node_name), node_name, now)
         case ElectionMeasured(election) if election.origin in logged_election_starts:
             return _throughput_recovery_line(election)
     one = event.election
@@ -147,6 +150,8 @@ def log_line_of(
             return _downtime_line(window, window.end)
         case WindowRevised():
             return _revised_downtime_line(event, now)
+        case DowntimeDiagnosed(changes_causes=True):
+            return _diagnosed_downtime_line(event, node_name, now)
         case TimeNotObserved(gap):
             return EventLine(gap.end or gap.start, "▲", unobserved_text(gap, node_name), Topic.CLUSTER, Level.WARNING)
         case ClusterRestarted(restart) if restart.settled_at is None:
@@ -271,9 +276,28 @@ def _downtime_line(window: WriteWindow, end: float) -> EventLine | None:
         return None
     text = f"writes resumed after {formatting.short_seconds(window.seconds or 0.0)} of downtime"
     text += f" ({window.intended:,} scheduled meanwhile)" if window.intended else ""
-    if why := parts_text_with_advice(window.parts, reason):
+    if why := downtime_reason_text(window):
         text += f": {why}"
     return EventLine(end, "↻", text, Topic.CLUSTER, Level.WARNING)
+
+
+def downtime_reason_text(window: WriteWindow) -> str:
+    """Word the downtime's parts. If it will get a diagnosis, any advice waits for that."""
+    if len(window.parts) < 2 and (window.seconds or 0.0) > DIAGNOSED_DOWNTIME_S:
+        return parts_text(window.parts, window.reason)
+    return parts_text_with_advice(window.parts, window.reason)
+
+
+def _diagnosed_downtime_line(event: DowntimeDiagnosed, node_name: NodeNamer, now: float) -> EventLine | None:
+    diagnosis = event.diagnosis
+    reason = main_reason(event.window.parts, event.window.reason)
+    if event.window.reason is not None and event.window.reason.continues:
+        return None
+    is_news = not diagnosis.is_unknown and DiagnosedCause.FAULT not in diagnosis.causes
+    texts = [downtime_diagnosis_text(diagnosis, node_name)] if is_news else []
+    if reason is not None and reason.advice and diagnosis.may_be_only_slow:
+        texts.append(reason.advice)
+    return EventLine(now, "↻", f"write downtime: {'; '.join(texts)}", Topic.CLUSTER) if texts else None
 
 
 def _revised_downtime_line(event: WindowRevised, now: float) -> EventLine:

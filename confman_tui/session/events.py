@@ -22,8 +22,10 @@ from confman_tui.results.model import DrillRound as DrillRound
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome
 from confman_tui.results.timeline.cluster_events import ClusterChanged as ClusterChanged
 from confman_tui.results.timeline.cluster_events import ClusterRestarted as ClusterRestarted
+from confman_tui.results.timeline.cluster_events import DowntimeDiagnosed as DowntimeDiagnosed
 from confman_tui.results.timeline.cluster_events import ElectionEventsAdded as ElectionEventsAdded
 from confman_tui.results.timeline.cluster_events import ElectionMeasured as ElectionMeasured
+from confman_tui.results.timeline.cluster_events import EvidenceRecorded as EvidenceRecorded
 from confman_tui.results.timeline.cluster_events import FactObserved as FactObserved
 from confman_tui.results.timeline.cluster_events import FaultCaused as FaultCaused
 from confman_tui.results.timeline.cluster_events import HealthChanged as HealthChanged
@@ -426,6 +428,8 @@ Event = (
     | FaultCaused
     | WindowClosed
     | WindowRevised
+    | DowntimeDiagnosed
+    | EvidenceRecorded
     | TimeNotObserved
     | ClusterRestarted
     | ElectionAdvanced

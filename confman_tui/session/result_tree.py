@@ -19,6 +19,7 @@ from confman_tui.results.tree import AnyResult, runs_in, with_run
 from confman_tui.session.events import (
     ClusterChanged,
     ClusterRestarted,
+    DowntimeDiagnosed,
     ElectionEventsAdded,
     ElectionMeasured,
     Event,
@@ -32,7 +33,15 @@ from confman_tui.session.events import (
 )
 
 _Result = TypeVar("_Result", bound=AnyResult)
-_INCIDENTS = (ClusterRestarted, ElectionMeasured, ElectionEventsAdded, ReturnMeasured, WindowClosed, WindowRevised)
+_INCIDENTS = (
+    DowntimeDiagnosed,
+    ClusterRestarted,
+    ElectionMeasured,
+    ElectionEventsAdded,
+    ReturnMeasured,
+    WindowClosed,
+    WindowRevised,
+)
 
 
 class ResultTree:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.elections.election import Election
 from confman_tui.elections.text.explanation import explanation_text
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.tables import election_text
@@ -51,16 +51,11 @@ def cost_text(election: Election) -> str:
 
 
 def why_text(election: Election, names: Mapping[str, str]) -> str:
-    """Return the election's explanation or, if it has none, the evidence for a cause that is not our fault."""
-    shown = NodeNames(names)
-    evidence = shown.resolve(election.evidence) if election.fault is None else ""
-    return clean(explanation_text(election, shown) or evidence)
+    return clean(explanation_text(election, NodeNames(names)))
 
 
 def election_summary_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
     """Return the cause, the outcome and the cost."""
     head = ("" if election.stalled else "election after ") + cause_label(election, names)
-    if election.cause is ElectionCause.SPURIOUS:
-        head = f"spurious election, {name_of(election.old_leader, names)}"
     head += f" {outcome_text(election, names, ongoing=ongoing)}"
     return clean(": ".join(filter(None, (head, cost_text(election)))))

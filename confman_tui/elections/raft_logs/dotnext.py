@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator
 
 from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.elections.events import SNAPSHOT_BEGUN, RaftLibrary
 from confman_tui.elections.events import ElectionEventKind as Kind
-from confman_tui.elections.events import RaftLibrary
 from confman_tui.elections.raft_logs.parser import NUMBER, LogParser, ParsedEvent
 
 _SERILOG_LINE = re.compile(r"\[[^\]]{1,40} [A-Z]{3}\] (?:(?P<logger>[\w.]+): )?(?P<message>.*)")
@@ -19,6 +19,7 @@ _VOTE = re.compile(r"Vote is (granted|rejected) by member (\S+)$")
 _UNAVAILABLE = re.compile(r"Cluster member (\S+) is unavailable$")
 _TIMED_OUT = re.compile(r"\s*System\.(Threading\.Tasks\.TaskCanceled|OperationCanceled|Timeout)Exception\b")
 _LEADER_CHANGED = re.compile(r"Leader changed to: (\S+)$")
+_SHUTDOWN = ("Microsoft.Hosting.Lifetime", "Application is shutting down...")
 _MAX_TRANSITION_S = 5.0
 
 
@@ -33,6 +34,7 @@ class DotNextParser(LogParser):
         "Creating snapshot",
         "Snapshot created",
         "member started",
+        "is shutting down",
         "CanceledException",
         "TimeoutException",
     )
@@ -61,6 +63,8 @@ class DotNextParser(LogParser):
                 yield from self._parse_library_message(found["message"], line)
             elif logger.startswith("Confman.Api.Cluster."):
                 yield from self._parse_confman_message(found["message"])
+            elif (logger, found["message"]) == _SHUTDOWN:
+                yield ParsedEvent(Kind.SHUTDOWN)
         elif found := _CONSOLE_HEADER.match(line.text):
             self._follows_header = not found["message"]
             yield from self._parse_library_message(found["message"], line)
@@ -106,5 +110,7 @@ class DotNextParser(LogParser):
         elif message == "Cluster member started":
             self._leader = ""
             yield ParsedEvent(Kind.BACK)
-        elif message.startswith(("Creating snapshot", "Snapshot created: ")):
+        elif message.startswith("Creating snapshot"):
+            yield ParsedEvent(Kind.SNAPSHOT, reason=SNAPSHOT_BEGUN)
+        elif message.startswith("Snapshot created: "):
             yield ParsedEvent(Kind.SNAPSHOT)

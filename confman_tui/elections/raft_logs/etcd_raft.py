@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.elections.events import SNAPSHOT_BEGUN, RaftLibrary, RejectionReason, StepDownReason
 from confman_tui.elections.events import ElectionEventKind as Kind
-from confman_tui.elections.events import RaftLibrary, RejectionReason, StepDownReason
-from confman_tui.elections.raft_logs.go_lines import split_go_line
+from confman_tui.elections.raft_logs.go_lines import GoLine, split_go_line
 from confman_tui.elections.raft_logs.parser import NUMBER, LogParser, ParsedEvent
 
 _ID = r"[0-9a-f]{1,16}"
@@ -34,7 +34,15 @@ _TRANSFER_RECEIVED = re.compile(rf"\[term {_TERM}\] received MsgTimeoutNow from 
 _LEADER_CHANGED = re.compile(
     rf"(?:elected leader|(?:lost leader|changed leader from) (?P<old>{_ID})(?: to)?)(?: {_PEER})? at term {_TERM}"
 )
-_SNAPSHOT = re.compile(r"(?:triggering|saved) snapshot(?: to disk)?$|start to snapshot \(|saved snapshot at index \d+$")
+_SNAPSHOT_BEGUN = re.compile(r"triggering snapshot$|start to snapshot \(")
+_SNAPSHOT_SAVED = re.compile(r"saved snapshot(?: to disk| at index \d+)?$")
+_SHUTDOWN = re.compile(
+    r"received signal; shutting down$|received \w+ signal, shutting down\.\.\.$|the member has been permanently removed"
+)
+_SLOW_FSYNC = re.compile(r'(?:slow fdatasync: took="|sync duration of )(?:(\d{1,4})m)?(\d{1,2}(?:\.\d+)?)s')
+_SERVER_LOGGERS = ("", "etcdserver", "wal")
+_OLD_OSUTIL = "pkg/osutil: "
+"""A logger of etcd 3.4, whose slash makes it a part of the message."""
 _GROUP_FIELD = re.compile(r"(?i) [\w.-]*(?:shard|group|range|region|partition|tablet)[\w.-]*=")
 """A field that says which of a server's several Raft groups a line is about."""
 _TRAILING_FIELDS = re.compile(r'(?:\s+[\w.-]{1,40}=(?:"[^"]*"|[^\s"]*))+$')
@@ -53,6 +61,10 @@ class EtcdParser(LogParser):
         "stepped down",
         "leadership",
         " snapshot",
+        "shutting down",
+        "permanently removed",
+        "slow fdatasync",
+        "sync duration",
     )
 
     def __init__(self) -> None:
@@ -69,8 +81,8 @@ class EtcdParser(LogParser):
         split = split_go_line(line.text) if self.has_keyword(line) else None
         if split is None:
             return
-        if "etcdserver" in line.text and split.logger in ("", "etcdserver") and _SNAPSHOT.match(split.message):
-            yield ParsedEvent(Kind.SNAPSHOT)
+        if (event := _event_of_server(split, line.text)) is not None:
+            yield event
         elif split.may_be_from_raft and (found := _MESSAGE.fullmatch(split.message)):
             if _GROUP_FIELD.search(split.message_with_fields):
                 return
@@ -139,6 +151,21 @@ class EtcdParser(LogParser):
         if new:
             yield ParsedEvent(Kind.FOLLOW, term, new)
         self._step_down = None
+
+
+def _event_of_server(line: GoLine, text: str) -> ParsedEvent | None:
+    """Parse what etcd itself logs, around its Raft library. Each such line names the package that wrote it."""
+    if line.logger not in _SERVER_LOGGERS or not any(package in text for package in ("etcdserver", "osutil", "wal")):
+        return None
+    if _SNAPSHOT_BEGUN.match(line.message):
+        return ParsedEvent(Kind.SNAPSHOT, reason=SNAPSHOT_BEGUN)
+    if _SNAPSHOT_SAVED.match(line.message):
+        return ParsedEvent(Kind.SNAPSHOT)
+    if _SHUTDOWN.match(line.message.removeprefix(_OLD_OSUTIL)):
+        return ParsedEvent(Kind.SHUTDOWN)
+    if found := _SLOW_FSYNC.match(line.message_with_fields):
+        return ParsedEvent(Kind.SLOW_FSYNC, seconds=round(60 * int(found[1] or 0) + float(found[2]), 3))
+    return None
 
 
 def _ballot_events(ballot: re.Match[str]) -> Iterator[ParsedEvent]:

@@ -11,10 +11,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
+from math import inf
 
 from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.elections.events import SNAPSHOT_BEGUN, RaftLibrary, RejectionReason, StepDownReason
 from confman_tui.elections.events import ElectionEventKind as Kind
-from confman_tui.elections.events import RaftLibrary, RejectionReason, StepDownReason
 from confman_tui.elections.raft_logs.go_lines import split_go_line
 from confman_tui.elections.raft_logs.parser import NUMBER, LogParser, ParsedEvent
 
@@ -36,6 +37,14 @@ _STEP_DOWN_REASONS = {
     "new leader elected, stepping down": StepDownReason.HIGHER_TERM,
     "failed to contact quorum of nodes, stepping down": StepDownReason.NO_QUORUM,
 }
+_SHUTDOWNS = {
+    ("agent", "Requesting shutdown"),
+    ("agent.server", "server starting leave"),
+    ("core", "marked as sealed"),
+}
+"""Consul's and Vault's own lines, by logger and message."""
+_VAULT_STEP_DOWN = ("core", "stepping down from active operation to standby")
+_MAX_HANDOVER_S = 5.0
 _OLD_WORDINGS = {
     r"(Node at \S+ \S+) entering Candidate state in term (\d+)$": r'entering candidate state: node="\1" term=\2',
     r'(Node at \S+ \S+) entering Follower state \(Leader: (".*")': r'entering follower state: follower="\1" leader=\2',
@@ -73,6 +82,9 @@ class HashiCorpParser(LogParser):
         "nitial configuration",
         " up to",
         "post-unseal",
+        "Requesting shutdown",
+        "starting leave",
+        "marked as sealed",
     )
 
     def __init__(self, cluster: _ClusterTraits | None = None) -> None:
@@ -84,6 +96,7 @@ class HashiCorpParser(LogParser):
         """Whether a timeout came before the candidacy. A leadership transfer has neither timeout nor pre-vote."""
         self._candidate_term: int | None = None
         self._won_term: int | None = None
+        self._asked_to_step_down_at = -inf
         self._held_candidacy: ParsedEvent | None = None
         self._held_rejection: ParsedEvent | None = None
         """A second request in a term is rejected, unless the next line says that its candidate has the vote."""
@@ -104,6 +117,10 @@ class HashiCorpParser(LogParser):
             return
         if (split.logger, split.message) == ("core", "post-unseal setup complete") and self._leads:
             yield ParsedEvent(Kind.SERVING, self._won_term)
+        elif (split.logger, split.message) in _SHUTDOWNS:
+            yield ParsedEvent(Kind.SHUTDOWN)
+        elif (split.logger, split.message) == _VAULT_STEP_DOWN:
+            self._asked_to_step_down_at = line.at
         if not split.may_be_from_raft:
             return
         message, fields = _message_and_fields(split.message_with_fields)
@@ -158,7 +175,7 @@ class HashiCorpParser(LogParser):
             self._candidate_term = None
         if state == "follower" and "follower" in fields:
             if self._leads:
-                yield ParsedEvent(Kind.STEP_DOWN)
+                yield self._step_down(line)
             if leader := fields.get("leader-address") or fields.get("leader"):
                 yield ParsedEvent(Kind.FOLLOW, peer=leader)
         self._leads = state == "leader"
@@ -203,12 +220,19 @@ class HashiCorpParser(LogParser):
         elif message in _STEP_DOWN_REASONS and self._leads is not False:
             self._leads = False
             address = fields.get("peer", "").rpartition(" ")[2].removesuffix("}")  # {Voter ID ADDRESS}
-            yield ParsedEvent(Kind.STEP_DOWN, peer=address, reason=_STEP_DOWN_REASONS[message])
+            yield self._step_down(line, _STEP_DOWN_REASONS[message], address)
         elif message == "initial configuration" and "servers" in fields:
             self._leads = False
             yield ParsedEvent(Kind.BACK)
-        elif message.startswith(("starting snapshot up to", "snapshot complete up to")):
+        elif message.startswith("starting snapshot up to"):
+            yield ParsedEvent(Kind.SNAPSHOT, reason=SNAPSHOT_BEGUN)
+        elif message.startswith("snapshot complete up to"):
             yield ParsedEvent(Kind.SNAPSHOT)
+
+    def _step_down(self, line: NodeLogLine, reason: str = "", peer: str = "") -> ParsedEvent:
+        """Return a step-down. If Vault was asked for it, it is a transfer, whatever the library says."""
+        was_asked = line.at - self._asked_to_step_down_at <= _MAX_HANDOVER_S and reason != StepDownReason.NO_QUORUM
+        return ParsedEvent(Kind.STEP_DOWN, peer=peer, reason=StepDownReason.TRANSFER if was_asked else reason)
 
 
 def _message_and_fields(text: str) -> tuple[str, dict[str, str]]:

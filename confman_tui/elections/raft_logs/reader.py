@@ -96,6 +96,7 @@ class RaftLogReader:
             reason=str(parsed.reason),
             in_pre_vote=parsed.in_pre_vote,
             votes=parsed.votes,
+            seconds=parsed.seconds,
             uncertainty_s=_uncertainty_s(line),
         )
 

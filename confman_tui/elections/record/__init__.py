@@ -1,1 +1,1 @@
-"""Collects, explains and words what the nodes did in an election."""
+"""Gives each election its events, its delays and its diagnosis."""

@@ -17,10 +17,12 @@ from confman_tui.elections.events import ElectionEvent, ElectionEventKind, Event
 
 _STEPS = (
     ElectionEventKind.FAULT,
+    ElectionEventKind.SHUTDOWN,
     ElectionEventKind.DOWN,
     ElectionEventKind.UNRESPONSIVE,
     ElectionEventKind.BACK,
     ElectionEventKind.SNAPSHOT,
+    ElectionEventKind.SLOW_FSYNC,
     ElectionEventKind.NO_REPLY,
     ElectionEventKind.TIMEOUT,
     ElectionEventKind.PRE_VOTE,

@@ -6,14 +6,18 @@ from bisect import bisect_left, bisect_right, insort
 from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
+from math import inf
 from operator import attrgetter
 
 from confman_tui.clients.metrics.activity import NodeScrape
+from confman_tui.cluster.downtime.write_window import DowntimeReason
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_logs import LogSource
 from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import UNREACHABLE_STATES, ClusterView
+from confman_tui.cluster.unobserved import Unobserved
+from confman_tui.elections.diagnosis.rules import diagnose
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import (
     ElectionContext,
@@ -23,9 +27,13 @@ from confman_tui.elections.events import (
     LoggedEvent,
     RaftLibrary,
 )
-from confman_tui.elections.record.leader_activity import USUAL_PERIOD_S, ActivityLog, CpuSample
+from confman_tui.elections.evidence.log import LOOK_BACK_S, EvidenceLog
+from confman_tui.elections.evidence.readings import CpuSample
+from confman_tui.elections.evidence.recorded import EVIDENCE_DEADLINE_S, Loss, RecordedEvidence
+from confman_tui.elections.record.downtime import did_writes_wait
 from confman_tui.elections.record.limits import with_event_limit
 from confman_tui.elections.record.merging import without_duplicates
+from confman_tui.elections.record.old_leader_activity import old_leader_activity
 from confman_tui.elections.record.ordering import in_causal_order
 from confman_tui.elections.record.own_events import (
     LATE_REPORT_S,
@@ -36,9 +44,11 @@ from confman_tui.elections.record.own_events import (
 )
 from confman_tui.elections.record.polled_events import PolledNode
 from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.systems import SYSTEMS
 
 MAX_STORED_EVENTS_PER_KIND = 200
 _MAX_COUNTED_PER_SCRAPE = 5
+_UNKNOWN_SYSTEMS_TIMEOUT_S = 3.0
 _TIME_OF = attrgetter("at_s")
 _START_OF = attrgetter("since")
 
@@ -50,6 +60,7 @@ class _Members:
     since: float = 0.0
     nodes: tuple[str, ...] = ()
     voters: int = 0
+    non_voters: tuple[str, ...] = ()
     absent: tuple[str, ...] = ()
     cut_off: tuple[str, ...] = ()
     unread_logs: tuple[LogSource, ...] = ()
@@ -58,19 +69,25 @@ class _Members:
 class ElectionSources:
     """Serves a live session and a saved run alike. The ``at_s`` of a stored event is in seconds since the epoch."""
 
-    def __init__(self) -> None:
+    def __init__(self, system: str = "", longest_timeout_s: float | None = None) -> None:
+        """``system`` is its title. A saved run does not tell its longest election timeout."""
+        system = system.lower()
+        if longest_timeout_s is None:
+            built_in = {name: SYSTEMS[name].facts.longest_election_timeout_s for name in SYSTEMS}
+            longest_timeout_s = built_in.get(system, _UNKNOWN_SYSTEMS_TIMEOUT_S)
+        self._evidence = EvidenceLog(system, longest_timeout_s)
         self._events: defaultdict[ElectionEventKind, list[ElectionEvent]] = defaultdict(list)
         self._dropped: list[tuple[float, int]] = []
         """(time of the first, count) of each batch of events that there was no room for."""
         self._polled_nodes: defaultdict[str, PolledNode] = defaultdict(PolledNode)
         self._members = [_Members()]
         self._membership: Membership | None = None
-        self._activity = ActivityLog()
         self._library: RaftLibrary | None = None
         self.revision = 0
         """Rises whenever something is added that may change an election's record."""
 
     def add_view(self, view: ClusterView) -> None:
+        self._evidence.add_view(view)
         events = [event for node in view.nodes for event in self._polled_nodes[node.node].events_in(node)]
         if not events and self._members[-1].voters and view.known_membership is self._membership:
             return
@@ -85,11 +102,13 @@ class ElectionSources:
                 self._members[-1],
                 nodes=tuple(node.node for node in voters),
                 voters=view.membership.voter_count,
+                non_voters=tuple(node.node for node in view.nodes if node.node not in labels),
                 absent=tuple(node.node for node in voters if node.state in UNREACHABLE_STATES),
             ),
         )
 
     def add_fault(self, fault: Fault) -> None:
+        self._evidence.add_fault(fault)
         self._store([fault_event(fault)])
         members = self._members[-1]
         others = tuple(node for node in members.cut_off if node != fault.node)
@@ -112,7 +131,7 @@ class ElectionSources:
         if span is None:
             return
         self.revision += 1
-        self._activity.add_metrics(scrape.node, span)
+        self._evidence.add_metrics(scrape.node, span)
         counts = {ElectionEventKind.PRE_VOTE: span.pre_votes, ElectionEventKind.CAMPAIGN: span.to_candidate}
         length_s = span.until - span.since
         for kind, count in counts.items():
@@ -120,11 +139,14 @@ class ElectionSources:
             self._store([event] * min(count, _MAX_COUNTED_PER_SCRAPE))
 
     def add_restart(self, restart: ClusterRestart) -> None:
-        self._activity.end_usual_values(restart.down_at)
+        self._evidence.readings.end_usual_values(restart.down_at)
+
+    def add_unobserved(self, interval: Unobserved) -> None:
+        self._evidence.add_unobserved(interval)
 
     def add_cpu(self, sample: CpuSample) -> None:
         self.revision += 1
-        self._activity.add_cpu(sample)
+        self._evidence.readings.add_cpu(sample)
 
     def _store(self, events: Iterable[ElectionEvent]) -> None:
         for event in events:
@@ -140,8 +162,8 @@ class ElectionSources:
 
     def forget_before(self, origin: float) -> None:
         """Keep only what an election from ``origin`` on can need, and of a flood of events the first and the last."""
-        since = origin - USUAL_PERIOD_S - RETURN_LOOK_BACK_S
-        self._activity.forget_before(since)
+        since = origin - max(LOOK_BACK_S, RETURN_LOOK_BACK_S) - EVIDENCE_DEADLINE_S
+        self._evidence.forget_before(origin - EVIDENCE_DEADLINE_S)
         del self._members[: self._members_index_at(since)]
         self._dropped = [(at, count) for at, count in self._dropped if at >= since]
         kept_at_each_end = MAX_STORED_EVENTS_PER_KIND // 4
@@ -153,8 +175,8 @@ class ElectionSources:
                 self._dropped.append((events[middle.start].at_s, len(events[middle])))
                 del events[middle]
 
-    def with_events(self, election: Election, now: float | None = None) -> Election:
-        """Return the election with its `Election.events` and `Election.context`. ``now`` marks one in progress."""
+    def with_events(self, election: Election, now: float | None = None, *, diagnosed: bool = True) -> Election:
+        """Return the election with its events, its context and its diagnosis. ``now`` marks one in progress."""
         end_s = last_step_s(election) if now is None else now - election.origin
         until = election.origin + end_s + LATE_REPORT_S if now is None else now
         nearby = self._between(election.origin - RETURN_LOOK_BACK_S, until)
@@ -165,16 +187,53 @@ class ElectionSources:
         actors = (election.old_leader, election.new_leader, *(event.node for event in events))
         context = ElectionContext(
             nodes=tuple(dict.fromkeys((*members.nodes, *filter(None, actors)))),
+            non_voters=members.non_voters,
             absent=members.absent,
             cut_off=members.cut_off,
             voters=members.voters,
             library=self._library,
             unread_logs=members.unread_logs,
             events_left_out=sum(count for at, count in self._dropped if 0 <= at - election.origin <= end_s),
-            old_leader_activity=self._activity.before(election),
         )
         limited = with_event_limit(replace(election, events=tuple(events), context=context))
-        return replace(limited, events=in_causal_order(limited.events))
+        election = replace(limited, events=in_causal_order(limited.events))
+        return self.with_diagnosis(election, self.evidence_of(election, now)) if diagnosed else election
+
+    @staticmethod
+    def with_diagnosis(election: Election, evidence: RecordedEvidence) -> Election:
+        is_explained = election.fault is not None or election.is_restart
+        activity = None if is_explained else old_leader_activity(evidence, election.lost_s or 0.0)
+        context = replace(election.context, old_leader_activity=activity)
+        return replace(election, context=context, diagnosis=diagnose(evidence))
+
+    def evidence_of(self, election: Election, now: float | None = None) -> RecordedEvidence:
+        stopped_s = None
+        if election.first_write_s is not None and election.without_writes_s and not election.writes_from_poll:
+            stopped_s = round(election.first_write_s - election.without_writes_s, 3)
+        loss = Loss(
+            origin=election.origin,
+            leader=election.old_leader,
+            term=election.term_before,
+            end_s=round(last_step_s(election) if now is None else now - election.origin, 3),
+            writes_stopped_s=stopped_s,
+            fault_node=None if election.fault is None else election.fault.node,
+            is_restart=election.is_restart,
+            is_stall=election.stalled and election.serving_s is not None,
+        )
+        # a run that was saved without its log still has the election's own events
+        own = [event for event in election.events if event.source is EventSource.LOG]
+        return self._evidence.around(loss, self._logged_around(loss, now) or own, now or inf)
+
+    def evidence_of_downtime(self, start: float, end: float, reason: DowntimeReason | None) -> RecordedEvidence:
+        leader, term = self._evidence.leader_at(start)
+        loss = Loss(start, leader, term, round(end - start, 3), writes_stopped_s=0.0, is_downtime=True)
+        loss = replace(loss, did_writes_wait=did_writes_wait(reason))
+        return self._evidence.around(loss, self._logged_around(loss))
+
+    def _logged_around(self, loss: Loss, now: float | None = None) -> list[ElectionEvent]:
+        events = self._between(loss.origin - LOOK_BACK_S, now or loss.origin + loss.end_s + EVIDENCE_DEADLINE_S)
+        logged = (event for event in events if event.source is EventSource.LOG)
+        return [replace(event, at_s=round(event.at_s - loss.origin, 3)) for event in logged]
 
     def _between(self, since: float, until: float) -> list[ElectionEvent]:
         found: list[ElectionEvent] = []
@@ -196,4 +255,5 @@ def _event_of(logged: LoggedEvent) -> ElectionEvent:
         votes=logged.votes,
         uncertainty_s=logged.uncertainty_s,
         line=logged.line,
+        seconds=logged.seconds,
     )

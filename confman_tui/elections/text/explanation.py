@@ -9,65 +9,48 @@ from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.core.text.plural import counted, name_list
 from confman_tui.elections.election import Election, ElectionCause
-from confman_tui.elections.events import AgainstUsual, ElectionEventKind, OldLeaderActivity
+from confman_tui.elections.events import ElectionEventKind
 from confman_tui.elections.record.delays import DelayKind, ElectionDelay, delays_of
-from confman_tui.elections.record.triggers import Coincidence, TriggerKind, coincidences_of, trigger_of
+from confman_tui.elections.text.of_diagnosis import advice_text, diagnosis_text
 
 _MAX_DELAYS = 2
 _MAX_LISTED_TERMS = 3
 _SAME_MOMENT_S = 0.5
 _ROUTINE_DELAYS = frozenset({DelayKind.TIMEOUT, DelayKind.DETECTION, DelayKind.VOTING})
 
-_TRIGGER_TEXTS = {
-    TriggerKind.TRANSFER: "{leader} handed over its leadership",
-    TriggerKind.LEADER_DOWN: "{leader} went down",
-    TriggerKind.LEADER_UNRESPONSIVE: "{leader} became unresponsive",
-    TriggerKind.LEADER_WITHOUT_QUORUM: "{leader} lost contact with a majority and stepped down",
-    TriggerKind.LEADER_CUT_OFF: "{leader} responded, but was cut off from the others",
-    TriggerKind.RETURNING_NODE: "{challenger} came back and deposed {leader} with a higher term",
-    TriggerKind.AFTER_RETURN: "{leader} stopped leading just after {challenger} came back",
-    TriggerKind.CHALLENGER: "{challenger} deposed {leader} with a higher term",
-    TriggerKind.LEADER_RESPONDED: "{leader} lost its leadership although it kept responding",
-    TriggerKind.NOT_OBSERVED: "{leader} stopped leading",
-}
-_COINCIDENCE_TEXTS = {
-    Coincidence.SNAPSHOT: "a snapshot",
-    Coincidence.SLOW_FSYNC: "a slow WAL fsync",
-    Coincidence.SLOW_HEARTBEAT: "a slow heartbeat",
-    Coincidence.BUSY_LEADER: "high CPU use on the leader",
-    Coincidence.BUSY_MACHINE: "all CPU cores being busy",
-}
-
 
 def explanation_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
-    """Return the explanation; empty for an election without events, or if they show neither a trigger nor a delay."""
+    """Return the explanation; empty for an election without a record."""
     if election.restart_away_s is not None:
         return f"{restart_text(election.restart_away_s).capitalize()}."
-    if not election.events:
-        return ""
-    delays = [_delay_text(delay, name_of) for delay in _main_delays(delays_of(election))]
     start = _start_text(election, name_of)
-    if election.leader_stayed:
+    if not start:
+        return ""
+    if election.leader_stayed and (election.term_after is not None or not _has_stepped_down(election)):
         return f"{start}. {name_of(election.old_leader)} stayed the leader, so there was no election."
-    if not delays:
-        is_unknown = trigger_of(election).kind is TriggerKind.NOT_OBSERVED and not any(coincidences_of(election))
-        return "" if is_unknown else f"{start}."
-    time = "; then ".join(delays)
-    return f"{start}. {time[0].upper()}{time[1:]}."
+    time = "; then ".join(_delay_text(delay, name_of) for delay in _main_delays(delays_of(election)))
+    return f"{start}. {time[0].upper()}{time[1:]}." if time else f"{start}."
+
+
+def _has_stepped_down(election: Election) -> bool:
+    return any(event.kind is ElectionEventKind.STEP_DOWN for event in election.events)
 
 
 def _start_text(election: Election, name_of: NodeNamer) -> str:
     if election.fault is not None:
-        return _fault_text(election, election.fault, name_of)
-    trigger = trigger_of(election)
-    leader = name_of(election.old_leader)
-    text = _TRIGGER_TEXTS[trigger.kind].format(leader=leader, challenger=name_of(trigger.challenger))
-    if election.stalled and trigger.kind is not TriggerKind.LEADER_UNRESPONSIVE:
-        text = f"{leader} was not seen to lead for a while"
-    coincidences = [_COINCIDENCE_TEXTS[found] for found in coincidences_of(election)]
-    if not coincidences or trigger.kind in (TriggerKind.TRANSFER, TriggerKind.RETURNING_NODE, TriggerKind.AFTER_RETURN):
-        return text
-    return f"{text}, which coincided with {name_list(coincidences)}"
+        return _fault_text(election, election.fault, name_of) if election.events else ""
+    if election.diagnosis is None:
+        return ""
+    was_replaced = not election.stalled or _has_stepped_down(election)
+    return diagnosis_text(election.diagnosis, name_of, was_replaced=was_replaced)
+
+
+def election_advice_text(election: Election) -> str:
+    """Return what to do about the cause, or what would tell its alternatives apart; empty if there is nothing."""
+    if election.diagnosis is None or election.is_restart:
+        return ""
+    has_logs = election.context.library is not None
+    return advice_text(election.diagnosis, has_logs=has_logs, was_replaced=not election.stalled)
 
 
 def _fault_text(election: Election, fault: Fault, name_of: NodeNamer) -> str:
@@ -136,28 +119,3 @@ def _terms_text(terms: Sequence[int]) -> str:
     if len(terms) > _MAX_LISTED_TERMS:
         return f"{len(terms)} terms"
     return f"terms {name_list(map(str, terms))}"
-
-
-def old_leader_activity_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
-    """Return what the old leader was doing just before an election that no injected fault caused; else ""."""
-    if election.is_restart:
-        return ""
-    activity = election.context.old_leader_activity or OldLeaderActivity()
-    parts = [
-        _against_usual_text("CPU", activity.cpu_cores, "{:.2f} cores"),
-        _against_usual_text("machine's CPU", activity.machine_cpu, "{:.0f} %", scale=100),
-        _against_usual_text("slowest WAL fsync at least", activity.fsync_ms, "{:,.1f} ms"),
-        _against_usual_text("slowest heartbeat at least", activity.heartbeat_ms, "{:,.1f} ms"),
-    ]
-    if Coincidence.SNAPSHOT in coincidences_of(election):
-        parts.append("a snapshot")
-    if not any(parts):
-        return ""
-    return f"What coincided on {name_of(election.old_leader)}: {', '.join(filter(None, parts))}."
-
-
-def _against_usual_text(label: str, measured: AgainstUsual | None, form: str, scale: float = 1.0) -> str:
-    if measured is None:
-        return ""
-    text = f"{label} {form.format(measured.value * scale)}"
-    return text if measured.usual is None else f"{text} (usually {form.format(measured.usual * scale)})"

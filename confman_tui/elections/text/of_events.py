@@ -27,6 +27,7 @@ _PLAIN_TEXTS = {
     ElectionEventKind.SERVING: "serves as the leader",
     ElectionEventKind.FIRST_WRITE: "first write acknowledged",
     ElectionEventKind.SNAPSHOT: "logs a snapshot",
+    ElectionEventKind.SHUTDOWN: "is told to stop",
 }
 _FAULT_TEXTS = {kind.value: f"is {kind.traits.past_tense}" for kind in FaultKind}
 _REJECTION_TEXTS: dict[str, str] = {
@@ -72,6 +73,8 @@ def _action_text(event: ElectionEvent, election: Election, name_of: NodeNamer) -
             return _win_text(event, election.context.voters)
         case ElectionEventKind.STEP_DOWN:
             return _step_down_text(event.reason, peer)
+        case ElectionEventKind.SLOW_FSYNC:
+            return f"ends a WAL fsync of {event.seconds or 0.0:.1f} s"
         case ElectionEventKind.FOLLOW:
             return f"follows {peer}"
         case _:

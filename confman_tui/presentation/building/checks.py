@@ -16,7 +16,7 @@ from confman_tui.checks.values import CHECK as VALUES
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.tiles import acknowledged_text, split_acknowledged
-from confman_tui.results.disruptions import downtime_events, parts_of_all
+from confman_tui.results.disruptions import cause_in_place_of_advice, downtime_events, parts_of_all
 from confman_tui.results.findings import measured_runs
 from confman_tui.results.formatting import counted
 from confman_tui.results.model import ScenarioResult
@@ -111,6 +111,7 @@ def _downtime_text(results: Sequence[ScenarioResult], verification: Verification
     outages = [outage for result in results for outage in result.outages]
     reasons = [outage.reason for outage in outages if outage.reason is not None]
     parts = parts_of_all(outages)
+    cause = cause_in_place_of_advice(outages)
     if (
         len(outages) < 2
         and len(parts) < 2
@@ -123,7 +124,7 @@ def _downtime_text(results: Sequence[ScenarioResult], verification: Verification
     if len(outages) > 1:
         events = len(downtime_events(outages))
         text += f" in total, in {'one run of slow acknowledgements' if events == 1 else f'{events:,} outages'}"
-    return f"{text}: {reasons_text(reasons, verification, parts)}" if reasons else text
+    return f"{text}: {reasons_text(reasons, verification, parts, cause)}" if reasons else text
 
 
 def evidence_beside_example(finding: Finding) -> Evidence:

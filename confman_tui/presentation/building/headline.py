@@ -11,8 +11,6 @@ from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.core.errors import Reason
 from confman_tui.elections.election import Election, ElectionCause
-from confman_tui.elections.record.triggers import TriggerKind, trigger_of
-from confman_tui.elections.text.explanation import explanation_text
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.tiles import capacity_tile, drill_tiles, impact_tiles, lost_tile, speed_tiles
 from confman_tui.presentation.page import Badge, Headline, Tile, Tone
@@ -214,13 +212,10 @@ def _election_phrases(results: Sequence[ScenarioResult]) -> Iterator[Phrase]:
 
 def _election_cause_text(election: Election) -> str:
     fault = election.fault
-    cause = election.cause
     if fault is not None:
         return f"{PAST_TENSE[fault.kind]} {_FAULT_SOURCE_TEXTS.get(fault.by, f'by {fault.by}')}"
-    if cause in (None, ElectionCause.UNKNOWN) and explanation_text(election):
-        has_returned = trigger_of(election).kind is TriggerKind.RETURNING_NODE
-        return "forced by a returning node" if has_returned else "unplanned"
-    return "cause unknown" if cause is None or cause is ElectionCause.UNKNOWN else election.cause_label
+    is_unknown = election.diagnosis is None and election.cause in (None, ElectionCause.UNKNOWN)
+    return "cause unknown" if is_unknown and not election.is_restart else election.cause_label
 
 
 def _failed_checks(verdict: Verdict, results: Sequence[AnyResult]) -> Iterator[Phrase]:

@@ -20,7 +20,7 @@ from confman_tui.presentation.building.run_pages import (
 )
 from confman_tui.presentation.graphs.chart_data import time_chart_data
 from confman_tui.presentation.graphs.time_charts import time_charts
-from confman_tui.presentation.page import Headline, Remark, ResultPage, Section, TestCase
+from confman_tui.presentation.page import Headline, ResultPage, Section, TestCase
 from confman_tui.presentation.tables.election_text import start_time_text
 from confman_tui.presentation.tables.health_tables import findings_history_table, health_headline, members_table
 from confman_tui.results.command import CommandResult
@@ -45,8 +45,6 @@ def watch_page(watched: WatchSummary, verdict: Verdict, now: float, elections: S
     names = NodeNames(display_names(nodes, watched.health.latest))
     seen = monitoring_headline_text(watched, now) if watched.view is not None else ""
     remarks = remarks_of(verdict.reasons, (), RemarkContext(names))
-    if why := watched.last_spurious_evidence:
-        remarks.append(Remark("election", "note", f"at the last spurious election, {names.resolve(why)}"))
     phrases = (HeadlineMetric(HeadlineTopic.ELECTIONS, seen),) if seen else ()
     head = Headline(badge_of(verdict), seen, (), phrases)
     events = elections_as_events([(start_time_text(election), election) for election in elections], names)

@@ -16,7 +16,7 @@ from confman_tui.presentation.building.pacing import pace_text
 from confman_tui.presentation.page import Tile, Tone
 from confman_tui.presentation.tables.result_notes import user_count_text
 from confman_tui.results.capacity import Capacity
-from confman_tui.results.disruptions import Outage, downtime_events
+from confman_tui.results.disruptions import Outage, cause_in_place_of_advice, downtime_events
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import counted, milliseconds, name_list
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
@@ -111,7 +111,9 @@ def _outages_tile(outages: Sequence[Outage]) -> Tile:
     unfinished = any(outage.lasting for outage in outages)
     number = duration(longest.seconds, longest.uncertainty_s, unfinished=unfinished)
     details = [f"longest of {events}"] if events > 1 else []
-    if (reason := longest.main_reason) is not None and reason.kind is not DowntimeKind.NO_LEADER:
+    if cause := cause_in_place_of_advice(outages):
+        details.append(cause)
+    elif (reason := longest.main_reason) is not None and reason.kind is not DowntimeKind.NO_LEADER:
         details.append(f"mainly because {reason.text}" if len(longest.parts) > 1 else reason.text)
     text = f"{format_number(number)} write downtime" + (f" ({'; '.join(details)})" if details else "")
     phrase = Phrase(Topic.DOWNTIME, text, f"{format_number(number, with_margin=False)} write downtime")

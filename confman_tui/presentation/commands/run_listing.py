@@ -41,6 +41,7 @@ from confman_tui.settings import Settings
 from confman_tui.settings.options.demo import timing_text
 from confman_tui.settings.setting import PROGRAM
 from confman_tui.storage.files.drill_files import with_election_records
+from confman_tui.storage.files.election_files import election_document, outage_document
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.series_files import series_document
@@ -214,9 +215,26 @@ def run_details_json(run: StoredRun) -> str:
         document["hunt"] = run.document("hunt.json")
         if (drill := run.drill()) is not None:
             document["drill"] = with_election_records(document["drill"], early.in_drill(drill))
+        if result is None and (run.manifest.kind == "watch" or not run.manifest.complete):
+            document |= _recorded_incidents_document(run)
     except ResultsError as error:
         document["problems"] = [str(error)]
     return json.dumps(document, indent=2)
+
+
+def _recorded_incidents_document(run: StoredRun) -> dict[str, Any]:
+    """Serialize the elections and outages of a watch, or of a run that was cut off: only their events have them."""
+    opened = open_run(run)
+    timeline = opened.run_timeline()
+    names = timeline.node_names
+    end = run.manifest.ended or (timeline.watched.view.at if timeline.watched.view else run.manifest.started)
+    outages = timeline.outages(run.manifest.started, end)
+    diagnosed = (opened.early_elections.with_diagnosis(outage, timeline.elections) for outage in outages)
+    return {
+        "elections": [election_document(election, names=names) for election in timeline.elections],
+        "outages": [outage_document(outage, names) for outage in diagnosed],
+        **({"problems": list(opened.problems)} if opened.problems else {}),
+    }
 
 
 def run_details_table(run: StoredRun) -> Table:

@@ -10,7 +10,8 @@ from confman_tui.elections.election import Election
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind
 from confman_tui.elections.record.phases import ElectionPhase, phases_of
 from confman_tui.elections.record.phases import ElectionPhaseKind as ElectionPhaseKind
-from confman_tui.elections.text.explanation import explanation_text, old_leader_activity_text
+from confman_tui.elections.text.explanation import election_advice_text, explanation_text
+from confman_tui.elections.text.of_diagnosis import evidence_text
 from confman_tui.elections.text.of_events import election_event_text, hidden_votes_text
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.graphs.election_lanes import (
@@ -56,7 +57,7 @@ class ElectionPicture:
     title_parts: tuple[str, ...]
     """Such as ``Election 1 of 2``, ``node-1 → node-2``, ``term 2 → 4`` and ``write downtime 2.95 s``."""
     explanation: str
-    old_leader_activity: str
+    advice: str
     """Shown right after the explanation."""
     notes: tuple[str, ...]
     """Sentences, the most important first."""
@@ -106,7 +107,7 @@ def election_picture(
     return ElectionPicture(
         title_parts=tuple(filter(None, title_parts)),
         explanation=explanation_text(election, name_of) or election_cause_text(election, name_of),
-        old_leader_activity=old_leader_activity_text(election, name_of),
+        advice=f"→ {advice}" if (advice := election_advice_text(election)) else "",
         notes=tuple(filter(None, _notes(election, name_of))),
         hidden_votes=hidden_votes_text(election, name_of) if now is None else "",
         start_s=start_s,
@@ -171,6 +172,13 @@ def _cost_text(election: Election, elapsed_s: float | None) -> str:
 
 
 def _notes(election: Election, name_of: NodeNames) -> Iterator[str]:
+    diagnosis = election.diagnosis
+    if (
+        diagnosis is not None
+        and diagnosis.evidence
+        and not (election.fault or election.is_restart or diagnosis.is_unknown)
+    ):
+        yield f"Evidence: {evidence_text(diagnosis, name_of)}."
     if earlier_s := election.earlier_downtime_s:
         yield f"The write downtime began {earlier_s:.1f} s before this election."
     if stall := worst_stall([election]):
@@ -181,8 +189,6 @@ def _notes(election: Election, name_of: NodeNames) -> Iterator[str]:
         yield f"Throughput was back at 90 % after {seconds(election.recover90_s)}."
     if missed := round(election.writes_missed or 0.0):
         yield f"About {counted(missed, 'write')} missed, compared with the earlier rate."
-    if election.evidence and election.fault is None and not election.is_restart and explanation_text(election, name_of):
-        yield f"Evidence: {name_of.resolve(election.evidence)}."
     if election.writes_from_poll and election.without_writes_s is not None:
         yield "Without writes in flight, write downtime counts from the last healthy poll."
     if left_out := election.context.events_left_out:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.elections.diagnosis.causes import DiagnosedCause
+from confman_tui.elections.election import Election
 from confman_tui.presentation.tables.phase_columns import PHASE_TITLES, phase_columns
 from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, name_list, node_display_name, two_decimals
@@ -14,6 +15,13 @@ from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.run_timeline import NodeNamer
 
 _TIME_FORMAT = "%a %H:%M:%S"
+_LEADER_STATES: dict[tuple[DiagnosedCause, ...], str] = {
+    (DiagnosedCause.LEADER_ENDED,): "gone",
+    (DiagnosedCause.LEADER_LEFT,): "left",
+    (DiagnosedCause.LEADER_SILENT,): "unresponsive",
+    (DiagnosedCause.LEADER_CUT_OFF,): "cut off",
+    (DiagnosedCause.UNKNOWN,): "lost",
+}
 
 
 def term_change_text(election: Election, separator: str = " to ") -> str:
@@ -31,9 +39,11 @@ def short_cause(election: Election, name_of: NodeNamer = node_display_name) -> s
         return f"{election.fault.kind} {'all' if election.fault.power_cut else name_of(election.fault.node)}"
     if election.is_restart:
         return "restart"
-    if election.cause in (ElectionCause.SPURIOUS, ElectionCause.TRANSFER, ElectionCause.PARTITION):
-        return f"{election.cause}, {name_of(election.old_leader)}"
-    return f"{name_of(election.old_leader)} {election.old_leader_fate}"
+    if (diagnosis := election.diagnosis) is None:
+        return f"{election.cause_label}, {name_of(election.old_leader)}"
+    if (state := _LEADER_STATES.get(diagnosis.causes)) is not None:
+        return f"{name_of(election.old_leader)} {state}"
+    return ", ".join(filter(None, (diagnosis.label, diagnosis.node and name_of(diagnosis.node))))
 
 
 def start_time_text(election: Election) -> str:

@@ -11,7 +11,9 @@ from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import ClusterView, Fact
 from confman_tui.cluster.unobserved import Unobserved
+from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.elections.election import Election
+from confman_tui.elections.evidence.recorded import RecordedEvidence
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample
 
@@ -105,7 +107,7 @@ class ElectionMeasured:
 
     election: Election
     explained: bool = False
-    """Whether this is an update that only adds evidence for the cause."""
+    """Whether this is an update that only adds evidence for the cause. Only versions up to 0.8.0 saved such."""
     freed: bool = False
     """Whether this is an update that only adds `Election.stuck_writes`, the count of stalled writes."""
     stall_ended: bool = False
@@ -116,12 +118,28 @@ class ElectionMeasured:
 
 @dataclass(frozen=True, slots=True)
 class ElectionEventsAdded:
-    """Logs or metrics have added to a measured election's events. Whoever does not know the election ignores this: it
+    """Logs or metrics have added to a measured election's record. Whoever does not know the election ignores this: it
     may belong to the run before."""
 
     election: Election
     changes_explanation: bool = False
     adds_logged_events: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class DowntimeDiagnosed:
+    """Long write downtime without an election has a diagnosis, which replaces any earlier one."""
+
+    window: WriteWindow
+    diagnosis: ElectionDiagnosis
+    changes_causes: bool = True
+
+
+@dataclass(frozen=True, slots=True)
+class EvidenceRecorded:
+    """The evidence that a diagnosis is a function of, for the saved run. It replaces any with the same origin."""
+
+    evidence: RecordedEvidence
 
 
 @dataclass(frozen=True, slots=True)
@@ -150,6 +168,7 @@ ClusterEvent = (
     | FaultCaused
     | ElectionMeasured
     | ElectionEventsAdded
+    | DowntimeDiagnosed
     | ReturnMeasured
     | StreamsSampled
 )

@@ -189,7 +189,8 @@ def _election_incidents(election: Election, name_of: NodeNamer) -> Iterator[Inci
 
 def _downtime_event_text(event: Sequence[Outage], cause: str, name_of: NodeNamer) -> str:
     longest = max(event, key=lambda outage: outage.seconds)
-    text = outage_text(replace(longest, fault=None, cause=cause), name_of)
+    # a fault and an election have entries of their own
+    text = outage_text(replace(longest, fault=None, cause=cause, diagnosis=longest.own_diagnosis), name_of)
     if len(event) == 1:
         return text
     return f"slow writes for {event[-1].end - event[0].start:.1f} s, with {len(event)} gaps; the longest: {text}"

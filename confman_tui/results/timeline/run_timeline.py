@@ -18,9 +18,11 @@ from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.text.plural import plural_s
+from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, of_fault
 from confman_tui.elections.election import Election, ElectionCause
-from confman_tui.elections.record.triggers import TriggerKind, trigger_of
-from confman_tui.elections.text.explanation import explanation_text
+from confman_tui.elections.record.downtime import DIAGNOSED_DOWNTIME_S, election_behind
+from confman_tui.elections.text.explanation import election_advice_text, explanation_text
+from confman_tui.elections.text.of_diagnosis import advice_text, diagnosis_text, with_advice
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
 from confman_tui.load.metrics.saturation import GeneratorBound
@@ -33,6 +35,7 @@ from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.timeline.cluster_events import (
     ClusterChanged,
     ClusterRestarted,
+    DowntimeDiagnosed,
     ElectionEventsAdded,
     ElectionMeasured,
     FactObserved,
@@ -52,6 +55,7 @@ from confman_tui.settings.faults.kinds import ALL_FAULTS, format_fault
 
 _DOWNTIME_END_CONFIRMATION_TIMEOUT_S = 1.0
 """A downtime that seems to have ended is dropped unless a `WindowClosed` event confirms it within this time."""
+_MAX_ELECTIONS_IN_OUTAGE = 20
 _ACKNOWLEDGEMENT_HOLDS_S = 1.0
 """A node counts as serving between two acknowledgements that are less than this apart."""
 
@@ -82,10 +86,11 @@ class RunTimeline:
         """Downtime that an acknowledgement has ended, until `WindowClosed` gives its exact length."""
         self._abandoned: deque[WriteWindow] = deque(maxlen=MAX_RECORDS)
         """Downtime that was still open when write attempts ceased, cut off at that moment."""
+        self._downtime_diagnoses: deque[DowntimeDiagnosed] = deque(maxlen=MAX_RECORDS)
 
     def copy(self) -> RunTimeline:
         clone = copy(self)
-        for name in ("faults", "windows", "streams", "waits", "watched", "roles", "_abandoned"):
+        for name in ("faults", "windows", "streams", "waits", "watched", "roles", "_abandoned", "_downtime_diagnoses"):
             setattr(clone, name, getattr(self, name).copy())
         clone._lagging = {node: track.copy() for node, track in self._lagging.items()}
         clone._acknowledging = {node: track.copy() for node, track in self._acknowledging.items()}
@@ -100,6 +105,8 @@ class RunTimeline:
             case ElectionEventsAdded(election):
                 self.watched.relabel(election)
                 self.elections = [election if known.origin == election.origin else known for known in self.elections]
+            case DowntimeDiagnosed():
+                self._downtime_diagnoses.append(event)
             case ReturnMeasured(recovery):
                 self._add_recovery(recovery)
             case WindowClosed(window):
@@ -229,11 +236,23 @@ class RunTimeline:
         """Return those ``windows`` that overlap the interval, unclipped and with their causes. One that lasts ends
         ``now``."""
         found = (
-            self._with_cause(_outage_of(window, now), window)
+            self.with_diagnosis(self._with_cause(_outage_of(window, now), window))
             for window in windows
             if (window.end or now) > start and window.start < end
         )
         return tuple(sorted(found, key=lambda outage: outage.start))
+
+    def with_diagnosis(self, outage: Outage) -> Outage:
+        """Return the outage with the latest diagnosis, which late evidence can still change."""
+        before = self.elections[: bisect_left(self.elections, outage.latest_end, key=lambda election: election.origin)]
+        diagnosed = with_diagnosis_of_cause(outage, before[-_MAX_ELECTIONS_IN_OUTAGE:])
+        if diagnosed.diagnosis is not None or outage.seconds <= DIAGNOSED_DOWNTIME_S:
+            return diagnosed
+        middle = outage.start + outage.seconds / 2
+        for event in reversed(self._downtime_diagnoses):
+            if event.window.start <= middle <= (event.window.end or middle):
+                return replace(outage, diagnosis=event.diagnosis)
+        return outage
 
     def _with_cause(self, outage: Outage, window: WriteWindow) -> Outage:
         outage = replace(outage, parts=fitted(window.parts, outage.seconds))
@@ -249,6 +268,15 @@ class RunTimeline:
         was_stalled = window.stood_still_s > outage.seconds / 2
         cause = "not caused by the cluster: this program was stalled" if was_stalled else ""
         return replace(outage, fault=fault, cause=cause)
+
+
+def with_diagnosis_of_cause(outage: Outage, elections: Iterable[Election]) -> Outage:
+    """Return the outage with the diagnosis of its fault or its election; without either, with none."""
+    election = election_behind(outage.start, outage.latest_end, elections)
+    diagnosis = None if election is None else election.diagnosis
+    if outage.fault is not None and not outage.began_before(outage.fault.at):
+        diagnosis = of_fault(outage.fault.node)
+    return replace(outage, diagnosis=diagnosis, had_election=election is not None)
 
 
 def _periods_of(track: Track[bool] | None, start: float, end: float) -> list[Period]:
@@ -361,17 +389,15 @@ def election_cause_text(election: Election, name_of: NodeNamer = node_display_na
         return fault_text(election.fault, name_of)
     if election.is_restart:
         return "the cluster was restarted"
-    if election.cause is None:
-        return ""
-    word = "cause unknown" if election.cause is ElectionCause.UNKNOWN else election.cause_label
-    return f"{word}: {election.evidence}" if election.evidence else word
+    return "" if election.cause is None and election.diagnosis is None else election.cause_label
 
 
 def saved_cause_text(election: Election) -> str:
-    """Return the value of `Outage.cause`, which names the cause as JSON does."""
-    if election.cause is ElectionCause.NODE_GONE and not election.is_restart:
-        return ": ".join(filter(None, (election.cause.text, election.evidence)))
-    return election_cause_text(election)
+    """Return the value of `Outage.cause`, which names the election's `cause` as JSON does."""
+    if election.fault is not None or election.is_restart or election.cause is None:
+        return election_cause_text(replace(election, diagnosis=None))
+    word = "cause unknown" if election.cause is ElectionCause.UNKNOWN else election.cause.text
+    return ": ".join(filter(None, (word, election.evidence)))
 
 
 def election_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
@@ -382,17 +408,7 @@ def election_text(election: Election, name_of: NodeNamer = node_display_name) ->
     explanation = explanation_text(election, name_of)
     if not explanation:
         return "; ".join(filter(None, (outcome, election_cause_text(election, name_of))))
-    return f"{'; '.join(filter(None, (outcome, _cause_beside_explanation(election))))}. {explanation}"
-
-
-def _cause_beside_explanation(election: Election) -> str:
-    """Return what the cause adds to the explanation: the polls' evidence, where the events don't show the trigger."""
-    trigger = trigger_of(election).kind
-    if trigger is TriggerKind.NOT_OBSERVED:
-        return election.evidence
-    if trigger in (TriggerKind.LEADER_RESPONDED, TriggerKind.LEADER_CUT_OFF):
-        return election_cause_text(election)
-    return ElectionCause.SPURIOUS.text if election.cause is ElectionCause.SPURIOUS else ""
+    return with_advice(f"{outcome}. {explanation}", election_advice_text(election))
 
 
 def election_outcome_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
@@ -417,7 +433,15 @@ def stalled_writes_text(election: Election, name_of: NodeNamer = node_display_na
 def outage_text(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
     text = f"write downtime {format_number(duration(outage.seconds, outage.uncertainty_s, unfinished=outage.lasting))}"
     text += ", until the end of the run" if outage.lasting else ""
+    if (diagnosis := outage.own_diagnosis) is not None:
+        text = "; ".join(filter(None, (text, outage.why)))
+        return f"{text}. {downtime_diagnosis_text(diagnosis, name_of)}"
     return "; ".join(filter(None, (text, outage.why, outage_cause(outage, name_of))))
+
+
+def downtime_diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer = node_display_name) -> str:
+    sentence = diagnosis_text(diagnosis, name_of, was_replaced=False)
+    return with_advice(f"{sentence}.", advice_text(diagnosis, has_logs=False, was_replaced=False))
 
 
 def outage_cause(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
@@ -426,6 +450,8 @@ def outage_cause(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
         return "" if outage.began_before(outage.fault.at) else fault_text(outage.fault, name_of)
     if len(outage.parts) > 1 and outage.parts[0].had_leader:
         return ""
+    if outage.diagnosis is not None and (outage.had_election or not outage.diagnosis.is_unknown):
+        return outage.diagnosis.label
     return outage.cause.removeprefix(f"{ElectionCause.NODE_GONE.text}: ")
 
 

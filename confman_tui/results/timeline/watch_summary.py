@@ -56,8 +56,6 @@ class WatchSummary:
         """Counts only the periods without a leader that have ended."""
         self.leaderless_periods: tuple[LeaderlessPeriod, ...] = ()
         """The worst of those that lasted `MIN_LEADERLESS_S` or longer."""
-        self.last_spurious_evidence = ""
-        """The text that says why the latest spurious election was classified as spurious."""
         self.member_changes: tuple[Fact, ...] = ()
         self.restarts: tuple[ClusterRestart, ...] = ()
         self.health = HealthRecord()
@@ -97,9 +95,6 @@ class WatchSummary:
             case Election() if not update.stalled:
                 self.causes[update.origin] = update.cause or ElectionCause.UNKNOWN
                 self.relabel(update)
-                self.last_spurious_evidence = (
-                    update.evidence if update.cause is ElectionCause.SPURIOUS else self.last_spurious_evidence
-                )
 
     def restart_covering(self, *times: float) -> ClusterRestart | None:
         return next((restart for restart in reversed(self.restarts) if restart.covers(*times)), None)
@@ -116,7 +111,7 @@ class WatchSummary:
         ]
 
     def relabel(self, election: Election) -> None:
-        """Take the label of a known election's cause, which depends on its events."""
+        """Take the label of a known election's cause, which late evidence can change."""
         if election.origin in self.causes:
             self._cause_labels[election.origin] = election.cause_label
 

@@ -18,6 +18,7 @@ from confman_tui.session.event_log.event_reader import EventsReader, RawEventLin
 from confman_tui.session.events import (
     DrillRoundEnded,
     ElectionAdvanced,
+    ElectionEventsAdded,
     ElectionMeasured,
     Event,
     ScenarioEnded,
@@ -97,7 +98,7 @@ class RecordedEvents:
         match event:
             case ElectionAdvanced(election):
                 return replace(event, election=self._early_elections.with_events(election, line.at))
-            case ElectionMeasured(election):
+            case ElectionMeasured(election) | ElectionEventsAdded(election):
                 return replace(event, election=self._early_elections.with_events(election))
             case WindowClosed(window) | WindowRevised(window):
                 return replace(event, window=self._early_elections.with_parts(window))

@@ -1,23 +1,34 @@
-"""Keeps the events of a live session's elections up to date, since logs and metrics can arrive after an election."""
+"""Keeps a live session's events and diagnoses up to date, since logs and metrics can arrive after an election."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
+from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
+from confman_tui.elections.diagnosis.rules import diagnose
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import EventSource
+from confman_tui.elections.evidence.recorded import EVIDENCE_DEADLINE_S, RecordedEvidence
+from confman_tui.elections.record.downtime import DIAGNOSED_DOWNTIME_S, election_behind
 from confman_tui.elections.record.own_events import LATE_REPORT_S, last_step_s
 from confman_tui.elections.record.sources import ElectionSources
 from confman_tui.elections.text.explanation import explanation_text
-from confman_tui.session.events import ElectionAdvanced, ElectionEventsAdded
+from confman_tui.results.timeline.roles import MAX_RECORDS
+from confman_tui.session.events import DowntimeDiagnosed, ElectionAdvanced, ElectionEventsAdded, EvidenceRecorded
 
 FINAL_AFTER_S = 2 * LATE_REPORT_S
 """This long after its last step, an election's events no longer change."""
-_MAX_REFRESHED_ELECTIONS = 3
-_REST_PER_EVENT_S = 0.01
-"""Updates take time from the load, so those of an election with many events come less often."""
+_MAX_REFRESHED = 3
+"""Of elections, and of downtimes. In a storm, the earlier ones stay as they are."""
+_REST_PER_ENTRY_S = 0.01
+"""Updates take time from the load, so those with many events or much evidence come less often."""
+_FIRST_SCRAPES_S = 2.0
+"""The diagnosis of a downtime waits this long after its end, for the metrics that will probably decide it."""
+
+Update = ElectionAdvanced | ElectionEventsAdded | DowntimeDiagnosed | EvidenceRecorded
 
 
 def _logged_count(election: Election) -> int:
@@ -27,18 +38,23 @@ def _logged_count(election: Election) -> int:
 class ElectionRecords:
     """Used on the session's loop."""
 
-    def __init__(self) -> None:
-        self.sources = ElectionSources()
+    def __init__(self, sources: ElectionSources) -> None:
+        self.sources = sources
         self._revision = 0
         self._next_update_at = -inf
         self._in_progress: Election | None = None
+        self._of_downtimes: dict[float, ElectionDiagnosis] = {}
+        """The diagnoses that were reported for the downtimes that are still refreshed, by their start."""
+        self._unsaved: dict[float, RecordedEvidence] = {}
+        """The latest evidence for each loss that is still refreshed, by its origin."""
+        self._saved_count = 0
 
     def of_finished(self, election: Election, reported: Sequence[Election]) -> Election:
         """Return the election with its events. If it is among those ``reported``, it keeps the events that it has."""
         known = next((other for other in reversed(reported) if other.origin == election.origin), None)
         if known is None:
-            return self.sources.with_events(election)
-        return replace(election, events=known.events, context=known.context)
+            return self._with_diagnosis(self.sources.with_events(election, diagnosed=False))
+        return _with_record_of(known, election)
 
     def of_unfinished(self, election: Election, now: float) -> Election:
         """Return the election with its events so far. Those of a storm are left to `updates`."""
@@ -52,31 +68,90 @@ class ElectionRecords:
         known = self._in_progress
         if known is None or known.origin != unfinished.origin:
             return unfinished
-        return replace(unfinished, events=known.events, context=known.context)
+        return _with_record_of(known, unfinished)
 
     def is_update_due(self, now: float) -> bool:
-        return self.sources.revision != self._revision and now >= self._next_update_at
+        """Return whether there is news, or a diagnosis is open: that a node stays as it is can be evidence too."""
+        return now >= self._next_update_at and (self.sources.revision != self._revision or bool(self._unsaved))
 
     def updates(
-        self, finished: Sequence[Election], unfinished: Election | None, now: float
-    ) -> list[ElectionAdvanced | ElectionEventsAdded]:
-        """Return an event for each election of which more is known now."""
+        self,
+        finished: Sequence[Election],
+        unfinished: Election | None,
+        downtimes: Sequence[WriteWindow],
+        now: float,
+        *,
+        is_concluding: bool = False,
+    ) -> list[Update]:
+        """Return an event for each election and recent downtime of which more is known now, and the evidence of those
+        that are final. ``is_concluding`` means that a result is drawn now, so that nothing can wait."""
         self._revision = self.sources.revision
-        latest = finished[-_MAX_REFRESHED_ELECTIONS:]
-        open_records = [known for known in latest if now < known.origin + last_step_s(known) + FINAL_AFTER_S]
-        updates: list[ElectionAdvanced | ElectionEventsAdded] = []
-        for known in open_records:
-            election = self.sources.with_events(known)
-            if election != known:
-                changes_explanation = explanation_text(election) != explanation_text(known)
-                adds_logged_events = _logged_count(election) > _logged_count(known)
-                updates.append(ElectionEventsAdded(election, changes_explanation, adds_logged_events))
+        open_elections = [known for known in finished[-_MAX_REFRESHED:] if now < _refreshed_until(known)]
+        updates: list[Update] = [*self._election_updates(open_elections, now)]
         if unfinished is not None:
             election = self.sources.with_events(unfinished, now)
             if self._in_progress is None or election.events != self._in_progress.events:
                 updates.append(ElectionAdvanced(election))
             self._in_progress = election
-            open_records.append(election)
-        self.sources.forget_before(min((election.origin for election in open_records), default=now))
-        self._next_update_at = now + _REST_PER_EVENT_S * sum(len(election.events) for election in open_records)
+            open_elections.append(election)
+        elections = [*finished[-MAX_RECORDS:], *filter(None, [unfinished])] if downtimes else []
+        windows = [window for window in downtimes if _needs_diagnosis(window, elections, now)][-_MAX_REFRESHED:]
+        updates += self._downtime_updates(windows, now, is_concluding=is_concluding)
+        origins = {*(election.origin for election in open_elections), *(window.likely_start for window in windows)}
+        entries = sum(len(election.events) for election in open_elections)
+        entries += sum(len(evidence.polls) + len(evidence.readings) for evidence in self._unsaved.values())
+        updates += self._final_evidence(set() if is_concluding else origins)
+        self.sources.forget_before(min((now, *origins, *(window.start for window in downtimes))))
+        self._next_update_at = now + min(_REST_PER_ENTRY_S * entries, LATE_REPORT_S)
         return updates
+
+    def _with_diagnosis(self, election: Election) -> Election:
+        evidence = self.sources.evidence_of(election)
+        if election.fault is None:
+            self._unsaved[election.origin] = evidence
+        return self.sources.with_diagnosis(election, evidence)
+
+    def _election_updates(self, elections: Sequence[Election], now: float) -> Iterator[ElectionEventsAdded]:
+        for known in elections:
+            gets_events = now < known.origin + last_step_s(known) + FINAL_AFTER_S
+            election = self._with_diagnosis(self.sources.with_events(known, diagnosed=False) if gets_events else known)
+            if election != known:
+                changes_explanation = explanation_text(election) != explanation_text(known)
+                yield ElectionEventsAdded(election, changes_explanation, _logged_count(election) > _logged_count(known))
+
+    def _downtime_updates(
+        self, windows: Sequence[WriteWindow], now: float, *, is_concluding: bool
+    ) -> Iterator[DowntimeDiagnosed]:
+        reported = self._of_downtimes
+        self._of_downtimes = {}
+        for window in windows:
+            start = window.likely_start
+            if window.end is None and not is_concluding:
+                continue
+            evidence = self._unsaved[start] = self.sources.evidence_of_downtime(start, window.end or now, window.reason)
+            if is_concluding or start in reported or now >= (window.end or now) + _FIRST_SCRAPES_S:
+                diagnosis = self._of_downtimes[start] = diagnose(evidence)
+                if diagnosis != (known := reported.get(start)):
+                    yield DowntimeDiagnosed(window, diagnosis, known is None or known.causes != diagnosis.causes)
+
+    def _final_evidence(self, open_origins: set[float]) -> Iterator[EvidenceRecorded]:
+        for origin in sorted(self._unsaved.keys() - open_origins):
+            evidence = self._unsaved.pop(origin)
+            if self._saved_count < MAX_RECORDS:
+                self._saved_count += 1
+                yield EvidenceRecorded(evidence)
+
+
+def _with_record_of(known: Election, election: Election) -> Election:
+    return replace(election, events=known.events, context=known.context, diagnosis=known.diagnosis)
+
+
+def _refreshed_until(election: Election) -> float:
+    """Return the deadline for late evidence. A fault of ours needs none, only the election's events."""
+    return election.origin + last_step_s(election) + (EVIDENCE_DEADLINE_S if election.fault is None else FINAL_AFTER_S)
+
+
+def _needs_diagnosis(window: WriteWindow, elections: Sequence[Election], now: float) -> bool:
+    start = window.likely_start
+    end = window.end or now
+    return end - start > DIAGNOSED_DOWNTIME_S and election_behind(start, end, elections) is None

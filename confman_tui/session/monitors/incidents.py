@@ -14,7 +14,9 @@ from confman_tui.cluster.states import ClusterView, Fact, Poll
 from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.core.clock import Clock
 from confman_tui.elections.election import Election
+from confman_tui.elections.evidence.recorded import EVIDENCE_DEADLINE_S
 from confman_tui.elections.record.limits import with_event_limit
+from confman_tui.elections.record.sources import ElectionSources
 from confman_tui.elections.tracking.claims import LeaderClaims
 from confman_tui.elections.tracking.meter import ElectionMeter
 from confman_tui.elections.write_downtime import with_current_downtime
@@ -42,7 +44,6 @@ from confman_tui.session.events import (
 )
 from confman_tui.session.monitors.cluster_monitor import ChangeListener, Monitor
 from confman_tui.session.monitors.election_records import ElectionRecords
-from confman_tui.session.monitors.election_strain import ElectionOverloadExplainer
 from confman_tui.session.monitors.fault_tracker import FaultTracker
 from confman_tui.session.monitors.restart_monitor import RestartMonitor
 from confman_tui.session.monitors.stall_log import StallLog
@@ -68,8 +69,7 @@ class IncidentTracker(ChangeListener):
             transfers=facts.transfers_leadership,
             resigns=facts.is_plugin,
         )
-        self._records = ElectionRecords()
-        self._overload_explainer = ElectionOverloadExplainer(monitor.metrics)
+        self._records = ElectionRecords(ElectionSources(facts.title, facts.longest_election_timeout_s))
         self._stalled_write_counter = StalledWriteCounter(monitor.recorder.slow_writes)
         self.stalls = StallLog()
         """How long the load's users were blocked, second by second."""
@@ -140,6 +140,7 @@ class IncidentTracker(ChangeListener):
         self._election_meter.on_view(view)
 
     def on_unobserved(self, interval: Unobserved) -> None:
+        self._records.sources.add_unobserved(interval)
         if interval.cause is Blindness.NOT_POLLED:
             self.fault_tracker.extend_time_limits(interval.seconds - interval.asleep_s)
 
@@ -157,21 +158,27 @@ class IncidentTracker(ChangeListener):
         self._revise_elections((*drained.closed, *drained.revised, *drained.disproved))
         if self.stalls.idle and not self._monitor.recording_writes:
             self._report_elections_with_client_stalls(final=True)
-        self._report_elections(self._overload_explainer.pop_newly_explained(drained.at), overload_added=True)
         self._report_elections(self._stalled_write_counter.updated_elections(drained.at), stalled_writes_added=True)
         for recovery in self._recovery_timer.tick(drained.at):
             self._report_recovery(recovery)
         if self._records.is_update_due(drained.at):
-            self.update_election_events()
+            self._update_records(is_concluding=False)
 
     def on_conclusion(self) -> None:
         if self.restarts.is_undecided:
             self._report_elections(self._election_meter.tick(self._clock()))
 
     def update_election_events(self) -> None:
-        """Report the recent elections to which polls, logs or metrics have added something."""
+        """Report all that is known of the recent elections and downtime, because a result is drawn now."""
+        self._update_records(is_concluding=True)
+
+    def _update_records(self, *, is_concluding: bool) -> None:
+        """Report the recent elections and downtime to which polls, logs or metrics have added something."""
+        now = self._clock()
         unfinished = None if self.restarts.is_undecided else self.current_election()
-        for update in self._records.updates(self.elections, unfinished, self._clock()):
+        downtime = self._monitor.downtime
+        windows = [*downtime.ended_since(now - EVIDENCE_DEADLINE_S), *filter(None, [downtime.ongoing])]
+        for update in self._records.updates(self.elections, unfinished, windows, now, is_concluding=is_concluding):
             if isinstance(update, ElectionEventsAdded):
                 self._replace_election(update.election)
             self._emit(update)
@@ -224,19 +231,14 @@ class IncidentTracker(ChangeListener):
         election = self._election_meter.unfinished_election()
         return None if election is None else self.restarts.with_restart(election)
 
-    def _report_elections(
-        self, elections: Sequence[Election], *, overload_added: bool = False, stalled_writes_added: bool = False
-    ) -> None:
-        known = overload_added or stalled_writes_added
-        if not known:
+    def _report_elections(self, elections: Sequence[Election], *, stalled_writes_added: bool = False) -> None:
+        if not stalled_writes_added:
             elections = [self.restarts.with_restart(election) for election in elections]
         for measured in (
             self._election_meter.as_observed(one, self._monitor.observation.unobserved) for one in elections
         ):
-            if known:
+            if stalled_writes_added:
                 measured = with_current_downtime(measured, self._monitor.recorder.stream)
-            else:
-                measured = self._overload_explainer.with_overload_evidence(measured)
             election = self._stalled_write_counter.with_stalled_writes(measured)
             election = self._records.of_finished(election, self.elections)
             if (warning := graceful_kill(election)) and all(
@@ -255,7 +257,7 @@ class IncidentTracker(ChangeListener):
             if len(self.elections) > MAX_RECORDS:  # older ones are only counted
                 self.elections[-MAX_RECORDS - 1] = with_event_limit(self.elections[-MAX_RECORDS - 1], 0)
             self._recovery_timer.on_election(election, finished=True)
-            self._emit(ElectionMeasured(election, overload_added, stalled_writes_added))
+            self._emit(ElectionMeasured(election, freed=stalled_writes_added))
 
     def recovery_after(self, undo: Fault) -> NodeRecovery | None:
         """Return the node's recovery measured so far since ``undo``; None if that action undid no fault."""

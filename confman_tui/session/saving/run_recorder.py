@@ -328,7 +328,7 @@ class ScenarioRun:
             elections=with_run_limit(self.timeline.elections),
             membership_changes=self.timeline.watched.member_changes,
             returns=self._recoveries(),
-            outages=self.outages,
+            outages=tuple(map(self.timeline.with_diagnosis, self.outages)),
             unobserved=self.timeline.unobserved(began, outcome.ended),
             availability=self._read_availability_by_node(outcome, from_read_check=reads_verdict is not None),
             verification=verification,

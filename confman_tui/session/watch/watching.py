@@ -141,6 +141,7 @@ class WatchSession(Session):
     def conclude(self) -> None:
         """Bring `watched` up to date for a final verdict."""
         self.cluster.monitor.conclude_observation()
+        self.cluster.incidents.update_election_events()
 
     def page(self, verdict: Verdict) -> ResultPage:
         page = watch_page(self.watched, verdict, self.clock(), self.cluster.incidents.elections)

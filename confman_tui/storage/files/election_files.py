@@ -10,10 +10,14 @@ from pathlib import Path
 from typing import Any
 
 from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
+from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.elections.election import Election
-from confman_tui.elections.text.explanation import explanation_text
+from confman_tui.elections.text.explanation import election_advice_text, explanation_text
+from confman_tui.elections.text.of_clues import clue_text
+from confman_tui.elections.text.of_diagnosis import advice_text
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Breach, Verification
+from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import from_iso, iso, rounded
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.repeats import VERIFICATION_COUNT_FIELDS
@@ -47,14 +51,34 @@ def election_record(election: Election, names: NodeNames) -> dict[str, Any]:
     """Serialize what the nodes did in an election, which is only in JSON."""
     return {
         "explanation": explanation_text(election, names),
+        "diagnosis": diagnosis_document(election.diagnosis, names, election_advice_text(election)),
         "restart_away_s": rounded(election.restart_away_s, 3),
         "events": to_json(election.events),
         "context": to_json(election.context),
     }
 
 
+def diagnosis_document(diagnosis: ElectionDiagnosis | None, names: NodeNames, advice: str) -> dict[str, Any] | None:
+    if diagnosis is None:
+        return None
+    clues = [{**to_json(clue), "text": clue_text(clue, names)} for clue in diagnosis.evidence]
+    return {**to_json(diagnosis), "evidence": clues, "advice": advice}
+
+
+def outage_document(outage: Outage, names: NodeNames) -> dict[str, Any]:
+    fault = outage.fault and {**to_json(outage.fault), "at": iso(outage.fault.at, "microseconds")}
+    own = outage.own_diagnosis
+    advice = "" if own is None else advice_text(own, has_logs=False, was_replaced=False)
+    return {
+        **to_json(outage),
+        "start": iso(outage.start, "microseconds"),
+        "fault": fault,
+        "diagnosis": diagnosis_document(outage.diagnosis, names, advice),
+    }
+
+
 def _election_row(election: Election, utc_offset_at: float | None) -> dict[str, Any]:
-    document = to_json(replace(election, events=()))
+    document = to_json(replace(election, events=(), diagnosis=None))
     fault = document["fault"] or {"kind": None, "node": None, "by": None}
     document["origin"] = iso(election.origin, "microseconds", utc_offset_at)
     document.update(stalled=election.stalled, fault=fault["kind"], fault_node=fault["node"], fault_by=fault["by"])

@@ -31,6 +31,7 @@ from confman_tui.settings.options.run_parameters import USED_PARAMETERS
 from confman_tui.storage.files.election_files import (
     election_document,
     election_fields,
+    outage_document,
     reads_document,
     recovery_document,
     recovery_fields,
@@ -90,10 +91,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
         "node_resources": to_json(result.node_resources),
         "thresholds": to_json(result.thresholds),
         **verdict_and_findings_document(result),
-        "outages": [
-            {**_with_iso_time(outage, "start"), "fault": _with_iso_time(outage.fault, "at")}
-            for outage in result.outages
-        ],
+        "outages": [outage_document(outage, NodeNames(result.node_names)) for outage in result.outages],
         "unobserved": [unobserved_document(interval) for interval in result.unobserved],
         "node_times": to_json(result.node_times, 3),
         **{metric.name: to_json(value) for metric, value in values_in(result, lambda metric: metric.is_further)},

@@ -1,8 +1,9 @@
-"""Gives the elections that versions up to 0.7.0 saved the events that their run's files allow, and the outages their
-parts. No file is changed."""
+"""Gives the elections and outages of earlier versions what their run's files allow: events and parts up to 0.7.0, and
+a diagnosis up to 0.8.0. No file is changed."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -12,17 +13,23 @@ from statistics import fmean
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.elections.diagnosis.causes import of_fault
+from confman_tui.elections.diagnosis.rules import diagnose
 from confman_tui.elections.election import Election
 from confman_tui.elections.raft_logs.reader import RaftLogReader
+from confman_tui.elections.record.downtime import DIAGNOSED_DOWNTIME_S
 from confman_tui.elections.record.sources import ElectionSources
 from confman_tui.load.metrics.saturation import GeneratorSample
+from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import node_display_name
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
-from confman_tui.results.timeline.cluster_events import ClusterChanged, FaultCaused, WritesAcknowledged
+from confman_tui.results.timeline.cluster_events import ClusterChanged, FaultCaused, TimeNotObserved, WritesAcknowledged
+from confman_tui.results.timeline.run_timeline import with_diagnosis_of_cause
 from confman_tui.storage.files.event_lines import EventLines, LineDecoder
 from confman_tui.storage.files.node_log_file import NODE_LOG_NAME, read_node_log
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.early_outages import EarlyOutages, lacks_parts
+from confman_tui.storage.runs.manifest_file import read_manifest
 from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 
 
@@ -50,14 +57,29 @@ class EarlyElections:
         self._folder = folder
 
     def with_events(self, election: Election, now: float | None = None) -> Election:
-        """``now`` marks an election in progress. One that was saved with its events stays as it is."""
-        return election if election.context.nodes else self._recorded.elections.with_events(election, now)
+        """``now`` marks an election in progress. What it was saved with stays as it is."""
+        if not election.context.nodes:
+            return self._recorded.elections.with_events(election, now)
+        if election.diagnosis is not None:
+            return election
+        if election.fault is not None:
+            return replace(election, diagnosis=of_fault(election.fault.node))
+        return replace(election, diagnosis=diagnose(self._recorded.elections.evidence_of(election, now)))
+
+    def with_diagnosis(self, outage: Outage, elections: Sequence[Election]) -> Outage:
+        if outage.diagnosis is None:
+            outage = with_diagnosis_of_cause(outage, elections)
+        if outage.diagnosis is not None or outage.seconds <= DIAGNOSED_DOWNTIME_S:
+            return outage
+        evidence = self._recorded.elections.evidence_of_downtime(outage.start, outage.end, outage.reason)
+        return replace(outage, diagnosis=diagnose(evidence))
 
     def in_result(self, result: ScenarioResult) -> ScenarioResult:
         if any(map(lacks_parts, result.outages)):
             result = self._recorded.outages.divided_result(result)
-        result = self._with_others_cpu(result)
-        return replace(result, elections=tuple(map(self.with_events, result.elections)))
+        elections = tuple(map(self.with_events, result.elections))
+        outages = tuple(self.with_diagnosis(outage, elections) for outage in result.outages)
+        return replace(self._with_others_cpu(result), elections=elections, outages=outages)
 
     def _with_others_cpu(self, result: ScenarioResult) -> ScenarioResult:
         """Add the CPU use of other programs, if it decides whether the nodes filled the machine."""
@@ -86,15 +108,21 @@ class EarlyElections:
         """Use the step's own folder, which is beside that of its series."""
         return EarlyElections(self._folder.parent / Path(result.run_id).name).in_result(result)
 
+    def _system(self) -> str:
+        try:
+            return read_manifest(self._folder).cluster.system
+        except ResultsError:
+            return ""
+
     @cached_property
     def _recorded(self) -> _Recorded:
         """The log lines among the recorded events are not used: they have gaps, in which a win could be missing."""
-        sources = ElectionSources()
+        sources = ElectionSources(self._system())
         outages = EarlyOutages()
         cpu = []
         nodes: dict[str, None] = {}
         decoder = LineDecoder(
-            (ClusterChanged, FaultCaused, WritesAcknowledged),
+            (ClusterChanged, FaultCaused, TimeNotObserved, WritesAcknowledged),
             MetricsScraped=_SavedScrape,
             GeneratorWatched=_SavedCpuUse,
         )
@@ -107,6 +135,8 @@ class EarlyElections:
                         nodes.update(dict.fromkeys(node.node for node in view.nodes))
                     case FaultCaused(fault):
                         sources.add_fault(fault)
+                    case TimeNotObserved(interval):
+                        sources.add_unobserved(interval)
                     case _SavedScrape(scrape):
                         sources.add_scrape(scrape)
                     case _SavedCpuUse(sample):

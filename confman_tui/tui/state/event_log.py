@@ -9,7 +9,6 @@ from dataclasses import dataclass, replace
 
 from confman_tui.checks.client_stall import CHECK as STALL_CHECK
 from confman_tui.checks.downtime import CHECK as DOWNTIME_CHECK
-from confman_tui.cluster.downtime.part_lists import parts_text_with_advice
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import FactKind
@@ -283,7 +282,7 @@ def _text_without_numbers(event: Event) -> str:
     """Word an event without the numbers that the verdict line has; return "" for an event that has none of them."""
     match event:
         case WindowClosed(window) if window.reason is not None:
-            return f"writes resumed: {parts_text_with_advice(window.parts, window.reason)}"
+            return f"writes resumed: {event_text.downtime_reason_text(window)}"
         case WindowClosed():
             return "writes resumed"
         case WindowRevised(is_downtime=True):

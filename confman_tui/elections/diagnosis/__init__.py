@@ -1,0 +1,1 @@
+"""Finds the causes that the recorded evidence allows. `rules.diagnose` is the entry."""

@@ -1,0 +1,254 @@
+"""The causes of an election whose old leader kept responding, and of write downtime under a leader that stayed.
+
+Each of these is tried in turn, and the first that has evidence decides:
+
+    it stepped down, and then left            `_of_leaving`
+    a successor followed at once              `_of_handover`
+    a member came back with a higher term     `_of_returning_member`
+    the followers could not elect either      `_of_links`
+    it alone did not hear of its successor    `_of_unaware_leader`
+
+Otherwise only its heartbeats are known to have been late, which has many causes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from math import inf
+
+from confman_tui.elections.diagnosis.causes import Clue, ClueKind, ElectionDiagnosis
+from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
+from confman_tui.elections.diagnosis.course import FAILED, LONG_SILENCE_S, SAME_MOMENT_S, Course
+from confman_tui.elections.diagnosis.members import (
+    attempts_of_each,
+    broken_links,
+    leaderless_together_s,
+    returning_member,
+)
+from confman_tui.elections.diagnosis.strain import Strain
+from confman_tui.elections.events import StepDownReason
+from confman_tui.elections.evidence.recorded import Standing
+
+_HANDOVER_S = 0.7
+"""An election timeout takes longer than this, even less a heartbeat interval."""
+_UNAWARE_S = 1.0
+"""A connected node hears of a new leader much sooner."""
+_STOPPED_WITHIN_S = 2.0
+_DRAINED_WITHIN_S = 15.0
+"""A Consul server that leaves goes on serving its clients for about 9 s."""
+_REMOVED_WITHIN_S = 3.0
+_ORDINARY_VOTE_S = 2.0
+_OF_THE_LEADER = frozenset(Cause) - {Cause.LINKS, Cause.NO_QUORUM, Cause.RETURNING_MEMBER}
+
+
+def of_responding_leader(course: Course) -> ElectionDiagnosis:
+    strain = Strain(course)
+    return (
+        _of_leaving(course)
+        or _of_handover(course, strain)
+        or _of_returning_member(course)
+        or _of_links(course, strain)
+        or _of_unaware_leader(course, strain)
+        or _of_late_heartbeats(course, strain)
+    )
+
+
+def _listing(course: Course, causes: Iterable[Cause], clues: Iterable[Clue | None]) -> ElectionDiagnosis:
+    listed = tuple(dict.fromkeys(causes))
+    node = course.leader if _OF_THE_LEADER.issuperset(listed) else None
+    return ElectionDiagnosis(listed, node, tuple(filter(None, clues)))
+
+
+def _logged_reason(course: Course) -> str:
+    return "" if course.logged_step_down is None else course.logged_step_down.reason
+
+
+def _of_leaving(course: Course) -> ElectionDiagnosis | None:
+    leader = course.leader
+    if course.step_down_s == inf or _logged_reason(course) == StepDownReason.NO_QUORUM:
+        return None
+    stepped_down = Clue(ClueKind.STEPPED_DOWN, leader)
+    later = course.stretches(leader, course.step_down_s, course.step_down_s + _DRAINED_WITHIN_S)
+    if course.polled_step_down is not None and course.polled_step_down.standing is Standing.SEALED:
+        return _listing(course, [Cause.LEADER_LEFT], [Clue(ClueKind.SEALED, leader)])
+    down_s = min((stretch.start_s for stretch in later if stretch.standing is Standing.DOWN), default=inf)
+    removed_s = min((stretch.start_s for stretch in later if not stretch.is_member), default=inf)
+    is_removed = removed_s <= course.successor_s + _REMOVED_WITHIN_S and removed_s < inf
+    is_first = course.step_down_s <= course.gave_up_s
+    if down_s - course.step_down_s <= _STOPPED_WITHIN_S and _is_handover(course):
+        return _listing(course, [Cause.LEADER_LEFT], [Clue(ClueKind.HANDOVER, leader), Clue(ClueKind.REFUSED, leader)])
+    # A leader that is cut off steps down too, but then campaigns, or follows once it is connected again.
+    terms = {stretch.term for stretch in later if stretch.standing is Standing.NO_LEADER and stretch.start_s < down_s}
+    has_campaigned = bool(terms - {None, course.loss.term})
+    if not is_first or has_campaigned or course.rejoined_s < min(down_s, removed_s) or not (is_removed or down_s < inf):
+        return None
+    clues = [stepped_down]
+    clues += [Clue(ClueKind.REMOVED, leader)] if is_removed else []
+    clues += [Clue(ClueKind.REFUSED, leader)] if down_s < inf else []
+    if (is_removed and down_s < inf) or down_s - course.step_down_s <= LONG_SILENCE_S:
+        return _listing(course, [Cause.LEADER_LEFT], clues)
+    return _listing(course, [Cause.LEADER_LEFT, Cause.LEADER_CUT_OFF], clues)
+
+
+def _is_handover(course: Course) -> bool:
+    """Return whether another node led sooner than any election timeout allows, and no follower had given up."""
+    if not course.habits.transfers or course.other_leader_s == inf or course.logged_timeout_s < inf:
+        return False
+    stopped_s = course.loss.writes_stopped_s
+    began_s = course.lost_s if stopped_s is None else min(course.lost_s, stopped_s + SAME_MOMENT_S)
+    patience_s = _HANDOVER_S + course.habits.step_down_silence_s / 4
+    is_quick = course.other_leader_s - began_s <= patience_s
+    return is_quick and course.gave_up_s >= min(course.lost_s, course.other_leader_s - SAME_MOMENT_S)
+
+
+def _of_handover(course: Course, strain: Strain) -> ElectionDiagnosis | None:
+    leader = course.leader
+    if _logged_reason(course) == StepDownReason.TRANSFER:
+        return _listing(course, [Cause.TRANSFER], [Clue(ClueKind.LOGGED_HANDOVER, leader)])
+    if not _is_handover(course) or _unaware_s(course) >= _UNAWARE_S or course.rejoined_s == inf:
+        return None
+    if _logged_reason(course) == StepDownReason.NO_QUORUM or strain.slow_disk() or _returning_with_term(course):
+        return None
+    # With short timeouts, or too few polls, a late heartbeat looks the same.
+    causes = [Cause.TRANSFER]
+    causes += [Cause.OVERLOAD] if strain.possible_overload else []
+    causes += [Cause.LEADER_SILENT] if (silence := _brief_silence(course)) else []
+    return _listing(course, causes, [Clue(ClueKind.HANDOVER, leader), *strain.possible_overload, silence])
+
+
+def _returning_with_term(course: Course) -> tuple[Clue, ...]:
+    clues = returning_member(course)
+    return clues if len(clues) > 1 else ()
+
+
+def _of_returning_member(course: Course) -> ElectionDiagnosis | None:
+    clues = _returning_with_term(course)
+    if not clues or _unaware_s(course) >= _UNAWARE_S:
+        return None
+    # After long trouble with the links, the terms are high too.
+    is_proven = clues[-1].value is not None or _logged_reason(course) == StepDownReason.HIGHER_TERM
+    if is_proven or course.successor_s - course.deposed_s <= 2 * course.evidence.longest_timeout_s:
+        return ElectionDiagnosis((Cause.RETURNING_MEMBER,), clues[0].node, clues)
+    return _listing(course, [Cause.RETURNING_MEMBER, Cause.LINKS], clues)
+
+
+def _of_links(course: Course, strain: Strain) -> ElectionDiagnosis | None:
+    if not (clues := broken_links(course)):
+        return None
+    causes = [Cause.LINKS]
+    slow = strain.slow_disk(of_leader=False)
+    causes += [Cause.SLOW_DISK] if slow else []
+    causes += [Cause.OVERLOAD] if strain.overload else []
+    # Connections need a while to recover, but no longer than they were broken.
+    if _unaware_s(course) > max(_UNAWARE_S, (course.other_leader_s - course.lost_s) / 2):
+        causes.append(Cause.LEADER_CUT_OFF)
+    return _listing(course, causes, [*clues, slow, *strain.overload])
+
+
+def _unaware_s(course: Course) -> float:
+    """Return for how long the old leader did not know of its successor, while its process ran."""
+    ends_s = (stretch.start_s for stretch in course.changes(course.leader) if stretch.standing is Standing.DOWN)
+    return max(0.0, min((course.rejoined_s, course.until_s, *ends_s)) - course.other_leader_s)
+
+
+def _of_unaware_leader(course: Course, strain: Strain) -> ElectionDiagnosis | None:
+    unaware_s = _unaware_s(course)
+    if unaware_s < _UNAWARE_S:
+        return None
+    unaware = Clue(ClueKind.UNAWARE, course.leader, round(unaware_s, 3) if course.rejoined_s < inf else None)
+    # Only a leader whose Raft loop runs can report that it has stepped down, and a hanging disk stops that loop.
+    has_stepped_down = course.step_down_s < course.rejoined_s - SAME_MOMENT_S
+    stepped_down = Clue(ClueKind.STEPPED_DOWN, course.leader) if has_stepped_down else None
+    slow = strain.slow_disk()
+    if slow is not None:
+        causes = [Cause.SLOW_DISK, Cause.LEADER_CUT_OFF] if has_stepped_down else [Cause.SLOW_DISK]
+    elif has_stepped_down or strain.usual_disk:
+        causes = [Cause.LEADER_CUT_OFF]
+    else:
+        causes = [Cause.LEADER_CUT_OFF, Cause.SLOW_DISK]
+    causes += [Cause.OVERLOAD] if strain.overload else []
+    causes += [Cause.LINKS] if slow is None and _may_all_links_have_failed(course, unaware_s) else []
+    causes += [Cause.LEADER_LEFT] if _may_be_leaving(course) else []
+    return _listing(course, causes, [slow, unaware, stepped_down, strain.usual_disk, *strain.overload])
+
+
+def _may_all_links_have_failed(course: Course, unaware_s: float) -> bool:
+    """Return whether the followers may have been cut off from each other too, and only reconnected sooner."""
+    without_leader_s = course.other_leader_s - course.lost_s
+    if without_leader_s <= _ORDINARY_VOTE_S + LONG_SILENCE_S or unaware_s > without_leader_s:
+        return False
+    if course.loss.term is not None and not course.has_unpolled_voters:
+        return leaderless_together_s(course) > max(_ORDINARY_VOTE_S, course.evidence.longest_timeout_s / 2)
+    return course.logged_timeout_s == inf or attempts_of_each(course) > 2
+
+
+def _may_be_leaving(course: Course) -> bool:
+    """Return whether the old leader gave up first, without a logged reason, and has done nothing since."""
+    if course.rejoined_s < inf or _logged_reason(course) or not course.habits.transfers:
+        return False
+    is_passive = all(stretch.term in (None, course.loss.term) for stretch in course.changes(course.leader))
+    is_recent = course.until_s - course.step_down_s < _DRAINED_WITHIN_S
+    return is_passive and is_recent and course.step_down_s < course.gave_up_s - SAME_MOMENT_S
+
+
+def _brief_silence(course: Course) -> Clue | None:
+    for stretch in course.changes(course.leader):
+        is_before = stretch.start_s < course.deposed_s and not course.is_of_step_down(stretch)
+        if stretch.standing is Standing.SILENT and is_before:
+            return Clue(ClueKind.SILENT, course.leader, round(stretch.seconds, 3))
+    return None
+
+
+def _of_late_heartbeats(course: Course, strain: Strain) -> ElectionDiagnosis:
+    slow = strain.slow_disk(of_leader=False)
+    silence = _brief_silence(course)
+    if slow is not None and slow.node == course.leader and not strain.overload:
+        # Confman's applies are slow under load too, and a disk that only holds them up stops no heartbeat.
+        return _listing(
+            course, [Cause.SLOW_DISK, *([Cause.OVERLOAD] if slow.kind is ClueKind.SLOW_APPLY else [])], [slow]
+        )
+    if strain.overload and course.successor_s < inf:
+        return _listing(course, [Cause.OVERLOAD, *([Cause.SLOW_DISK] if slow else [])], [*strain.overload, slow])
+    returning = returning_member(course)
+    usual_disk = None if strain.has_other_slow_disk else strain.usual_disk
+    may_have_resigned = (
+        course.habits.may_resign and not _logged_reason(course) and course.step_down_s < course.gave_up_s
+    )
+    allowed = {
+        Cause.LEADER_SILENT: silence is not None,
+        Cause.RETURNING_MEMBER: bool(returning) or (course.has_unpolled_voters and not course.habits.always_pre_votes),
+        Cause.LEADER_CUT_OFF: True,
+        Cause.LINKS: True,
+        Cause.SLOW_DISK: usual_disk is None,
+        Cause.OVERLOAD: not strain.was_idle,
+        Cause.NO_QUORUM: course.has_unpolled_voters or _was_any_follower_failing(course),
+        Cause.TRANSFER: may_have_resigned or _is_handover(course),
+        Cause.LEADER_LEFT: _may_be_leaving(course),
+    }
+    causes = [cause for cause, is_allowed in allowed.items() if is_allowed]
+    stepped_down = Clue(ClueKind.STEPPED_DOWN, course.leader) if course.step_down_s < inf else None
+    return _listing(course, causes, [stepped_down, silence, *returning, slow, usual_disk, *strain.possible_overload])
+
+
+def _was_any_follower_failing(course: Course) -> bool:
+    """Return whether enough followers to break the quorum missed polls before the leader was lost."""
+    before = (course.stretches(node, -LONG_SILENCE_S, course.lost_s) for node in course.followers)
+    failing = sum(any(stretch.standing in FAILED for stretch in stretches) for stretches in before)
+    return course.evidence.voter_count - failing < course.quorum
+
+
+def of_downtime_under_leader(course: Course) -> ElectionDiagnosis:
+    strain = Strain(course)
+    kept_leading = Clue(ClueKind.KEPT_LEADING, course.leader)
+    slow = strain.slow_disk(of_leader=False, at_least_s=course.loss.end_s / 2)
+    if strain.overload:
+        return _listing(course, [Cause.OVERLOAD, *([Cause.SLOW_DISK] if slow else [])], [*strain.overload, slow])
+    if slow is not None:
+        return ElectionDiagnosis((Cause.SLOW_DISK,), slow.node, (slow, kept_leading))
+    if not course.loss.did_writes_wait:
+        return ElectionDiagnosis((Cause.UNKNOWN,), None, (Clue(ClueKind.NOT_OF_RAFT),))
+    usual_disk = None if strain.has_other_slow_disk else strain.usual_disk
+    causes = [] if usual_disk else [Cause.SLOW_DISK]
+    causes += [Cause.OVERLOAD, Cause.LINKS]
+    causes += [Cause.NO_QUORUM] if course.has_unpolled_voters else []
+    return _listing(course, causes, [kept_leading, usual_disk, *strain.possible_overload])

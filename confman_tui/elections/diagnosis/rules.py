@@ -1,0 +1,247 @@
+"""Lists every cause that the evidence allows.
+
+What came first decides which causes are possible at all, since everything later may be an effect:
+
+    our fault, or a restart of all nodes      that
+    too many voters went away                 no quorum
+    the leader refused connections            it ended, or left
+    the leader alone fell silent              it was frozen or starved, or its disk hung
+    the leader kept responding                see `responding.py`
+
+Further evidence then rules causes out. One stands alone only if something positive shows it.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from math import inf
+
+from confman_tui.elections.diagnosis.causes import Clue, ClueKind, ElectionDiagnosis, of_fault
+from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
+from confman_tui.elections.diagnosis.course import FAILED, LONG_SILENCE_S, SAME_MOMENT_S, Course, Stretch
+from confman_tui.elections.diagnosis.members import missing_quorum
+from confman_tui.elections.diagnosis.responding import of_downtime_under_leader, of_responding_leader
+from confman_tui.elections.diagnosis.strain import Strain
+from confman_tui.elections.events import ElectionEventKind, StepDownReason
+from confman_tui.elections.evidence.recorded import RecordedEvidence, Standing
+
+_HANDED_OVER_WITHIN_S = 0.25
+_MAY_HAVE_HANDED_OVER_WITHIN_S = 0.55
+"""Of a refused poll. After a kill, the followers need an election timeout, less a heartbeat and a poll interval."""
+_REMOVED_WITHIN_S = 3.0
+_BUSY_CORES = 0.25
+_WHOLE_SILENCE = 0.8
+"""An fsync of this share of a silence was not merely slowed by it."""
+
+
+def diagnose(evidence: RecordedEvidence) -> ElectionDiagnosis:
+    course = Course(evidence)
+    diagnosis = replace(_by_what_came_first(course), leader=evidence.loss.leader)
+    if evidence.disturbed and len(diagnosis.causes) > 1:
+        faults = (Clue(ClueKind.FAULT, node) for node in evidence.disturbed)
+        causes = (Cause.FAULT, *diagnosis.causes)
+        return replace(diagnosis, causes=causes, node=None, evidence=(*diagnosis.evidence, *faults))
+    return diagnosis
+
+
+def _by_what_came_first(course: Course) -> ElectionDiagnosis:
+    loss = course.loss
+    if loss.fault_node is not None:
+        return of_fault(loss.fault_node)
+    if loss.is_restart or _were_all_restarted(course):
+        return ElectionDiagnosis((Cause.RESTART,), None, (Clue(ClueKind.ALL_DOWN),))
+    if loss.is_downtime and _has_kept_leading(course):
+        return _of_downtime(course)
+    if (away := missing_quorum(course, min(course.lost_s, course.until_s))) and not _did_leader_end_with_them(course):
+        return ElectionDiagnosis((Cause.NO_QUORUM,), None, away)
+    if course.logged_shutdown_s <= min(course.deposed_s, course.until_s) + SAME_MOMENT_S:
+        return ElectionDiagnosis((Cause.LEADER_LEFT,), course.leader, (Clue(ClueKind.LOGGED_SHUTDOWN, course.leader),))
+    if (blindness := _why_not_seen(course)) is not None:
+        return _unknown(blindness)
+    if (down := _down_while_leading(course)) is not None:
+        return _of_ended_leader(course, down)
+    if (silence := _causal_silence(course)) is not None:
+        return _of_silent_leader(course, silence)
+    return of_responding_leader(course)
+
+
+def _unknown(clue: Clue) -> ElectionDiagnosis:
+    return ElectionDiagnosis((Cause.UNKNOWN,), None, (clue,))
+
+
+def _why_not_seen(course: Course) -> Clue | None:
+    if not course.stretches(course.leader, until_s=0.0):
+        return Clue(ClueKind.NOT_POLLED, course.leader)
+    was_blind_before = any(start_s <= 0 and end_s > -LONG_SILENCE_S for start_s, end_s in course.evidence.unobserved)
+    # A poll that is under way when this program stalls seems to time out.
+    is_cut_short = course.blind_s < min(course.lost_s + LONG_SILENCE_S, course.successor_s)
+    if was_blind_before or is_cut_short or course.lost_s == inf:
+        return Clue(ClueKind.NOT_OBSERVED)
+    if course.standing_at(course.leader, course.lost_s) is Standing.UNKNOWN:
+        return Clue(ClueKind.NOT_OBSERVED, course.leader)
+    return None
+
+
+def _all_down_at(course: Course) -> float:
+    """Return when all polled voters were down at once, before there was a successor."""
+    voters = course.evidence.voters
+    starts_s = (stretch.start_s for node in voters for stretch in course.changes(node))
+    for at_s in sorted(start_s for start_s in starts_s if start_s < course.successor_s):
+        if all(course.standing_at(node, at_s) is Standing.DOWN for node in voters):
+            return at_s
+    return inf
+
+
+def _were_all_restarted(course: Course) -> bool:
+    """Return whether all were down at once, and a quorum came back without a leader, which no tunnel would cause."""
+    down_s = _all_down_at(course)
+    if down_s > course.lost_s + course.evidence.longest_timeout_s or down_s == inf:
+        return False
+    returns = (course.stretch_at(node, course.responded_after(node, down_s)) for node in course.evidence.voters)
+    new = [stretch for stretch in returns if stretch and stretch.standing in (Standing.NO_LEADER, Standing.SEALED)]
+    return len(new) >= course.quorum
+
+
+def _did_leader_end_with_them(course: Course) -> bool:
+    down = course.first_while_leading(Standing.DOWN)
+    return down is not None and not missing_quorum(course, down.start_s - 3 * SAME_MOMENT_S)
+
+
+def _has_kept_leading(course: Course) -> bool:
+    """Return whether the leader stayed through the downtime, and missed too few polls to explain it."""
+    end_s = course.loss.end_s
+    failures = (stretch for stretch in course.stretches(course.leader, 0.0, end_s) if stretch.standing in FAILED)
+    failed_s = sum(min(end_s, stretch.end_s) - max(0.0, stretch.start_s) for stretch in failures)
+    return course.deposed_s > end_s and failed_s < end_s / 2
+
+
+def _of_downtime(course: Course) -> ElectionDiagnosis:
+    """Diagnose write downtime during which the leader went on responding as the leader."""
+    if not course.stretches(course.leader, until_s=0.0):
+        return _unknown(Clue(ClueKind.NOT_POLLED, course.leader or None))
+    if course.blind_s < course.loss.end_s:
+        return _unknown(Clue(ClueKind.NOT_OBSERVED))
+    if away := missing_quorum(course, min(LONG_SILENCE_S, course.loss.end_s / 2)):
+        return ElectionDiagnosis((Cause.NO_QUORUM,), None, away)
+    return of_downtime_under_leader(course)
+
+
+# -- the leader refused connections
+
+
+def _down_while_leading(course: Course) -> Stretch | None:
+    """Return the time in which the leader was down, unless a silence had already cost it its leadership."""
+    down = course.first_while_leading(Standing.DOWN)
+    silence = _causal_silence(course)
+    return None if down is None or (silence is not None and silence.start_s < down.start_s) else down
+
+
+def _of_ended_leader(course: Course, down: Stretch) -> ElectionDiagnosis:
+    leader = course.leader
+    refused = Clue(ClueKind.REFUSED, leader)
+    if _all_down_at(course) <= down.start_s + SAME_MOMENT_S and course.others:
+        return _unknown(Clue(ClueKind.NONE_RESPONDED))
+    if course.standing_at(leader, down.end_s) is Standing.LEADS and course.deposed_s > down.end_s:
+        return _unknown(refused)  # the same process leads on, so only its port or our path to it was closed
+    if (leaving := _sign_of_leaving(course, down)) is not None:
+        return ElectionDiagnosis((Cause.LEADER_LEFT,), leader, (leaving, refused))
+    causes = (Cause.LEADER_ENDED, Cause.LEADER_LEFT) if _may_have_handed_over(course, down) else (Cause.LEADER_ENDED,)
+    return ElectionDiagnosis(causes, leader, (refused,))
+
+
+def _may_have_handed_over(course: Course, down: Stretch) -> bool:
+    has_timed_out = course.logged_timeout_s < inf or course.gave_up_s <= course.successor_s - SAME_MOMENT_S
+    if has_timed_out or not course.habits.transfers or course.successor_s == inf:
+        return False
+    waited_s = course.successor_s - down.start_s
+    # etcd closes its port first, and leads until its clients' requests have ended
+    is_late = course.loss.term is not None and waited_s > course.evidence.longest_timeout_s + LONG_SILENCE_S
+    return is_late or waited_s <= _MAY_HAVE_HANDED_OVER_WITHIN_S
+
+
+def _sign_of_leaving(course: Course, down: Stretch) -> Clue | None:
+    leader = course.leader
+    step_down = course.logged_step_down
+    if step_down is not None and step_down.reason == StepDownReason.TRANSFER:
+        return Clue(ClueKind.LOGGED_HANDOVER, leader)
+    if not course.habits.may_remove_dead_members:
+        removals = (stretch for stretch in course.changes(leader) if not stretch.is_member)
+        if any(stretch.start_s <= course.successor_s + _REMOVED_WITHIN_S for stretch in removals):
+            return Clue(ClueKind.REMOVED, leader)
+    if not (course.habits.transfers and course.habits.is_known) or course.logged_timeout_s < inf:
+        return None
+    before = course.stretch_at(leader, down.start_s - 0.001)
+    patience_s = LONG_SILENCE_S if before is not None and course.is_of_step_down(before) else _HANDED_OVER_WITHIN_S
+    if course.successor_s - down.start_s <= patience_s:
+        return Clue(ClueKind.HANDOVER, leader)
+    return None
+
+
+# -- the leader fell silent
+
+
+def _causal_silence(course: Course) -> Stretch | None:
+    """Return the leader's silence that began before it was deposed, and was long enough to have had that effect."""
+    silences = [
+        stretch
+        for stretch in course.changes(course.leader)
+        if stretch.standing is Standing.SILENT and stretch.start_s < course.deposed_s
+        if not course.is_of_step_down(stretch)
+    ]
+    if course.deposed_s == inf:  # the leader stayed, or may still: nothing else has happened
+        return max(silences, key=lambda stretch: stretch.seconds, default=None)
+    return next((stretch for stretch in silences if stretch.seconds >= LONG_SILENCE_S), None)
+
+
+def _of_silent_leader(course: Course, silence: Stretch) -> ElectionDiagnosis:
+    leader = course.leader
+    strain = Strain(course)
+    if not _has_another_responded(course, silence):
+        return _unknown(Clue(ClueKind.NONE_RESPONDED))
+    has_ended = silence.end_s < course.until_s
+    silent = Clue(ClueKind.SILENT, leader, round(silence.seconds, 3) if has_ended else None)
+    cores = strain.cores_during(silence)
+    # A process that only waits for its disk can use too little CPU for one sample to show it.
+    if len(cores) >= (2 if strain.slow_disk() else 1) and not any(cores):
+        return ElectionDiagnosis((Cause.LEADER_SILENT,), leader, (silent, Clue(ClueKind.USED_NO_CPU, leader)))
+    if has_ended and silence.seconds < LONG_SILENCE_S:
+        return _of_missed_polls(course, strain, silent)
+    causes, clues = _disk_of_silent_leader(course, strain, silence)
+    if cores and min(cores) >= 2 * _BUSY_CORES:
+        return ElectionDiagnosis(
+            (*causes, Cause.OVERLOAD), leader, (silent, Clue(ClueKind.BUSY_CPU, leader, min(cores)))
+        )
+    if strain.overload and not (cores and max(cores) < _BUSY_CORES):
+        return ElectionDiagnosis((*causes, Cause.OVERLOAD), leader, (silent, *clues, *strain.overload))
+    return ElectionDiagnosis(causes, leader, (silent, *clues))
+
+
+def _has_another_responded(course: Course, silence: Stretch) -> bool:
+    since_s = silence.start_s + min(SAME_MOMENT_S, silence.seconds / 2)
+    return any(course.responded_after(node, since_s) < silence.end_s for node in course.others)
+
+
+def _of_missed_polls(course: Course, strain: Strain, silent: Clue) -> ElectionDiagnosis:
+    """Diagnose a leader that stayed, and was silent only for a moment, as a busy one can be."""
+    if strain.overload:
+        return ElectionDiagnosis((Cause.OVERLOAD,), course.leader, (silent, *strain.overload))
+    causes = (Cause.LEADER_SILENT,) if strain.was_idle else (Cause.LEADER_SILENT, Cause.OVERLOAD)
+    return ElectionDiagnosis(causes, course.leader, (silent, *strain.possible_overload))
+
+
+def _disk_of_silent_leader(
+    course: Course, strain: Strain, silence: Stretch
+) -> tuple[tuple[Cause, ...], tuple[Clue, ...]]:
+    """Tell a hanging disk from a frozen process, which measures a long fsync too if it was frozen in one."""
+    if not course.habits.disk_may_silence:
+        return (Cause.LEADER_SILENT,), ()
+    if (usual := strain.usual_disk) is not None:
+        return (Cause.LEADER_SILENT,), (usual,)
+    if (slow := strain.slow_disk(at_least_s=_WHOLE_SILENCE * silence.seconds)) is None:
+        return (Cause.LEADER_SILENT, Cause.SLOW_DISK), tuple(filter(None, [strain.slow_disk()]))
+    logged = course.logged(course.leader, *ElectionEventKind)
+    has_logged = any(silence.start_s < event.at_s < silence.end_s - LONG_SILENCE_S for event in logged)
+    cores = strain.cores_during(silence)
+    if has_logged or (len(cores) > 1 and sum(map(bool, cores)) > len(cores) / 2):
+        return (Cause.SLOW_DISK,), (slow, Clue(ClueKind.RAN_WHILE_SILENT, course.leader))
+    return (Cause.SLOW_DISK, Cause.LEADER_SILENT), (slow,)

@@ -1,0 +1,1 @@
+"""What was recorded around an election, or around write downtime without one."""

@@ -1,0 +1,125 @@
+"""Words a diagnosis: what happened, the evidence for it, and what to do or what would tell alternatives apart."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from confman_tui.clients.node_names import NodeNamer
+from confman_tui.core.text.plural import name_list
+from confman_tui.elections.diagnosis.causes import ClueKind, ElectionDiagnosis
+from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
+from confman_tui.elections.text.of_clues import clue_text
+
+_ALTERNATIVES = {
+    Cause.FAULT: "our fault had that effect",
+    Cause.LEADER_ENDED: "its process ended",
+    Cause.LEADER_LEFT: "it was shut down or removed",
+    Cause.LEADER_SILENT: "it was frozen or starved",
+    Cause.LEADER_CUT_OFF: "its links were cut",
+    Cause.SLOW_DISK: "a disk hung",
+    Cause.LINKS: "all links were slow or cut",
+    Cause.RETURNING_MEMBER: "a member came back with a higher term",
+    Cause.TRANSFER: "it was asked to hand over",
+    Cause.NO_QUORUM: "too many voters were away",
+    Cause.OVERLOAD: "it was overloaded",
+}
+_SENTENCES = {
+    Cause.FAULT: "{node} had a fault of ours",
+    Cause.LEADER_ENDED: "{leader} went down",
+    Cause.LEADER_SILENT: "{leader} became unresponsive",
+    Cause.LEADER_CUT_OFF: "{leader} responded, but was cut off from the others",
+    Cause.LINKS: "The members responded, but could not elect a leader: their links were slow or cut",
+    Cause.RETURNING_MEMBER: "{node} came back and deposed {leader} with a higher term",
+    Cause.TRANSFER: "{leader} handed over its leadership",
+    Cause.RESTART: "All nodes were restarted",
+}
+_WAYS_OF_LEAVING = {
+    ClueKind.LOGGED_SHUTDOWN: "was told to stop",
+    ClueKind.SEALED: "was sealed",
+    ClueKind.REMOVED: "left the cluster",
+    ClueKind.HANDOVER: "handed over its leadership, and stopped",
+    ClueKind.LOGGED_HANDOVER: "handed over its leadership, and stopped",
+}
+_ADVICE = {
+    Cause.LEADER_ENDED: "find out why its process ended: see the end of its log, and the kernel's",
+    Cause.LEADER_SILENT: "check whether it was paused or starved of CPU, or its host was gone",
+    Cause.LEADER_CUT_OFF: "check the network and the firewall between it and the other members",
+    Cause.SLOW_DISK: "give it a faster disk",
+    Cause.LINKS: "check the network between the members; if it is only slow, raise the election timeout",
+    Cause.RETURNING_MEMBER: "turn on pre-votes, or use a version that has them",
+    Cause.NO_QUORUM: "keep a majority of the voters up",
+    Cause.OVERLOAD: "lower the load, or give the nodes more CPU",
+}
+_SHOWN_BY_LOGS = frozenset({Cause.LEADER_LEFT, Cause.TRANSFER, Cause.RETURNING_MEMBER, Cause.LINKS})
+_DISK = (ClueKind.SLOW_FSYNC, ClueKind.SLOW_APPLY)
+_OF_OVERLOAD = (ClueKind.LONG_SNAPSHOT, ClueKind.SLOW_APPLIES_EVERYWHERE, ClueKind.BUSY_CPU)
+
+
+def diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer, *, was_replaced: bool = True) -> str:
+    """Return a sentence without its full stop. ``was_replaced`` is False for a stall, or downtime under one leader."""
+    leader = name_of(diagnosis.leader) if diagnosis.leader else "The leader"
+    if diagnosis.is_unknown:
+        what = f"It is not known why {name_of(diagnosis.leader)} was lost" if was_replaced else "The cause is not known"
+        return ": ".join((what, *(clue_text(clue, name_of) for clue in diagnosis.evidence[:1])))
+    match diagnosis.only_cause:
+        case None:
+            return f"{leader} {_observed_text(diagnosis, was_replaced)}: {_alternatives_text(diagnosis.causes)}"
+        case Cause.LEADER_LEFT:
+            way = diagnosis.clue(*_WAYS_OF_LEAVING)
+            return f"{leader} {_WAYS_OF_LEAVING[way.kind] if way else 'stepped down and stopped'}"
+        case Cause.SLOW_DISK if (slow := diagnosis.clue(*_DISK)) is not None:
+            what = f"{leader} was replaced while its disk hung" if was_replaced else "Writes waited for a disk"
+            return f"{what}: {clue_text(slow, name_of)}"
+        case Cause.OVERLOAD if (strain := diagnosis.clue(*_OF_OVERLOAD)) is not None:
+            return f"{leader} was overloaded: {clue_text(strain, name_of)}"
+        case Cause.NO_QUORUM:
+            away = [name_of(clue.node) for clue in diagnosis.evidence if clue.kind is ClueKind.AWAY]
+            return f"{leader} lost its quorum: {name_list(away)} {'was' if len(away) == 1 else 'were'} away"
+        case cause:
+            return _SENTENCES.get(cause, "{leader} was lost").format(leader=leader, node=name_of(diagnosis.node))
+
+
+def _observed_text(diagnosis: ElectionDiagnosis, was_replaced: bool) -> str:
+    """Say what all the alternatives would explain."""
+    if diagnosis.clue(ClueKind.KEPT_LEADING):
+        return "kept leading, but acknowledged no write"
+    if diagnosis.clue(ClueKind.REFUSED) and not diagnosis.clue(ClueKind.STEPPED_DOWN):
+        return "went down"
+    if diagnosis.evidence and diagnosis.evidence[0].kind is ClueKind.SILENT:
+        return "became unresponsive"
+    if diagnosis.clue(ClueKind.UNAWARE):
+        return "responded to us, but not to the others"
+    return "lost its leadership although it responded" if was_replaced else "was not seen to lead for a while"
+
+
+def _alternatives_text(causes: Sequence[Cause]) -> str:
+    *others, last = (_ALTERNATIVES.get(cause, str(cause)) for cause in causes)
+    return f"either {', '.join(others)}, or {last}"
+
+
+def evidence_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer) -> str:
+    return "; ".join(clue_text(clue, name_of) for clue in diagnosis.evidence)
+
+
+def with_advice(text: str, advice: str) -> str:
+    return f"{text} → {advice}" if advice else text
+
+
+def advice_text(diagnosis: ElectionDiagnosis, *, has_logs: bool, was_replaced: bool = True) -> str:
+    """Return what to do about the one cause, or what would tell several apart; empty if there is nothing to say."""
+    if (cause := diagnosis.only_cause) is not None:
+        may_wait = was_replaced and cause in (Cause.SLOW_DISK, Cause.OVERLOAD)
+        return _ADVICE.get(cause, "") + (", or a longer election timeout" if may_wait else "")
+    causes = set(diagnosis.causes)
+    witnesses = []
+    if Cause.SLOW_DISK in causes and not diagnosis.clue(*_DISK):
+        witnesses.append("its fsync times")
+    if causes & {Cause.OVERLOAD, Cause.LEADER_SILENT}:
+        witnesses.append("its CPU use")
+    if causes & {Cause.LINKS, Cause.LEADER_CUT_OFF}:
+        witnesses.append("the latency between the members")
+    if Cause.NO_QUORUM in causes:
+        witnesses.append("polls of all voters")
+    if was_replaced and not has_logs and (causes & _SHOWN_BY_LOGS or Cause.SLOW_DISK in causes):
+        witnesses.append("the nodes' logs (see --log-cmd)")
+    return f"to tell which, look at {name_list(witnesses or ['its log'])}"
