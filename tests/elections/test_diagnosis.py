@@ -5,7 +5,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.elections.diagnosis.causes import DiagnosedCause
-from confman_tui.elections.diagnosis.rules import diagnose
+from confman_tui.elections.diagnosis.first_signs import diagnose
 from confman_tui.elections.events import ElectionEventKind
 from confman_tui.elections.evidence.recorded import Quantity, Standing
 from confman_tui.elections.text.of_diagnosis import advice_text, diagnosis_text, evidence_text

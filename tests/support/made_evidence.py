@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from confman_tui.elections.diagnosis.rules import diagnose
+from confman_tui.elections.diagnosis.first_signs import diagnose
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind, EventSource
 from confman_tui.elections.evidence.recorded import Loss, PolledChange, Quantity, Reading, RecordedEvidence, Standing
 

@@ -1,1 +1,1 @@
-"""Finds the causes that the recorded evidence allows. `rules.diagnose` is the entry."""
+"""Finds the causes that the recorded evidence allows. `first_signs.diagnose` is the entry."""

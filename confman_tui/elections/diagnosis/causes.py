@@ -24,8 +24,8 @@ class DiagnosedCause(StrEnum):
     UNKNOWN = "unknown"
 
 
-class ClueKind(StrEnum):
-    """What was observed. `text.of_clues` has the sentence of each, which shows what its ``value`` is."""
+class SymptomKind(StrEnum):
+    """What was observed. `text.of_symptoms` has the sentence of each, which shows what its ``value`` is."""
 
     FAULT = "fault"
     ALL_DOWN = "all_down"
@@ -61,10 +61,10 @@ class ClueKind(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Clue:
+class Symptom:
     """One observation that a diagnosis rests on."""
 
-    kind: ClueKind
+    kind: SymptomKind
     node: str | None = None
     value: float | None = None
     """Seconds, cores, a term or a count; None if the kind has none, or what it measures has not ended."""
@@ -78,7 +78,7 @@ class ElectionDiagnosis:
     causes: tuple[DiagnosedCause, ...]
     node: str | None = None
     """The node that all these causes are about; None if they are about several, or different ones."""
-    evidence: tuple[Clue, ...] = ()
+    evidence: tuple[Symptom, ...] = ()
     leader: str | None = None
     """The node that led before."""
 
@@ -100,12 +100,12 @@ class ElectionDiagnosis:
         """A few words for a table or a count, such as ``cut off or slow disk``."""
         return "cause unclear" if len(self.causes) > 2 else " or ".join(_LABELS[cause] for cause in self.causes)
 
-    def clue(self, *kinds: ClueKind) -> Clue | None:
-        return next((clue for clue in self.evidence if clue.kind in kinds), None)
+    def symptom(self, *kinds: SymptomKind) -> Symptom | None:
+        return next((symptom for symptom in self.evidence if symptom.kind in kinds), None)
 
 
 def of_fault(node: str) -> ElectionDiagnosis:
-    return ElectionDiagnosis((DiagnosedCause.FAULT,), node or None, (Clue(ClueKind.FAULT, node or None),))
+    return ElectionDiagnosis((DiagnosedCause.FAULT,), node or None, (Symptom(SymptomKind.FAULT, node or None),))
 
 
 _LABELS = {

@@ -16,10 +16,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from math import inf
 
-from confman_tui.elections.diagnosis.causes import Clue, ClueKind, ElectionDiagnosis
 from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
+from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, Symptom, SymptomKind
 from confman_tui.elections.diagnosis.course import FAILED, LONG_SILENCE_S, SAME_MOMENT_S, Course
-from confman_tui.elections.diagnosis.members import (
+from confman_tui.elections.diagnosis.other_members import (
     attempts_of_each,
     broken_links,
     leaderless_together_s,
@@ -53,10 +53,10 @@ def of_responding_leader(course: Course) -> ElectionDiagnosis:
     )
 
 
-def _listing(course: Course, causes: Iterable[Cause], clues: Iterable[Clue | None]) -> ElectionDiagnosis:
+def _listing(course: Course, causes: Iterable[Cause], symptoms: Iterable[Symptom | None]) -> ElectionDiagnosis:
     listed = tuple(dict.fromkeys(causes))
     node = course.leader if _OF_THE_LEADER.issuperset(listed) else None
-    return ElectionDiagnosis(listed, node, tuple(filter(None, clues)))
+    return ElectionDiagnosis(listed, node, tuple(filter(None, symptoms)))
 
 
 def _logged_reason(course: Course) -> str:
@@ -65,29 +65,31 @@ def _logged_reason(course: Course) -> str:
 
 def _of_leaving(course: Course) -> ElectionDiagnosis | None:
     leader = course.leader
-    if course.step_down_s == inf or _logged_reason(course) == StepDownReason.NO_QUORUM:
+    if course.polled_step_down is None or _logged_reason(course) == StepDownReason.NO_QUORUM:
         return None
-    stepped_down = Clue(ClueKind.STEPPED_DOWN, leader)
+    if course.polled_step_down.standing is Standing.SEALED:
+        return _listing(course, [Cause.LEADER_LEFT], [Symptom(SymptomKind.SEALED, leader)])
     later = course.stretches(leader, course.step_down_s, course.step_down_s + _DRAINED_WITHIN_S)
-    if course.polled_step_down is not None and course.polled_step_down.standing is Standing.SEALED:
-        return _listing(course, [Cause.LEADER_LEFT], [Clue(ClueKind.SEALED, leader)])
     down_s = min((stretch.start_s for stretch in later if stretch.standing is Standing.DOWN), default=inf)
     removed_s = min((stretch.start_s for stretch in later if not stretch.is_member), default=inf)
-    is_removed = removed_s <= course.successor_s + _REMOVED_WITHIN_S and removed_s < inf
-    is_first = course.step_down_s <= course.gave_up_s
+    refused = Symptom(SymptomKind.REFUSED, leader) if down_s < inf else None
+    removed = Symptom(SymptomKind.REMOVED, leader) if removed_s < course.successor_s + _REMOVED_WITHIN_S else None
     if down_s - course.step_down_s <= _STOPPED_WITHIN_S and _is_handover(course):
-        return _listing(course, [Cause.LEADER_LEFT], [Clue(ClueKind.HANDOVER, leader), Clue(ClueKind.REFUSED, leader)])
-    # A leader that is cut off steps down too, but then campaigns, or follows once it is connected again.
-    terms = {stretch.term for stretch in later if stretch.standing is Standing.NO_LEADER and stretch.start_s < down_s}
-    has_campaigned = bool(terms - {None, course.loss.term})
-    if not is_first or has_campaigned or course.rejoined_s < min(down_s, removed_s) or not (is_removed or down_s < inf):
+        return _listing(course, [Cause.LEADER_LEFT], [Symptom(SymptomKind.HANDOVER, leader), refused])
+    if not (removed or refused) or not _has_withdrawn(course, min(down_s, removed_s)):
         return None
-    clues = [stepped_down]
-    clues += [Clue(ClueKind.REMOVED, leader)] if is_removed else []
-    clues += [Clue(ClueKind.REFUSED, leader)] if down_s < inf else []
-    if (is_removed and down_s < inf) or down_s - course.step_down_s <= LONG_SILENCE_S:
-        return _listing(course, [Cause.LEADER_LEFT], clues)
-    return _listing(course, [Cause.LEADER_LEFT, Cause.LEADER_CUT_OFF], clues)
+    symptoms = [Symptom(SymptomKind.STEPPED_DOWN, leader), removed, refused]
+    if (removed and refused) or down_s - course.step_down_s <= LONG_SILENCE_S:
+        return _listing(course, [Cause.LEADER_LEFT], symptoms)
+    return _listing(course, [Cause.LEADER_LEFT, Cause.LEADER_CUT_OFF], symptoms)
+
+
+def _has_withdrawn(course: Course, until_s: float) -> bool:
+    """Return whether the old leader gave up before its followers did, and then did nothing. One that is cut off steps
+    down too, but then campaigns, or follows once it is connected again."""
+    stretches = course.stretches(course.leader, course.step_down_s, until_s)
+    has_campaigned = any(stretch.term not in (None, course.loss.term) for stretch in stretches)
+    return course.step_down_s <= course.gave_up_s and not has_campaigned and course.rejoined_s >= until_s
 
 
 def _is_handover(course: Course) -> bool:
@@ -104,36 +106,37 @@ def _is_handover(course: Course) -> bool:
 def _of_handover(course: Course, strain: Strain) -> ElectionDiagnosis | None:
     leader = course.leader
     if _logged_reason(course) == StepDownReason.TRANSFER:
-        return _listing(course, [Cause.TRANSFER], [Clue(ClueKind.LOGGED_HANDOVER, leader)])
+        return _listing(course, [Cause.TRANSFER], [Symptom(SymptomKind.LOGGED_HANDOVER, leader)])
     if not _is_handover(course) or _unaware_s(course) >= _UNAWARE_S or course.rejoined_s == inf:
         return None
     if _logged_reason(course) == StepDownReason.NO_QUORUM or strain.slow_disk() or _returning_with_term(course):
         return None
     # With short timeouts, or too few polls, a late heartbeat looks the same.
+    silence = _brief_silence(course)
     causes = [Cause.TRANSFER]
-    causes += [Cause.OVERLOAD] if strain.possible_overload else []
-    causes += [Cause.LEADER_SILENT] if (silence := _brief_silence(course)) else []
-    return _listing(course, causes, [Clue(ClueKind.HANDOVER, leader), *strain.possible_overload, silence])
+    causes += [Cause.OVERLOAD] if strain.possible_overload or (silence and not strain.was_idle) else []
+    causes += [Cause.LEADER_SILENT] if silence else []
+    return _listing(course, causes, [Symptom(SymptomKind.HANDOVER, leader), *strain.possible_overload, silence])
 
 
-def _returning_with_term(course: Course) -> tuple[Clue, ...]:
-    clues = returning_member(course)
-    return clues if len(clues) > 1 else ()
+def _returning_with_term(course: Course) -> tuple[Symptom, ...]:
+    symptoms = returning_member(course)
+    return symptoms if len(symptoms) > 1 else ()
 
 
 def _of_returning_member(course: Course) -> ElectionDiagnosis | None:
-    clues = _returning_with_term(course)
-    if not clues or _unaware_s(course) >= _UNAWARE_S:
+    symptoms = _returning_with_term(course)
+    if not symptoms or _unaware_s(course) >= _UNAWARE_S:
         return None
     # After long trouble with the links, the terms are high too.
-    is_proven = clues[-1].value is not None or _logged_reason(course) == StepDownReason.HIGHER_TERM
+    is_proven = symptoms[-1].value is not None or _logged_reason(course) == StepDownReason.HIGHER_TERM
     if is_proven or course.successor_s - course.deposed_s <= 2 * course.evidence.longest_timeout_s:
-        return ElectionDiagnosis((Cause.RETURNING_MEMBER,), clues[0].node, clues)
-    return _listing(course, [Cause.RETURNING_MEMBER, Cause.LINKS], clues)
+        return ElectionDiagnosis((Cause.RETURNING_MEMBER,), symptoms[0].node, symptoms)
+    return _listing(course, [Cause.RETURNING_MEMBER, Cause.LINKS], symptoms)
 
 
 def _of_links(course: Course, strain: Strain) -> ElectionDiagnosis | None:
-    if not (clues := broken_links(course)):
+    if not (symptoms := broken_links(course)):
         return None
     causes = [Cause.LINKS]
     slow = strain.slow_disk(of_leader=False)
@@ -142,7 +145,7 @@ def _of_links(course: Course, strain: Strain) -> ElectionDiagnosis | None:
     # Connections need a while to recover, but no longer than they were broken.
     if _unaware_s(course) > max(_UNAWARE_S, (course.other_leader_s - course.lost_s) / 2):
         causes.append(Cause.LEADER_CUT_OFF)
-    return _listing(course, causes, [*clues, slow, *strain.overload])
+    return _listing(course, causes, [*symptoms, slow, *strain.overload])
 
 
 def _unaware_s(course: Course) -> float:
@@ -155,10 +158,10 @@ def _of_unaware_leader(course: Course, strain: Strain) -> ElectionDiagnosis | No
     unaware_s = _unaware_s(course)
     if unaware_s < _UNAWARE_S:
         return None
-    unaware = Clue(ClueKind.UNAWARE, course.leader, round(unaware_s, 3) if course.rejoined_s < inf else None)
+    unaware = Symptom(SymptomKind.UNAWARE, course.leader, round(unaware_s, 3) if course.rejoined_s < inf else None)
     # Only a leader whose Raft loop runs can report that it has stepped down, and a hanging disk stops that loop.
     has_stepped_down = course.step_down_s < course.rejoined_s - SAME_MOMENT_S
-    stepped_down = Clue(ClueKind.STEPPED_DOWN, course.leader) if has_stepped_down else None
+    stepped_down = Symptom(SymptomKind.STEPPED_DOWN, course.leader) if has_stepped_down else None
     slow = strain.slow_disk()
     if slow is not None:
         causes = [Cause.SLOW_DISK, Cause.LEADER_CUT_OFF] if has_stepped_down else [Cause.SLOW_DISK]
@@ -183,19 +186,17 @@ def _may_all_links_have_failed(course: Course, unaware_s: float) -> bool:
 
 
 def _may_be_leaving(course: Course) -> bool:
-    """Return whether the old leader gave up first, without a logged reason, and has done nothing since."""
-    if course.rejoined_s < inf or _logged_reason(course) or not course.habits.transfers:
+    """Return whether the old leader has withdrawn without a logged reason, and may yet stop."""
+    if _logged_reason(course) or not course.habits.transfers or course.step_down_s == inf:
         return False
-    is_passive = all(stretch.term in (None, course.loss.term) for stretch in course.changes(course.leader))
-    is_recent = course.until_s - course.step_down_s < _DRAINED_WITHIN_S
-    return is_passive and is_recent and course.step_down_s < course.gave_up_s - SAME_MOMENT_S
+    return course.until_s - course.step_down_s < _DRAINED_WITHIN_S and _has_withdrawn(course, inf)
 
 
-def _brief_silence(course: Course) -> Clue | None:
+def _brief_silence(course: Course) -> Symptom | None:
     for stretch in course.changes(course.leader):
         is_before = stretch.start_s < course.deposed_s and not course.is_of_step_down(stretch)
         if stretch.standing is Standing.SILENT and is_before:
-            return Clue(ClueKind.SILENT, course.leader, round(stretch.seconds, 3))
+            return Symptom(SymptomKind.SILENT, course.leader, round(stretch.seconds, 3))
     return None
 
 
@@ -205,7 +206,7 @@ def _of_late_heartbeats(course: Course, strain: Strain) -> ElectionDiagnosis:
     if slow is not None and slow.node == course.leader and not strain.overload:
         # Confman's applies are slow under load too, and a disk that only holds them up stops no heartbeat.
         return _listing(
-            course, [Cause.SLOW_DISK, *([Cause.OVERLOAD] if slow.kind is ClueKind.SLOW_APPLY else [])], [slow]
+            course, [Cause.SLOW_DISK, *([Cause.OVERLOAD] if slow.kind is SymptomKind.SLOW_APPLY else [])], [slow]
         )
     if strain.overload and course.successor_s < inf:
         return _listing(course, [Cause.OVERLOAD, *([Cause.SLOW_DISK] if slow else [])], [*strain.overload, slow])
@@ -226,7 +227,7 @@ def _of_late_heartbeats(course: Course, strain: Strain) -> ElectionDiagnosis:
         Cause.LEADER_LEFT: _may_be_leaving(course),
     }
     causes = [cause for cause, is_allowed in allowed.items() if is_allowed]
-    stepped_down = Clue(ClueKind.STEPPED_DOWN, course.leader) if course.step_down_s < inf else None
+    stepped_down = Symptom(SymptomKind.STEPPED_DOWN, course.leader) if course.step_down_s < inf else None
     return _listing(course, causes, [stepped_down, silence, *returning, slow, usual_disk, *strain.possible_overload])
 
 
@@ -239,14 +240,14 @@ def _was_any_follower_failing(course: Course) -> bool:
 
 def of_downtime_under_leader(course: Course) -> ElectionDiagnosis:
     strain = Strain(course)
-    kept_leading = Clue(ClueKind.KEPT_LEADING, course.leader)
+    kept_leading = Symptom(SymptomKind.KEPT_LEADING, course.leader)
     slow = strain.slow_disk(of_leader=False, at_least_s=course.loss.end_s / 2)
     if strain.overload:
         return _listing(course, [Cause.OVERLOAD, *([Cause.SLOW_DISK] if slow else [])], [*strain.overload, slow])
     if slow is not None:
         return ElectionDiagnosis((Cause.SLOW_DISK,), slow.node, (slow, kept_leading))
     if not course.loss.did_writes_wait:
-        return ElectionDiagnosis((Cause.UNKNOWN,), None, (Clue(ClueKind.NOT_OF_RAFT),))
+        return ElectionDiagnosis((Cause.UNKNOWN,), None, (Symptom(SymptomKind.NOT_OF_RAFT),))
     usual_disk = None if strain.has_other_slow_disk else strain.usual_disk
     causes = [] if usual_disk else [Cause.SLOW_DISK]
     causes += [Cause.OVERLOAD, Cause.LINKS]

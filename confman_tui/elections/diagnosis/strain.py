@@ -1,4 +1,4 @@
-"""Finds the clues to a slow disk and to overload in the readings.
+"""Finds the symptoms of a slow disk and of overload in the readings.
 
 A reading counts only if it is far from usual, is long enough to have had the effect, and began before the leader was
 lost: an election itself makes the nodes busy. A reading that is absent rules nothing out.
@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import cached_property
 
-from confman_tui.elections.diagnosis.causes import Clue, ClueKind
+from confman_tui.elections.diagnosis.causes import Symptom, SymptomKind
 from confman_tui.elections.diagnosis.course import LONG_SILENCE_S, SAME_MOMENT_S, Course, Stretch
 from confman_tui.elections.events import SNAPSHOT_BEGUN, ElectionEventKind
 from confman_tui.elections.evidence.recorded import Quantity, Reading
@@ -23,7 +23,7 @@ _FAR_FROM_USUAL = 3.0
 _BUSY_CORES = 0.5
 _IDLE_CORES = 0.25
 _LOOK_BACK_S = 3.0
-_CLUE_KINDS = {Quantity.FSYNC: ClueKind.SLOW_FSYNC, Quantity.APPLY: ClueKind.SLOW_APPLY}
+_SYMPTOM_KINDS = {Quantity.FSYNC: SymptomKind.SLOW_FSYNC, Quantity.APPLY: SymptomKind.SLOW_APPLY}
 
 
 class Strain:
@@ -67,19 +67,19 @@ class Strain:
         ]
         return sorted(slow, key=lambda reading: (reading.node != self._leader, -reading.value))
 
-    def slow_disk(self, *, of_leader: bool = True, at_least_s: float = 0.0) -> Clue | None:
+    def slow_disk(self, *, of_leader: bool = True, at_least_s: float = 0.0) -> Symptom | None:
         """Return the slowest disk operation that can have outlasted both an election timeout and ``at_least_s``."""
         for reading in self._slow_disk_readings:
             is_long = reading.value >= _HARMFUL_S and reading.at_most >= at_least_s
             if is_long and (reading.node == self._leader or not of_leader):
-                return Clue(_CLUE_KINDS[reading.quantity], reading.node, reading.value, self._usual(reading))
+                return Symptom(_SYMPTOM_KINDS[reading.quantity], reading.node, reading.value, self._usual(reading))
         return None
 
     def _usual(self, slow: Reading) -> float | None:
         return next((reading.usual for reading in self._readings(slow.node, slow.quantity)), None)
 
     @cached_property
-    def usual_disk(self) -> Clue | None:
+    def usual_disk(self) -> Symptom | None:
         """Shows that the leader's disk was not slow: it has written again since, and no operation took long."""
         if any(reading.node == self._leader for reading in self._slow_disk_readings):
             return None
@@ -93,7 +93,7 @@ class Strain:
                 return None
             slowest_s = max((slowest_s, *(reading.at_most for reading in readings if self._may_have_caused(reading))))
         # A p99 or a wide bucket says nothing about the slowest operation.
-        return Clue(ClueKind.USUAL_DISK, self._leader) if slowest_s < _HARMFUL_S else None
+        return Symptom(SymptomKind.USUAL_DISK, self._leader) if slowest_s < _HARMFUL_S else None
 
     def _has_written_after(self, readings: list[Reading]) -> bool:
         """Return whether an operation ended after the loss, so that any that hung before it has been counted."""
@@ -125,24 +125,24 @@ class Strain:
         return True
 
     @cached_property
-    def overload(self) -> tuple[Clue, ...]:
-        """The clues that show overload before the leader was lost."""
-        busy = self._unusual(Quantity.CPU, _BUSY_CORES, ClueKind.BUSY_CPU, ended_by_s=self._onset_s)
+    def overload(self) -> tuple[Symptom, ...]:
+        """The symptoms that show overload before the leader was lost."""
+        busy = self._unusual(Quantity.CPU, _BUSY_CORES, SymptomKind.BUSY_CPU, ended_by_s=self._onset_s)
         return tuple(filter(None, (self._long_snapshot(), self._slow_applies_everywhere, busy)))
 
     @cached_property
-    def possible_overload(self) -> tuple[Clue, ...]:
-        """`overload`, or else the clues that other causes give too, or that can't be dated before the loss."""
+    def possible_overload(self) -> tuple[Symptom, ...]:
+        """`overload`, or else the symptoms that other causes give too, or that can't be dated before the loss."""
         weak = (
-            self._unusual(Quantity.CPU, _BUSY_CORES, ClueKind.BUSY_CPU),
-            self._unusual(Quantity.HEARTBEAT, SLOW_S, ClueKind.SLOW_HEARTBEAT, ended_by_s=self._lost_s),
-            None if self._course.habits.step_down_silence_s else self._unusual(Quantity.POLL, 0, ClueKind.SLOW_POLL),
+            self._unusual(Quantity.CPU, _BUSY_CORES, SymptomKind.BUSY_CPU),
+            self._unusual(Quantity.HEARTBEAT, SLOW_S, SymptomKind.SLOW_HEARTBEAT, ended_by_s=self._lost_s),
+            None if self._course.habits.step_down_silence_s else self._unusual(Quantity.POLL, 0, SymptomKind.SLOW_POLL),
         )
         return self.overload or tuple(filter(None, weak))
 
     def _unusual(
-        self, quantity: Quantity, floor: float, kind: ClueKind, ended_by_s: float | None = None
-    ) -> Clue | None:
+        self, quantity: Quantity, floor: float, kind: SymptomKind, ended_by_s: float | None = None
+    ) -> Symptom | None:
         """Return the leader's highest reading just before the loss, if it is far above both the floor and the usual."""
         for reading in sorted(self._readings(self._leader, quantity), key=lambda reading: -reading.value):
             is_in_time = reading.since_s < self._lost_s if ended_by_s is None else reading.until_s <= ended_by_s
@@ -150,11 +150,11 @@ class Strain:
             # Only slow polls are stored, so they have no usual value unless many are slow.
             usual = reading.usual if reading.usual is not None or quantity is not Quantity.POLL else 0.0
             if is_in_time and is_recent and usual is not None and reading.value >= max(floor, _FAR_FROM_USUAL * usual):
-                return Clue(kind, self._leader, reading.value, reading.usual)
+                return Symptom(kind, self._leader, reading.value, reading.usual)
         return None
 
     @cached_property
-    def _slow_applies_everywhere(self) -> Clue | None:
+    def _slow_applies_everywhere(self) -> Symptom | None:
         """Applies that took seconds on a majority, and ended before a successor could make the nodes busy."""
         course = self._course
         if course.loss.writes_stopped_s is None or self.was_idle:  # an idle Confman counts the wait for an entry
@@ -168,13 +168,13 @@ class Strain:
                 slowest_by_node[reading.node] = max(reading.value, slowest_by_node.get(reading.node, 0.0))
         if len(slowest_by_node) < max(2, course.quorum):
             return None
-        return Clue(ClueKind.SLOW_APPLIES_EVERYWHERE, value=min(slowest_by_node.values()))
+        return Symptom(SymptomKind.SLOW_APPLIES_EVERYWHERE, value=min(slowest_by_node.values()))
 
-    def _long_snapshot(self) -> Clue | None:
+    def _long_snapshot(self) -> Symptom | None:
         for begun_s, ended_s in self._snapshots():
             is_in_time = begun_s < self._onset_s + SAME_MOMENT_S or begun_s < self._lost_s - LONG_SILENCE_S
             if ended_s - begun_s >= LONG_SILENCE_S and is_in_time and ended_s > -LONG_SILENCE_S:
-                return Clue(ClueKind.LONG_SNAPSHOT, self._leader, round(ended_s - begun_s, 3))
+                return Symptom(SymptomKind.LONG_SNAPSHOT, self._leader, round(ended_s - begun_s, 3))
         return None
 
     def _snapshots(self) -> Iterator[tuple[float, float]]:

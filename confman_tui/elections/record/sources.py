@@ -17,7 +17,7 @@ from confman_tui.cluster.node_logs import LogSource
 from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import UNREACHABLE_STATES, ClusterView
 from confman_tui.cluster.unobserved import Unobserved
-from confman_tui.elections.diagnosis.rules import diagnose
+from confman_tui.elections.diagnosis.first_signs import diagnose
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import (
     ElectionContext,

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 
 from confman_tui.clients.node_names import NodeNamer
 from confman_tui.core.text.plural import name_list
-from confman_tui.elections.diagnosis.causes import ClueKind, ElectionDiagnosis
 from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
-from confman_tui.elections.text.of_clues import clue_text
+from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, SymptomKind
+from confman_tui.elections.text.of_symptoms import symptom_text
 
 _ALTERNATIVES = {
     Cause.FAULT: "our fault had that effect",
@@ -34,11 +34,11 @@ _SENTENCES = {
     Cause.RESTART: "All nodes were restarted",
 }
 _WAYS_OF_LEAVING = {
-    ClueKind.LOGGED_SHUTDOWN: "was told to stop",
-    ClueKind.SEALED: "was sealed",
-    ClueKind.REMOVED: "left the cluster",
-    ClueKind.HANDOVER: "handed over its leadership, and stopped",
-    ClueKind.LOGGED_HANDOVER: "handed over its leadership, and stopped",
+    SymptomKind.LOGGED_SHUTDOWN: "was told to stop",
+    SymptomKind.SEALED: "was sealed",
+    SymptomKind.REMOVED: "left the cluster",
+    SymptomKind.HANDOVER: "handed over its leadership, and stopped",
+    SymptomKind.LOGGED_HANDOVER: "handed over its leadership, and stopped",
 }
 _ADVICE = {
     Cause.LEADER_ENDED: "find out why its process ended: see the end of its log, and the kernel's",
@@ -51,8 +51,8 @@ _ADVICE = {
     Cause.OVERLOAD: "lower the load, or give the nodes more CPU",
 }
 _SHOWN_BY_LOGS = frozenset({Cause.LEADER_LEFT, Cause.TRANSFER, Cause.RETURNING_MEMBER, Cause.LINKS})
-_DISK = (ClueKind.SLOW_FSYNC, ClueKind.SLOW_APPLY)
-_OF_OVERLOAD = (ClueKind.LONG_SNAPSHOT, ClueKind.SLOW_APPLIES_EVERYWHERE, ClueKind.BUSY_CPU)
+_DISK = (SymptomKind.SLOW_FSYNC, SymptomKind.SLOW_APPLY)
+_OF_OVERLOAD = (SymptomKind.LONG_SNAPSHOT, SymptomKind.SLOW_APPLIES_EVERYWHERE, SymptomKind.BUSY_CPU)
 
 
 def diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer, *, was_replaced: bool = True) -> str:
@@ -60,20 +60,20 @@ def diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer, *, was_repl
     leader = name_of(diagnosis.leader) if diagnosis.leader else "The leader"
     if diagnosis.is_unknown:
         what = f"It is not known why {name_of(diagnosis.leader)} was lost" if was_replaced else "The cause is not known"
-        return ": ".join((what, *(clue_text(clue, name_of) for clue in diagnosis.evidence[:1])))
+        return ": ".join((what, *(symptom_text(symptom, name_of) for symptom in diagnosis.evidence[:1])))
     match diagnosis.only_cause:
         case None:
             return f"{leader} {_observed_text(diagnosis, was_replaced)}: {_alternatives_text(diagnosis.causes)}"
         case Cause.LEADER_LEFT:
-            way = diagnosis.clue(*_WAYS_OF_LEAVING)
+            way = diagnosis.symptom(*_WAYS_OF_LEAVING)
             return f"{leader} {_WAYS_OF_LEAVING[way.kind] if way else 'stepped down and stopped'}"
-        case Cause.SLOW_DISK if (slow := diagnosis.clue(*_DISK)) is not None:
+        case Cause.SLOW_DISK if (slow := diagnosis.symptom(*_DISK)) is not None:
             what = f"{leader} was replaced while its disk hung" if was_replaced else "Writes waited for a disk"
-            return f"{what}: {clue_text(slow, name_of)}"
-        case Cause.OVERLOAD if (strain := diagnosis.clue(*_OF_OVERLOAD)) is not None:
-            return f"{leader} was overloaded: {clue_text(strain, name_of)}"
+            return f"{what}: {symptom_text(slow, name_of)}"
+        case Cause.OVERLOAD if (strain := diagnosis.symptom(*_OF_OVERLOAD)) is not None:
+            return f"{leader} was overloaded: {symptom_text(strain, name_of)}"
         case Cause.NO_QUORUM:
-            away = [name_of(clue.node) for clue in diagnosis.evidence if clue.kind is ClueKind.AWAY]
+            away = [name_of(symptom.node) for symptom in diagnosis.evidence if symptom.kind is SymptomKind.AWAY]
             return f"{leader} lost its quorum: {name_list(away)} {'was' if len(away) == 1 else 'were'} away"
         case cause:
             return _SENTENCES.get(cause, "{leader} was lost").format(leader=leader, node=name_of(diagnosis.node))
@@ -81,13 +81,13 @@ def diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer, *, was_repl
 
 def _observed_text(diagnosis: ElectionDiagnosis, was_replaced: bool) -> str:
     """Say what all the alternatives would explain."""
-    if diagnosis.clue(ClueKind.KEPT_LEADING):
+    if diagnosis.symptom(SymptomKind.KEPT_LEADING):
         return "kept leading, but acknowledged no write"
-    if diagnosis.clue(ClueKind.REFUSED) and not diagnosis.clue(ClueKind.STEPPED_DOWN):
+    if diagnosis.symptom(SymptomKind.REFUSED) and not diagnosis.symptom(SymptomKind.STEPPED_DOWN):
         return "went down"
-    if diagnosis.evidence and diagnosis.evidence[0].kind is ClueKind.SILENT:
+    if diagnosis.evidence and diagnosis.evidence[0].kind is SymptomKind.SILENT:
         return "became unresponsive"
-    if diagnosis.clue(ClueKind.UNAWARE):
+    if diagnosis.symptom(SymptomKind.UNAWARE):
         return "responded to us, but not to the others"
     return "lost its leadership although it responded" if was_replaced else "was not seen to lead for a while"
 
@@ -98,7 +98,7 @@ def _alternatives_text(causes: Sequence[Cause]) -> str:
 
 
 def evidence_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer) -> str:
-    return "; ".join(clue_text(clue, name_of) for clue in diagnosis.evidence)
+    return "; ".join(symptom_text(symptom, name_of) for symptom in diagnosis.evidence)
 
 
 def with_advice(text: str, advice: str) -> str:
@@ -112,7 +112,7 @@ def advice_text(diagnosis: ElectionDiagnosis, *, has_logs: bool, was_replaced: b
         return _ADVICE.get(cause, "") + (", or a longer election timeout" if may_wait else "")
     causes = set(diagnosis.causes)
     witnesses = []
-    if Cause.SLOW_DISK in causes and not diagnosis.clue(*_DISK):
+    if Cause.SLOW_DISK in causes and not diagnosis.symptom(*_DISK):
         witnesses.append("its fsync times")
     if causes & {Cause.OVERLOAD, Cause.LEADER_SILENT}:
         witnesses.append("its CPU use")

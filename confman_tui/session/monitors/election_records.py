@@ -8,7 +8,7 @@ from math import inf
 
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
-from confman_tui.elections.diagnosis.rules import diagnose
+from confman_tui.elections.diagnosis.first_signs import diagnose
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import EventSource
 from confman_tui.elections.evidence.recorded import EVIDENCE_DEADLINE_S, RecordedEvidence

@@ -13,8 +13,8 @@ from confman_tui.checks.reads.analysis import ReadsVerdict, StaleRead
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.elections.election import Election
 from confman_tui.elections.text.explanation import election_advice_text, explanation_text
-from confman_tui.elections.text.of_clues import clue_text
 from confman_tui.elections.text.of_diagnosis import advice_text
+from confman_tui.elections.text.of_symptoms import symptom_text
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Breach, Verification
 from confman_tui.results.disruptions import Outage
@@ -61,8 +61,8 @@ def election_record(election: Election, names: NodeNames) -> dict[str, Any]:
 def diagnosis_document(diagnosis: ElectionDiagnosis | None, names: NodeNames, advice: str) -> dict[str, Any] | None:
     if diagnosis is None:
         return None
-    clues = [{**to_json(clue), "text": clue_text(clue, names)} for clue in diagnosis.evidence]
-    return {**to_json(diagnosis), "evidence": clues, "advice": advice}
+    symptoms = [{**to_json(symptom), "text": symptom_text(symptom, names)} for symptom in diagnosis.evidence]
+    return {**to_json(diagnosis), "evidence": symptoms, "advice": advice}
 
 
 def outage_document(outage: Outage, names: NodeNames) -> dict[str, Any]:

@@ -14,7 +14,7 @@ from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.elections.diagnosis.causes import of_fault
-from confman_tui.elections.diagnosis.rules import diagnose
+from confman_tui.elections.diagnosis.first_signs import diagnose
 from confman_tui.elections.election import Election
 from confman_tui.elections.raft_logs.reader import RaftLogReader
 from confman_tui.elections.record.downtime import DIAGNOSED_DOWNTIME_S

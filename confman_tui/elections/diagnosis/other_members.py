@@ -1,12 +1,12 @@
-"""Finds the clues in what the other members did: who was away, who came back, and whether they reached each other."""
+"""Finds the symptoms on the other members: who was away, who came back, and whether they reached each other."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from math import inf
 
-from confman_tui.elections.diagnosis.causes import Clue, ClueKind
-from confman_tui.elections.diagnosis.course import FAILED, LONG_SILENCE_S, RESPONDING, SAME_MOMENT_S, Course
+from confman_tui.elections.diagnosis.causes import Symptom, SymptomKind
+from confman_tui.elections.diagnosis.course import FAILED, LONG_SILENCE_S, RESPONDING, SAME_MOMENT_S, Course, Stretch
 from confman_tui.elections.events import ElectionEventKind, StepDownReason
 from confman_tui.elections.evidence.recorded import Standing
 
@@ -18,8 +18,8 @@ _HOPELESS_ATTEMPTS = 3
 """Two nodes that reach each other rarely need more than two attempts each, even with a split vote."""
 
 
-def missing_quorum(course: Course, at_s: float) -> tuple[Clue, ...]:
-    """Return a clue for each voter that was away at this time, if the others were too few for a quorum."""
+def missing_quorum(course: Course, at_s: float) -> tuple[Symptom, ...]:
+    """Return a symptom for each voter that was away at this time, if the others were too few for a quorum."""
     away = []
     for node in course.followers:
         since_s = course.failing_since(node, at_s + SAME_MOMENT_S)
@@ -30,11 +30,11 @@ def missing_quorum(course: Course, at_s: float) -> tuple[Clue, ...]:
         # Silence says something about a node only while the leader responds, and if it came first.
         has_witness = course.responded_after(course.leader, since_s + SAME_MOMENT_S) < min(back_s, course.until_s)
         if is_down or (has_witness and since_s < at_s and min(back_s, course.until_s) - since_s >= LONG_SILENCE_S):
-            away.append(Clue(ClueKind.AWAY, node))
+            away.append(Symptom(SymptomKind.AWAY, node))
     return tuple(away) if course.evidence.voter_count - len(away) < course.quorum else ()
 
 
-def returning_member(course: Course) -> tuple[Clue, ...]:
+def returning_member(course: Course) -> tuple[Symptom, ...]:
     """Return the absence of the one member that may have deposed the leader, and its higher term if that was seen."""
     if course.habits.always_pre_votes or course.deposed_s == inf:
         return ()
@@ -48,7 +48,7 @@ def returning_member(course: Course) -> tuple[Clue, ...]:
     if len(suspects) != 1:
         return ()
     (node,) = suspects
-    absence = Clue(ClueKind.AWAY, node, round(course.deposed_s - absent[node], 3))
+    absence = Symptom(SymptomKind.AWAY, node, round(course.deposed_s - absent[node], 3))
     return (absence, *_higher_term(course, node))
 
 
@@ -90,19 +90,19 @@ def _passed_pre_vote(course: Course, node: str) -> bool:
     return bool(later) and later[0].kind is ElectionEventKind.PRE_VOTE
 
 
-def _higher_term(course: Course, node: str) -> Iterator[Clue]:
+def _higher_term(course: Course, node: str) -> Iterator[Symptom]:
     """Yield the term that the node brought, if that is what the leader stepped down for."""
     term = course.loss.term
     step_down = course.logged_step_down
     if step_down is not None and step_down.reason == StepDownReason.HIGHER_TERM and step_down.peer == node:
-        yield Clue(ClueKind.HIGHER_TERM, node, step_down.term or _term_before(course, node))
+        yield Symptom(SymptomKind.HIGHER_TERM, node, step_down.term or _term_before(course, node))
     elif term is None or _has_another_given_up(course, node):
         return
     elif (own_term := _term_before(course, node)) > term:
-        yield Clue(ClueKind.HIGHER_TERM, node, own_term)
+        yield Symptom(SymptomKind.HIGHER_TERM, node, own_term)
     elif (successor_term := _successor_term(course)) > term + 1 and _has_joined(course, node, successor_term):
         # etcd reports no term without a leader. The successor's term is one more than that which deposed the leader.
-        yield Clue(ClueKind.HIGHER_TERM, node)
+        yield Symptom(SymptomKind.HIGHER_TERM, node)
 
 
 def _term_before(course: Course, node: str) -> int:
@@ -140,8 +140,7 @@ def leaderless_together_s(course: Course, *, in_old_term: bool = False) -> float
     for at_s in (*sorted(changes_s), until_s):
         if since_s is not None:
             longest_s = max(longest_s, at_s - since_s)
-        stretches = filter(None, (course.stretch_at(node, at_s) for node in course.followers))
-        leaderless = [stretch for stretch in stretches if stretch.standing is Standing.NO_LEADER]
+        leaderless = [stretch for node in course.followers if (stretch := _leaderless_stretch(course, node, at_s))]
         if in_old_term and any(stretch.term != course.loss.term for stretch in leaderless):
             leaderless = []
         if len(leaderless) < course.quorum:
@@ -149,6 +148,17 @@ def leaderless_together_s(course: Course, *, in_old_term: bool = False) -> float
         elif since_s is None:
             since_s = max(0.0, at_s)
     return longest_s
+
+
+def _leaderless_stretch(course: Course, node: str, at_s: float) -> Stretch | None:
+    """Return the follower's stretch at this time, if it had no leader then. Over slow links, the last heartbeats of a
+    leader that has stepped down make it follow that leader again."""
+    stretches = course.stretches(node, 0.0, at_s)
+    if not any(stretch.standing is Standing.NO_LEADER for stretch in stretches):
+        return None
+    latest = stretches[-1]
+    follows_nobody = latest.leader == course.leader and at_s > course.step_down_s
+    return latest if latest.standing is Standing.NO_LEADER or follows_nobody else None
 
 
 def attempts_of_each(course: Course) -> int:
@@ -167,28 +177,28 @@ def _attempts(course: Course, node: str) -> int:
     return max(len(terms) - 1, sum(event.at_s < until_s for event in timeouts))
 
 
-def broken_links(course: Course) -> tuple[Clue, ...]:
-    """Return the clues that the followers did not reach each other either, although they responded to us."""
+def broken_links(course: Course) -> tuple[Symptom, ...]:
+    """Return the symptoms that the followers did not reach each other either, although they responded to us."""
     timeout_s = course.evidence.longest_timeout_s
     together_s = leaderless_together_s(course, in_old_term=course.habits.always_pre_votes)
     length_s = round(leaderless_together_s(course), 3) if course.successor_s < inf else None
-    clues = []
+    symptoms = []
     if course.habits.always_pre_votes:
         # A higher term shows a pre-vote that passed. Such candidates can fail for long, with sound links.
         if together_s > timeout_s:
-            clues.append(Clue(ClueKind.LEADERLESS, value=length_s))
-        return (*clues, *_mutual_silence(course))
+            symptoms.append(Symptom(SymptomKind.LEADERLESS, value=length_s))
+        return (*symptoms, *_mutual_silence(course))
     if together_s > 2 * timeout_s:
-        clues.append(Clue(ClueKind.LEADERLESS, value=length_s))
+        symptoms.append(Symptom(SymptomKind.LEADERLESS, value=length_s))
     if attempts_of_each(course) >= _HOPELESS_ATTEMPTS:
-        clues.append(Clue(ClueKind.FAILED_ATTEMPTS, value=_HOPELESS_ATTEMPTS))
-    return tuple(clues)
+        symptoms.append(Symptom(SymptomKind.FAILED_ATTEMPTS, value=_HOPELESS_ATTEMPTS))
+    return tuple(symptoms)
 
 
-def _mutual_silence(course: Course) -> Iterator[Clue]:
-    """Yield a clue for each follower, if a quorum of them logged requests to another follower that timed out."""
+def _mutual_silence(course: Course) -> Iterator[Symptom]:
+    """Yield a symptom for each follower, if a quorum of them logged requests to another follower that timed out."""
     events = course.logged(None, ElectionEventKind.NO_REPLY)
     in_election = (event for event in events if 0 <= event.at_s < course.successor_s)
     nodes = {event.node for event in in_election if {event.node, event.peer} <= {*course.followers}}
     if len(nodes) >= course.quorum:
-        yield from (Clue(ClueKind.NO_REPLY, node) for node in course.followers if node in nodes)
+        yield from (Symptom(SymptomKind.NO_REPLY, node) for node in course.followers if node in nodes)

@@ -16,10 +16,10 @@ from __future__ import annotations
 from dataclasses import replace
 from math import inf
 
-from confman_tui.elections.diagnosis.causes import Clue, ClueKind, ElectionDiagnosis, of_fault
 from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
+from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, Symptom, SymptomKind, of_fault
 from confman_tui.elections.diagnosis.course import FAILED, LONG_SILENCE_S, SAME_MOMENT_S, Course, Stretch
-from confman_tui.elections.diagnosis.members import missing_quorum
+from confman_tui.elections.diagnosis.other_members import missing_quorum
 from confman_tui.elections.diagnosis.responding import of_downtime_under_leader, of_responding_leader
 from confman_tui.elections.diagnosis.strain import Strain
 from confman_tui.elections.events import ElectionEventKind, StepDownReason
@@ -38,7 +38,7 @@ def diagnose(evidence: RecordedEvidence) -> ElectionDiagnosis:
     course = Course(evidence)
     diagnosis = replace(_by_what_came_first(course), leader=evidence.loss.leader)
     if evidence.disturbed and len(diagnosis.causes) > 1:
-        faults = (Clue(ClueKind.FAULT, node) for node in evidence.disturbed)
+        faults = (Symptom(SymptomKind.FAULT, node) for node in evidence.disturbed)
         causes = (Cause.FAULT, *diagnosis.causes)
         return replace(diagnosis, causes=causes, node=None, evidence=(*diagnosis.evidence, *faults))
     return diagnosis
@@ -49,13 +49,15 @@ def _by_what_came_first(course: Course) -> ElectionDiagnosis:
     if loss.fault_node is not None:
         return of_fault(loss.fault_node)
     if loss.is_restart or _were_all_restarted(course):
-        return ElectionDiagnosis((Cause.RESTART,), None, (Clue(ClueKind.ALL_DOWN),))
+        return ElectionDiagnosis((Cause.RESTART,), None, (Symptom(SymptomKind.ALL_DOWN),))
     if loss.is_downtime and _has_kept_leading(course):
         return _of_downtime(course)
     if (away := missing_quorum(course, min(course.lost_s, course.until_s))) and not _did_leader_end_with_them(course):
         return ElectionDiagnosis((Cause.NO_QUORUM,), None, away)
     if course.logged_shutdown_s <= min(course.deposed_s, course.until_s) + SAME_MOMENT_S:
-        return ElectionDiagnosis((Cause.LEADER_LEFT,), course.leader, (Clue(ClueKind.LOGGED_SHUTDOWN, course.leader),))
+        return ElectionDiagnosis(
+            (Cause.LEADER_LEFT,), course.leader, (Symptom(SymptomKind.LOGGED_SHUTDOWN, course.leader),)
+        )
     if (blindness := _why_not_seen(course)) is not None:
         return _unknown(blindness)
     if (down := _down_while_leading(course)) is not None:
@@ -65,20 +67,20 @@ def _by_what_came_first(course: Course) -> ElectionDiagnosis:
     return of_responding_leader(course)
 
 
-def _unknown(clue: Clue) -> ElectionDiagnosis:
-    return ElectionDiagnosis((Cause.UNKNOWN,), None, (clue,))
+def _unknown(symptom: Symptom) -> ElectionDiagnosis:
+    return ElectionDiagnosis((Cause.UNKNOWN,), None, (symptom,))
 
 
-def _why_not_seen(course: Course) -> Clue | None:
+def _why_not_seen(course: Course) -> Symptom | None:
     if not course.stretches(course.leader, until_s=0.0):
-        return Clue(ClueKind.NOT_POLLED, course.leader)
+        return Symptom(SymptomKind.NOT_POLLED, course.leader)
     was_blind_before = any(start_s <= 0 and end_s > -LONG_SILENCE_S for start_s, end_s in course.evidence.unobserved)
     # A poll that is under way when this program stalls seems to time out.
     is_cut_short = course.blind_s < min(course.lost_s + LONG_SILENCE_S, course.successor_s)
     if was_blind_before or is_cut_short or course.lost_s == inf:
-        return Clue(ClueKind.NOT_OBSERVED)
+        return Symptom(SymptomKind.NOT_OBSERVED)
     if course.standing_at(course.leader, course.lost_s) is Standing.UNKNOWN:
-        return Clue(ClueKind.NOT_OBSERVED, course.leader)
+        return Symptom(SymptomKind.NOT_OBSERVED, course.leader)
     return None
 
 
@@ -118,9 +120,9 @@ def _has_kept_leading(course: Course) -> bool:
 def _of_downtime(course: Course) -> ElectionDiagnosis:
     """Diagnose write downtime during which the leader went on responding as the leader."""
     if not course.stretches(course.leader, until_s=0.0):
-        return _unknown(Clue(ClueKind.NOT_POLLED, course.leader or None))
+        return _unknown(Symptom(SymptomKind.NOT_POLLED, course.leader or None))
     if course.blind_s < course.loss.end_s:
-        return _unknown(Clue(ClueKind.NOT_OBSERVED))
+        return _unknown(Symptom(SymptomKind.NOT_OBSERVED))
     if away := missing_quorum(course, min(LONG_SILENCE_S, course.loss.end_s / 2)):
         return ElectionDiagnosis((Cause.NO_QUORUM,), None, away)
     return of_downtime_under_leader(course)
@@ -138,9 +140,9 @@ def _down_while_leading(course: Course) -> Stretch | None:
 
 def _of_ended_leader(course: Course, down: Stretch) -> ElectionDiagnosis:
     leader = course.leader
-    refused = Clue(ClueKind.REFUSED, leader)
+    refused = Symptom(SymptomKind.REFUSED, leader)
     if _all_down_at(course) <= down.start_s + SAME_MOMENT_S and course.others:
-        return _unknown(Clue(ClueKind.NONE_RESPONDED))
+        return _unknown(Symptom(SymptomKind.NONE_RESPONDED))
     if course.standing_at(leader, down.end_s) is Standing.LEADS and course.deposed_s > down.end_s:
         return _unknown(refused)  # the same process leads on, so only its port or our path to it was closed
     if (leaving := _sign_of_leaving(course, down)) is not None:
@@ -159,21 +161,21 @@ def _may_have_handed_over(course: Course, down: Stretch) -> bool:
     return is_late or waited_s <= _MAY_HAVE_HANDED_OVER_WITHIN_S
 
 
-def _sign_of_leaving(course: Course, down: Stretch) -> Clue | None:
+def _sign_of_leaving(course: Course, down: Stretch) -> Symptom | None:
     leader = course.leader
     step_down = course.logged_step_down
     if step_down is not None and step_down.reason == StepDownReason.TRANSFER:
-        return Clue(ClueKind.LOGGED_HANDOVER, leader)
+        return Symptom(SymptomKind.LOGGED_HANDOVER, leader)
     if not course.habits.may_remove_dead_members:
         removals = (stretch for stretch in course.changes(leader) if not stretch.is_member)
         if any(stretch.start_s <= course.successor_s + _REMOVED_WITHIN_S for stretch in removals):
-            return Clue(ClueKind.REMOVED, leader)
+            return Symptom(SymptomKind.REMOVED, leader)
     if not (course.habits.transfers and course.habits.is_known) or course.logged_timeout_s < inf:
         return None
     before = course.stretch_at(leader, down.start_s - 0.001)
     patience_s = LONG_SILENCE_S if before is not None and course.is_of_step_down(before) else _HANDED_OVER_WITHIN_S
     if course.successor_s - down.start_s <= patience_s:
-        return Clue(ClueKind.HANDOVER, leader)
+        return Symptom(SymptomKind.HANDOVER, leader)
     return None
 
 
@@ -197,23 +199,23 @@ def _of_silent_leader(course: Course, silence: Stretch) -> ElectionDiagnosis:
     leader = course.leader
     strain = Strain(course)
     if not _has_another_responded(course, silence):
-        return _unknown(Clue(ClueKind.NONE_RESPONDED))
+        return _unknown(Symptom(SymptomKind.NONE_RESPONDED))
     has_ended = silence.end_s < course.until_s
-    silent = Clue(ClueKind.SILENT, leader, round(silence.seconds, 3) if has_ended else None)
+    silent = Symptom(SymptomKind.SILENT, leader, round(silence.seconds, 3) if has_ended else None)
     cores = strain.cores_during(silence)
     # A process that only waits for its disk can use too little CPU for one sample to show it.
     if len(cores) >= (2 if strain.slow_disk() else 1) and not any(cores):
-        return ElectionDiagnosis((Cause.LEADER_SILENT,), leader, (silent, Clue(ClueKind.USED_NO_CPU, leader)))
+        return ElectionDiagnosis((Cause.LEADER_SILENT,), leader, (silent, Symptom(SymptomKind.USED_NO_CPU, leader)))
     if has_ended and silence.seconds < LONG_SILENCE_S:
         return _of_missed_polls(course, strain, silent)
-    causes, clues = _disk_of_silent_leader(course, strain, silence)
+    causes, symptoms = _disk_of_silent_leader(course, strain, silence)
     if cores and min(cores) >= 2 * _BUSY_CORES:
         return ElectionDiagnosis(
-            (*causes, Cause.OVERLOAD), leader, (silent, Clue(ClueKind.BUSY_CPU, leader, min(cores)))
+            (*causes, Cause.OVERLOAD), leader, (silent, Symptom(SymptomKind.BUSY_CPU, leader, min(cores)))
         )
     if strain.overload and not (cores and max(cores) < _BUSY_CORES):
-        return ElectionDiagnosis((*causes, Cause.OVERLOAD), leader, (silent, *clues, *strain.overload))
-    return ElectionDiagnosis(causes, leader, (silent, *clues))
+        return ElectionDiagnosis((*causes, Cause.OVERLOAD), leader, (silent, *symptoms, *strain.overload))
+    return ElectionDiagnosis(causes, leader, (silent, *symptoms))
 
 
 def _has_another_responded(course: Course, silence: Stretch) -> bool:
@@ -221,7 +223,7 @@ def _has_another_responded(course: Course, silence: Stretch) -> bool:
     return any(course.responded_after(node, since_s) < silence.end_s for node in course.others)
 
 
-def _of_missed_polls(course: Course, strain: Strain, silent: Clue) -> ElectionDiagnosis:
+def _of_missed_polls(course: Course, strain: Strain, silent: Symptom) -> ElectionDiagnosis:
     """Diagnose a leader that stayed, and was silent only for a moment, as a busy one can be."""
     if strain.overload:
         return ElectionDiagnosis((Cause.OVERLOAD,), course.leader, (silent, *strain.overload))
@@ -231,7 +233,7 @@ def _of_missed_polls(course: Course, strain: Strain, silent: Clue) -> ElectionDi
 
 def _disk_of_silent_leader(
     course: Course, strain: Strain, silence: Stretch
-) -> tuple[tuple[Cause, ...], tuple[Clue, ...]]:
+) -> tuple[tuple[Cause, ...], tuple[Symptom, ...]]:
     """Tell a hanging disk from a frozen process, which measures a long fsync too if it was frozen in one."""
     if not course.habits.disk_may_silence:
         return (Cause.LEADER_SILENT,), ()
@@ -243,5 +245,5 @@ def _disk_of_silent_leader(
     has_logged = any(silence.start_s < event.at_s < silence.end_s - LONG_SILENCE_S for event in logged)
     cores = strain.cores_during(silence)
     if has_logged or (len(cores) > 1 and sum(map(bool, cores)) > len(cores) / 2):
-        return (Cause.SLOW_DISK,), (slow, Clue(ClueKind.RAN_WHILE_SILENT, course.leader))
+        return (Cause.SLOW_DISK,), (slow, Symptom(SymptomKind.RAN_WHILE_SILENT, course.leader))
     return (Cause.SLOW_DISK, Cause.LEADER_SILENT), (slow,)
