@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
 from confman_tui.core.errors import EXIT_OK
@@ -64,6 +64,8 @@ class LeaderChange:
     """The longest time that a client was blocked by the election; None if unknown."""
     explanation: str = ""
     """What started the election and where the time went, as text for people."""
+    causes: tuple[str, ...] = ()
+    """As ``diagnosis.causes`` in the JSON: every cause that the evidence allows, such as ``slow_disk``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -208,8 +210,6 @@ class Result:
 
 def run_metrics(scenario: dict[str, Any]) -> RunMetrics:
     latencies_us = (scenario[f"{name}_us"] for name in ("p50", "p90", "p95", "p99", "p999", "max"))
-    downtime_fields = ("without_writes_s", "write_uncertainty_s")
-    election_fields = ("old_leader", "new_leader", "cause", *downtime_fields, "client_stall_s", "explanation")
     finding_fields = ("check", "status", "summary", "metrics")
     return RunMetrics(
         scenario["name"],
@@ -218,11 +218,18 @@ def run_metrics(scenario: dict[str, Any]) -> RunMetrics:
         scenario["failures"],
         scenario["rps"],
         Percentiles(*(None if latency is None else latency / 1000 for latency in latencies_us)),
-        tuple(LeaderChange(*(election[name] for name in election_fields)) for election in scenario["elections"]),
+        tuple(map(_leader_change_of, scenario["elections"])),
         tuple(CheckResult(*(finding[name] for name in finding_fields)) for finding in scenario["findings"]),
         _requests_of(scenario),
         _thresholds_of(scenario["thresholds"]),
     )
+
+
+def _leader_change_of(election: dict[str, Any]) -> LeaderChange:
+    downtime_fields = ("without_writes_s", "write_uncertainty_s")
+    fields = ("old_leader", "new_leader", "cause", *downtime_fields, "client_stall_s", "explanation")
+    change = LeaderChange(*(election[name] for name in fields))
+    return replace(change, causes=tuple((election.get("diagnosis") or {}).get("causes", ())))
 
 
 def _requests_of(scenario: dict[str, Any]) -> _Requests:

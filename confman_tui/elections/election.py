@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
-from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
+from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, SymptomKind
 from confman_tui.elections.events import NO_CONTEXT, ElectionContext, ElectionEvent
 
 
@@ -109,11 +109,20 @@ class Election:
         return min(self.serving_s, self.first_write_s)
 
     @property
+    def shown_diagnosis(self) -> ElectionDiagnosis | None:
+        """None if the polls of a saved election are lost. Its `cause` and `evidence` then say more."""
+        return None if self.diagnosis is None or self.diagnosis.symptom(SymptomKind.NOT_SAVED) else self.diagnosis
+
+    @property
     def cause_label(self) -> str:
         """The cause for people, in a few words."""
         if self.is_restart:
             return "restart"
-        return (self.cause or ElectionCause.UNKNOWN).text if self.diagnosis is None else self.diagnosis.label
+        if (diagnosis := self.shown_diagnosis) is not None:
+            return diagnosis.label
+        labels = {ElectionCause.NODE_GONE: "leader lost", ElectionCause.UNKNOWN: "cause unknown"}
+        cause = self.cause or ElectionCause.UNKNOWN
+        return labels.get(cause, cause.text)
 
     @property
     def earlier_downtime_s(self) -> float:

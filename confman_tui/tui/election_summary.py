@@ -51,11 +51,15 @@ def cost_text(election: Election) -> str:
 
 
 def why_text(election: Election, names: Mapping[str, str]) -> str:
-    return clean(explanation_text(election, NodeNames(names)))
+    """Return the election's explanation or, if it has none, the evidence for a cause that is not our fault."""
+    shown = NodeNames(names)
+    evidence = shown.resolve(election.evidence) if election.fault is None else ""
+    return clean(explanation_text(election, shown) or evidence)
 
 
 def election_summary_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
     """Return the cause, the outcome and the cost."""
-    head = ("" if election.stalled else "election after ") + cause_label(election, names)
-    head += f" {outcome_text(election, names, ongoing=ongoing)}"
+    cause = cause_label(election, names)
+    opening = "" if election.stalled else "election after "
+    head = f"{opening}{cause} {outcome_text(election, names, ongoing=ongoing)}"
     return clean(": ".join(filter(None, (head, cost_text(election)))))

@@ -158,7 +158,7 @@ def test_any_lines_leave_the_measurements_alone_and_give_phases_up_to_the_first_
     for line in lines:
         seen.log(**line)
     election = seen.election(5.0, term=4)
-    assert replace(election, events=plain.events, context=plain.context) == plain
+    assert replace(election, events=plain.events, context=plain.context, diagnosis=plain.diagnosis) == plain
     assert all(first.at_s <= second.at_s for first, second in pairwise(election.events))
     assert all(election_event_text(event, election, NAMES) for event in election.events)
     assert sum(abs(phase.seconds) for phase in phases_of(election)) == pytest.approx(5.0)

@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Severity
+from confman_tui.elections.diagnosis.causes import DiagnosedCause, ElectionDiagnosis
 from confman_tui.elections.election import ElectionCause
-from confman_tui.elections.events import ElectionEvent, ElectionEventKind, EventSource
 from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.presentation.building.run_pages import scenarios_page
@@ -19,14 +19,13 @@ from tests.support import result_samples
 
 
 @pytest.mark.parametrize(
-    ("seen", "label"),
-    [(["unresponsive"], "node unresponsive"), (["unresponsive", "down"], "node gone"), ([], "leader lost")],
+    ("cause", "label"),
+    [("leader_silent", "node unresponsive"), ("leader_ended", "node gone"), ("", "leader lost: why")],
 )
-def test_a_leader_is_gone_only_if_it_was_seen_down(seen, label):
-    election = result_samples.election(fault=None, cause=ElectionCause.NODE_GONE, evidence="why")
-    events = tuple(ElectionEvent(0.1, election.old_leader, ElectionEventKind(kind), EventSource.POLL) for kind in seen)
-    election = replace(election, events=events)
-    assert election_cause_text(election) == f"{label}: why"
+def test_a_leader_is_gone_only_if_it_was_seen_down(cause, label):
+    diagnosis = ElectionDiagnosis((DiagnosedCause(cause),)) if cause else None
+    election = result_samples.election(fault=None, cause=ElectionCause.NODE_GONE, evidence="why", diagnosis=diagnosis)
+    assert election_cause_text(election) == label
     (outage,) = outages_from_elections([election])
     assert outage.cause == "node gone: why"
     assert "gone" not in outage_text(outage)

@@ -1,13 +1,23 @@
 """The events of a live session's elections, in a simulation."""
 
 import asyncio
+import json
 from pathlib import Path
 
 import pytest
 
+from confman_tui.elections.diagnosis.first_signs import diagnose
 from confman_tui.elections.events import ElectionEventKind, LoggedEvent, RaftLibrary
-from confman_tui.session.events import ElectionAdvanced, ElectionEventsAdded, RaftEventsLogged
+from confman_tui.presentation.commands.run_listing import run_details_json
+from confman_tui.session.events import (
+    ElectionAdvanced,
+    ElectionEventsAdded,
+    EvidenceRecorded,
+    RaftEventsLogged,
+)
 from confman_tui.session.monitors.election_records import FINAL_AFTER_S
+from confman_tui.storage.files.event_lines import EventLines, LineDecoder
+from confman_tui.storage.runs.loader import open_run
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.session import open_session, run_command
@@ -52,3 +62,17 @@ async def test_a_logged_event_reaches_an_election_in_progress_and_one_that_has_e
         assert incidents.elections == [recorded.of(ElectionEventsAdded)[-1].election]
         await asyncio.sleep(FINAL_AFTER_S)
         assert {"timeout", "pre_vote", "win"} <= {event.kind for event in incidents.elections[0].events}
+
+
+async def test_a_crash_is_diagnosed_and_its_saved_evidence_gives_the_same_diagnosis():
+    async with SimulatedCluster() as cluster:
+        leader = cluster.leader
+        asyncio.get_running_loop().call_later(4, cluster.crash, leader, "a bug")
+        ended = await run_command("watch --for 12s --json", cluster)
+    run = RunStore(Path("results")).find("latest")
+    (election,) = json.loads(run_details_json(run))["elections"]
+    assert (election["diagnosis"]["causes"], election["diagnosis"]["node"]) == (["leader_ended"], leader)
+    printed = [line for line in map(json.loads, ended.stdout.splitlines()) if line["event"] == "election"]
+    assert printed[-1]["diagnosis"]["causes"] == ["leader_ended"]
+    *_, (_, saved) = EventLines(run.folder / "events.ndjson.gz", LineDecoder([EvidenceRecorded]))
+    assert diagnose(saved.evidence) == open_run(run).run_timeline().elections[0].diagnosis

@@ -18,7 +18,7 @@ EXPECTED = {
     "kill": [*["Waiting for the election timeout"] * 4, "stayed the leader"],
     "pause": ["Term 2 had a split vote", *[THREE_WAITS] * 3],
     "isolate": [THREE_WAITS, THREE_WAITS, "Terms 5 and 6 had no winner", THREE_WAITS],
-    "load": ["became unresponsive, which coincided with a snapshot"] * 2,
+    "load": ["a snapshot of"] * 2,
     "debug": ["Term 2 had a split vote"],
     "old": ["slow to serve"],
 }

@@ -22,8 +22,8 @@ NAMES = NodeNames({A: "a", B: "b", C: "c"})
 class ObservedElection:
     """``A`` leads in term 2 until the origin, and ``B`` wins. Times are seconds since the origin."""
 
-    def __init__(self, fault="kill", library=RaftLibrary.HASHICORP):
-        self.sources = ElectionSources()
+    def __init__(self, fault="kill", library=RaftLibrary.HASHICORP, system=""):
+        self.sources = ElectionSources(system)
         self._fault = fault and Fault(FaultKind(fault), A, ORIGIN)
         self._library = library
         self._views = {node: NodeView(node) for node in NODES}

@@ -48,7 +48,7 @@ def test_the_bars_have_the_phases_on_one_scale_and_end_at_the_first_write():
 def test_an_election_without_an_explanation_shows_the_evidence_for_its_cause():
     why = "the old leader answered all 12 polls of the 3 s before, the slowest after 2 ms"
     line = election_line(replace(measured(), fault=None, cause=ElectionCause.SPURIOUS, evidence=why), NAMES)
-    assert line.text == "spurious election, :6100 → :6200, term 7: 1.62 s write downtime"
+    assert line.text == "election after spurious, :6100 → :6200, term 7: 1.62 s write downtime"
     assert line.explanation == why
 
 

@@ -56,6 +56,7 @@ class SymptomKind(StrEnum):
     LONG_SNAPSHOT = "long_snapshot"
     NOT_OBSERVED = "not_observed"
     NOT_POLLED = "not_polled"
+    NOT_SAVED = "not_saved"
     NONE_RESPONDED = "none_responded"
     NOT_OF_RAFT = "not_of_raft"
 
@@ -104,8 +105,8 @@ class ElectionDiagnosis:
         return next((symptom for symptom in self.evidence if symptom.kind in kinds), None)
 
 
-def of_fault(node: str) -> ElectionDiagnosis:
-    return ElectionDiagnosis((DiagnosedCause.FAULT,), node or None, (Symptom(SymptomKind.FAULT, node or None),))
+def of_fault(node: str, leader: str | None = None) -> ElectionDiagnosis:
+    return ElectionDiagnosis((DiagnosedCause.FAULT,), node or None, (Symptom(SymptomKind.FAULT, node or None),), leader)
 
 
 _LABELS = {

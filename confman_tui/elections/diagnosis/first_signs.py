@@ -50,6 +50,8 @@ def _by_what_came_first(course: Course) -> ElectionDiagnosis:
         return of_fault(loss.fault_node)
     if loss.is_restart or _were_all_restarted(course):
         return ElectionDiagnosis((Cause.RESTART,), None, (Symptom(SymptomKind.ALL_DOWN),))
+    if not course.evidence.voter_count:
+        return _unknown(Symptom(SymptomKind.NOT_SAVED))
     if loss.is_downtime and _has_kept_leading(course):
         return _of_downtime(course)
     if (away := missing_quorum(course, min(course.lost_s, course.until_s))) and not _did_leader_end_with_them(course):
@@ -209,12 +211,12 @@ def _of_silent_leader(course: Course, silence: Stretch) -> ElectionDiagnosis:
     if has_ended and silence.seconds < LONG_SILENCE_S:
         return _of_missed_polls(course, strain, silent)
     causes, symptoms = _disk_of_silent_leader(course, strain, silence)
-    if cores and min(cores) >= 2 * _BUSY_CORES:
-        return ElectionDiagnosis(
-            (*causes, Cause.OVERLOAD), leader, (silent, Symptom(SymptomKind.BUSY_CPU, leader, min(cores)))
-        )
+    if cores and min(cores) >= 2 * _BUSY_CORES:  # so it was neither frozen nor starved, but may have spun in a bug
+        strained = strain.overload or (Symptom(SymptomKind.BUSY_CPU, leader, min(cores)),)
+        causes = (Cause.OVERLOAD,) if strain.overload else (*causes, Cause.OVERLOAD)
+        return ElectionDiagnosis(causes, leader, (silent, *strained))
     if strain.overload and not (cores and max(cores) < _BUSY_CORES):
-        return ElectionDiagnosis((*causes, Cause.OVERLOAD), leader, (silent, *symptoms, *strain.overload))
+        return ElectionDiagnosis((Cause.OVERLOAD, *causes), leader, (silent, *symptoms, *strain.overload))
     return ElectionDiagnosis(causes, leader, (silent, *symptoms))
 
 

@@ -39,10 +39,10 @@ def _has_stepped_down(election: Election) -> bool:
 def _start_text(election: Election, name_of: NodeNamer) -> str:
     if election.fault is not None:
         return _fault_text(election, election.fault, name_of) if election.events else ""
-    if election.diagnosis is None:
+    if election.shown_diagnosis is None:
         return ""
     was_replaced = not election.stalled or _has_stepped_down(election)
-    return diagnosis_text(election.diagnosis, name_of, was_replaced=was_replaced)
+    return diagnosis_text(election.shown_diagnosis, name_of, was_replaced=was_replaced)
 
 
 def election_advice_text(election: Election) -> str:

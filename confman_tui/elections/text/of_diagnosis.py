@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from dataclasses import replace
 
 from confman_tui.clients.node_names import NodeNamer
 from confman_tui.core.text.plural import name_list
@@ -63,7 +63,7 @@ def diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer, *, was_repl
         return ": ".join((what, *(symptom_text(symptom, name_of) for symptom in diagnosis.evidence[:1])))
     match diagnosis.only_cause:
         case None:
-            return f"{leader} {_observed_text(diagnosis, was_replaced)}: {_alternatives_text(diagnosis.causes)}"
+            return f"{leader} {_observed_text(diagnosis, was_replaced)}: {_alternatives_text(diagnosis, name_of)}"
         case Cause.LEADER_LEFT:
             way = diagnosis.symptom(*_WAYS_OF_LEAVING)
             return f"{leader} {_WAYS_OF_LEAVING[way.kind] if way else 'stepped down and stopped'}"
@@ -92,9 +92,15 @@ def _observed_text(diagnosis: ElectionDiagnosis, was_replaced: bool) -> str:
     return "lost its leadership although it responded" if was_replaced else "was not seen to lead for a while"
 
 
-def _alternatives_text(causes: Sequence[Cause]) -> str:
-    *others, last = (_ALTERNATIVES.get(cause, str(cause)) for cause in causes)
-    return f"either {', '.join(others)}, or {last}"
+def _alternatives_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer) -> str:
+    measured = {Cause.OVERLOAD: diagnosis.symptom(*_OF_OVERLOAD), Cause.SLOW_DISK: diagnosis.symptom(*_DISK)}
+    texts = []
+    for cause in diagnosis.causes:
+        text = _ALTERNATIVES.get(cause, str(cause))
+        if (symptom := measured.get(cause)) is not None:
+            text += f" ({symptom_text(replace(symptom, usual=None), name_of)})"
+        texts.append(text)
+    return f"either {', '.join(texts[:-1])}, or {texts[-1]}"
 
 
 def evidence_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer) -> str:

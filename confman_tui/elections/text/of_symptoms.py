@@ -35,6 +35,7 @@ _TEXTS = {
     SymptomKind.LONG_SNAPSHOT: "a snapshot of {node} took {seconds}",
     SymptomKind.NOT_OBSERVED: "that moment was not observed",
     SymptomKind.NOT_POLLED: "the leader itself was not polled",
+    SymptomKind.NOT_SAVED: "the polls were not saved",
     SymptomKind.NONE_RESPONDED: "no node responded at that moment",
     SymptomKind.NOT_OF_RAFT: "the writes did not wait for the leader",
 }

@@ -10,7 +10,7 @@ from confman_tui.checks.counters import CHECK as COUNTERS
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.core.errors import Reason
-from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.tiles import capacity_tile, drill_tiles, impact_tiles, lost_tile, speed_tiles
 from confman_tui.presentation.page import Badge, Headline, Tile, Tone
@@ -214,8 +214,7 @@ def _election_cause_text(election: Election) -> str:
     fault = election.fault
     if fault is not None:
         return f"{PAST_TENSE[fault.kind]} {_FAULT_SOURCE_TEXTS.get(fault.by, f'by {fault.by}')}"
-    is_unknown = election.diagnosis is None and election.cause in (None, ElectionCause.UNKNOWN)
-    return "cause unknown" if is_unknown and not election.is_restart else election.cause_label
+    return election.cause_label
 
 
 def _failed_checks(verdict: Verdict, results: Sequence[AnyResult]) -> Iterator[Phrase]:

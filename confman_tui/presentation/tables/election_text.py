@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from confman_tui.elections.diagnosis.causes import DiagnosedCause
-from confman_tui.elections.election import Election
+from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.presentation.tables.phase_columns import PHASE_TITLES, phase_columns
 from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, name_list, node_display_name, two_decimals
@@ -20,7 +20,6 @@ _LEADER_STATES: dict[tuple[DiagnosedCause, ...], str] = {
     (DiagnosedCause.LEADER_LEFT,): "left",
     (DiagnosedCause.LEADER_SILENT,): "unresponsive",
     (DiagnosedCause.LEADER_CUT_OFF,): "cut off",
-    (DiagnosedCause.UNKNOWN,): "lost",
 }
 
 
@@ -39,10 +38,14 @@ def short_cause(election: Election, name_of: NodeNamer = node_display_name) -> s
         return f"{election.fault.kind} {'all' if election.fault.power_cut else name_of(election.fault.node)}"
     if election.is_restart:
         return "restart"
-    if (diagnosis := election.diagnosis) is None:
-        return f"{election.cause_label}, {name_of(election.old_leader)}"
+    leader = name_of(election.old_leader)
+    if (diagnosis := election.shown_diagnosis) is None:
+        is_named = election.cause in (ElectionCause.SPURIOUS, ElectionCause.TRANSFER, ElectionCause.PARTITION)
+        return f"{election.cause}, {leader}" if is_named else f"{leader} lost"
+    if diagnosis.is_unknown or len(diagnosis.causes) > 2:
+        return f"{leader} lost"
     if (state := _LEADER_STATES.get(diagnosis.causes)) is not None:
-        return f"{name_of(election.old_leader)} {state}"
+        return f"{leader} {state}"
     return ", ".join(filter(None, (diagnosis.label, diagnosis.node and name_of(diagnosis.node))))
 
 

@@ -389,7 +389,9 @@ def election_cause_text(election: Election, name_of: NodeNamer = node_display_na
         return fault_text(election.fault, name_of)
     if election.is_restart:
         return "the cluster was restarted"
-    return "" if election.cause is None and election.diagnosis is None else election.cause_label
+    if election.shown_diagnosis is not None:
+        return election.cause_label
+    return "" if election.cause is None else ": ".join(filter(None, (election.cause_label, election.evidence)))
 
 
 def saved_cause_text(election: Election) -> str:

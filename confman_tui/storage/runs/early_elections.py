@@ -63,7 +63,7 @@ class EarlyElections:
         if election.diagnosis is not None:
             return election
         if election.fault is not None:
-            return replace(election, diagnosis=of_fault(election.fault.node))
+            return replace(election, diagnosis=of_fault(election.fault.node, election.old_leader))
         return replace(election, diagnosis=diagnose(self._recorded.elections.evidence_of(election, now)))
 
     def with_diagnosis(self, outage: Outage, elections: Sequence[Election]) -> Outage:

@@ -4,6 +4,9 @@ import json
 
 import pytest
 
+from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.core.text.log_lines import LogLevel
+from confman_tui.elections.raft_logs.reader import RaftLogReader
 from tests.support.raft_logs import events_of
 
 ETCD = "raft2026/12/31 07:22:45 INFO: "
@@ -51,7 +54,41 @@ def test_etcds_raft_is_read_through_other_loggers(form):
     ],
 )
 def test_etcds_snapshots_in_both_formats(form, message):
-    assert events_of("", form % message) == ["a snapshot"]
+    assert events_of("", form % message) == ["a snapshot begun" if message.startswith("triggering") else "a snapshot"]
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        '{"level":"info","caller":"osutil/interrupt_unix.go:64","msg":"received signal; shutting down","signal":"x"}',
+        "2027-01-01 07:42:00.190 N | pkg/osutil: received terminated signal, shutting down...",
+        "2027-01-01T07:42:00.190Z [INFO]  agent: Requesting shutdown",
+        "2027-01-01T07:42:00.190Z [INFO]  agent.server: server starting leave",
+        "2027-01-01T07:42:00.190Z [INFO]  core: marked as sealed",
+        "[2027-01-01T00:35:02.365Z INF] Microsoft.Hosting.Lifetime: Application is shutting down...",
+    ],
+)
+def test_a_shutdown_is_read_from_its_own_line_and_not_from_a_quotation(line):
+    assert events_of("", line) == ["a shutdown"]
+    assert events_of("", f'2027-01-01T07:42:00.190Z [WARN]  agent.http: no such key: key="{line}"') == []
+
+
+@pytest.mark.parametrize(
+    ("line", "seconds"),
+    [
+        ('{"level":"warn","caller":"wal/wal.go:805","msg":"slow fdatasync","took":"1m5.4s"}', 65.4),
+        ("2027-01-01 07:42:00.190 W | wal: sync duration of 5.404238111s, expected less than 1s", 5.404),
+    ],
+)
+def test_etcd_logs_the_length_of_a_slow_fsync(line, seconds):
+    (event,) = RaftLogReader(["a"]).read([NodeLogLine(1.0, "a", LogLevel.INFO, line)])
+    assert (event.kind, event.seconds) == ("slow_fsync", seconds)
+
+
+def test_a_step_down_that_vault_was_asked_for_is_a_transfer():
+    asked = "2027-01-01T07:42:00.190Z [WARN]  core: stepping down from active operation to standby"
+    assert events_of("", HCLOG + LEADER, asked, HCLOG + FOLLOWER) == ["a step_down transfer"]
+    assert events_of("", HCLOG + LEADER, HCLOG + FOLLOWER) == ["a step_down"]
 
 
 @pytest.mark.parametrize(

@@ -31,7 +31,7 @@ def notices(*times):
 def without_election_events(event):
     """The story's elections have no events, like those of earlier versions, so a replay adds them."""
     if isinstance(event, ElectionMeasured):
-        return replace(event, election=replace(event.election, events=(), context=NO_CONTEXT))
+        return replace(event, election=replace(event.election, events=(), context=NO_CONTEXT, diagnosis=None))
     return event
 
 

@@ -126,13 +126,12 @@ def test_an_election_records_whose_log_it_lacks_and_keeps_that_nodes_counters():
 
 
 def test_a_watch_prints_an_election_again_when_its_lines_arrive_late():
-    records = ElectionRecords()
     seen = ObservedElection()
-    records.sources = seen.sources
+    records = ElectionRecords(seen.sources)
     seen.log_win(1.0)
     reported = seen.election(1.1)
     seen.log(1.0, C, "vote", 3, peer=B)
-    (update,) = records.updates([reported], None, ORIGIN + 2)
+    (update,) = records.updates([reported], None, (), ORIGIN + 2)
     (line,) = json_lines_of(update, ORIGIN + 2)
     assert "vote" in [event["kind"] for event in line["events"]]
 

@@ -54,7 +54,7 @@ _KEYS = {
         "claim_s serving_s agree_s first_write_s without_writes_s uncertainty_s write_uncertainty_s "
         "intended_writes reads_ok reads_failed longest_wait_s recover90_s writes_missed detected_s "
         "writes_from_poll stalled cause evidence stuck_writes stuck_s stuck_on transfer client_stall_s stalled_users "
-        "explanation restart_away_s events context"
+        "explanation diagnosis restart_away_s events context"
     ),
     "election_causes": "injected node_gone partition spurious transfer unknown",
     "verification": (
@@ -77,7 +77,10 @@ _KEYS = {
     "comparison": "kept_at runs_before runs_after entries_before changes comparable new_nodes",
     "comparison.changes": "measure before after change noise within_noise",
     "generator_bound": "seconds reason advice since",
-    "outages": "start seconds uncertainty_s start_uncertainty_s end_uncertainty_s fault cause lasting reason parts",
+    "outages": (
+        "start seconds uncertainty_s start_uncertainty_s end_uncertainty_s fault cause lasting reason parts "
+        "diagnosis had_election"
+    ),
     "unobserved": "start end seconds cause node asleep_s",
     "outages.fault": "kind node at by amount command peer power_cut",
     "generator": (

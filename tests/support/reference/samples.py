@@ -24,6 +24,7 @@ from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Probl
 from confman_tui.cluster.states import ClusterView, Fact
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.errors import ExitReason
+from confman_tui.elections.election import Election
 from confman_tui.elections.tracking.claims import LeaderClaim
 from confman_tui.faults.report import faults_finding
 from confman_tui.faults.unsynced_report import unsynced_finding
@@ -41,17 +42,20 @@ from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
 from confman_tui.results.client_findings import client_findings
 from confman_tui.results.comparison.experiment_model import Difference, LogMention, RetakenPair
 from confman_tui.results.comparison.model import ComparisonVerdict, MetricComparison, RunComparison
+from confman_tui.results.disruptions import Outage
 from confman_tui.results.findings import locustfile_finding
 from confman_tui.results.hunt.model import Hunt, HuntTrial
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillEnded, ScenarioResult, SeriesKind
+from confman_tui.results.shown_names import NO_NAMES
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import verdict_from_reasons
 from confman_tui.session import events
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.watch.watch_lines import json_lines_of, summary_json_line
 from confman_tui.storage.files.drill_files import save_drill
+from confman_tui.storage.files.election_files import election_document, outage_document
 from confman_tui.storage.files.formats import to_json, write_json
 from confman_tui.storage.files.health_json import health_document
 from confman_tui.storage.files.history_file import truncation_finding
@@ -179,6 +183,8 @@ def _saved_runs(folder: Path) -> Samples:
     trial = full(HuntTrial, number=1, why_not_counted="")
     write_json(folder / "ab" / "hunt.json", hunt_document(HuntResult(full(Hunt, format_version=1, trials=(trial,)))))
     yield "runs show", json.loads(run_details_json(StoredRun(full(Manifest, kind="hunt"), folder / "ab")))
+    yield "runs show", {"elections": [election_document(full(Election))]}
+    yield "runs show", {"outages": [outage_document(full(Outage), NO_NAMES)]}
     damaged = folder / "runs" / "damaged"
     damaged.mkdir(parents=True)
     for name in ("run.json", "small-write-10u_summary.json"):

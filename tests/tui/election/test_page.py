@@ -7,7 +7,8 @@ import pytest
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.core.text.glyphs import ASCII_TABLE, CONSOLE_TABLE
-from confman_tui.elections.events import AgainstUsual, ElectionContext, ElectionEventKind, OldLeaderActivity
+from confman_tui.elections.diagnosis.causes import DiagnosedCause, ElectionDiagnosis, Symptom, SymptomKind
+from confman_tui.elections.events import ElectionContext, ElectionEventKind
 from confman_tui.presentation.graphs.election_lanes import MARK_SYMBOLS, LaneState, with_present_state
 from confman_tui.presentation.graphs.of_election import election_picture
 from confman_tui.results.shown_names import NodeNames
@@ -29,15 +30,17 @@ def crowded_picture():
     """Nine nodes, many campaigns, and every kind of note."""
     election = split_vote()
     campaigns = [logged(term / 100, OTHER, ElectionEventKind.CAMPAIGN, term) for term in range(1, 100)]
-    activity = OldLeaderActivity(cpu_cores=AgainstUsual(1.8, 0.3), fsync_ms=AgainstUsual(400, 3))
+    slow = Symptom(SymptomKind.SLOW_FSYNC, OTHER, 4.0, 0.003)
     return picture_of(
         replace(
             election,
             fault=None,
-            evidence="it responded to no poll",
+            diagnosis=ElectionDiagnosis(
+                (DiagnosedCause.SLOW_DISK,), OTHER, (slow, Symptom(SymptomKind.UNAWARE, OTHER))
+            ),
             client_stall_s=7.0,
             events=(*campaigns, *election.events[-3:]),
-            context=ElectionContext(tuple(NAMES), voters=9, events_left_out=12, old_leader_activity=activity),
+            context=ElectionContext(tuple(NAMES), voters=9, events_left_out=12),
         )
     )
 
@@ -94,9 +97,16 @@ def test_a_crowded_election_fits_and_loses_nothing(width, height):
     lines = [*page.above, *(line.content for line in page.listed), *page.below]
     assert max(line.cell_length for line in lines) <= width
     text = " ".join(" ".join(line.plain for line in lines).split())
-    for expected in (picture.explanation, picture.old_leader_activity, picture.hidden_votes, *picture.notes):
+    for expected in (picture.explanation, picture.advice, picture.hidden_votes, *picture.notes):
         assert text.count(expected) == 1, expected
-    for expected in ("node-9", "it responded to no poll", "Client stall 7.00 s", "90 %", "12 events"):
+    for expected in (
+        "node-9",
+        "did not hear of its successor",
+        "a faster disk",
+        "Client stall 7.00 s",
+        "90 %",
+        "12 events",
+    ):
         assert text.count(expected) == 1, expected
 
 

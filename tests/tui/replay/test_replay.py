@@ -1,10 +1,12 @@
 """A replay shows what the live screen showed, moves through time, and touches nothing."""
 
 import re
+from dataclasses import replace
 
 import pytest
 from textual.binding import Binding
 
+from confman_tui.elections.diagnosis.causes import of_fault
 from confman_tui.session.event_log.event_codec import EventCodec
 from confman_tui.session.event_log.replay import REFUSAL_TEXT, RecordedEvents
 from confman_tui.session.events import Event, Level, NoticeGiven, Phase, PhaseChanged, WritesAcknowledged
@@ -21,7 +23,7 @@ from tests.support.replayed import open_replay
 from tests.support.screen import NoLag, open_screen
 from tests.support.screen_story import START, drill, saturated_run
 
-STORY = run_with(plain_election())
+STORY = run_with(replace(plain_election(), diagnosis=of_fault(plain_election().fault.node)))
 ELECTION = START + 50.3
 INSTANTS = (31.2, 33.2, 38.0, 45.5, 46.4, 48.0, 51.2, 52.4, 53.6, 57.0)
 """A run, its end, the next run, the kill, the election, and afterwards. (Before the first run, the live screen lists
