@@ -76,6 +76,25 @@ def test_a_leader_that_alone_fell_silent_stays_the_cause(system):
     assert causes(others_stall, system) == "leader_silent"
 
 
+def test_a_starved_leader_that_steps_down_between_its_silences_is_not_called_cut_off():
+    ending = "2.2 b leads 3; 2.2 c follows 3 b; 5.6 a follows 3 b"
+    logged = [line(0.96, "a", "step_down", reason="no_quorum")]
+    assert causes(f"0.2 a silent; 0.97 a leads 2; 1 a silent; {ending}", "consul", logged=logged) == "leader_silent"
+    assert causes(f"-5 a silent; {ending}", "vault") == "leader_silent"
+    for system in ("consul", "vault"):
+        assert "leader_silent" in causes(f"0.2 a silent; 0.97 a no_leader 2; 1 a silent; {ending}", system)
+
+
+def test_a_leader_that_was_long_out_of_our_reach_and_one_that_has_just_fallen_silent_tell_nothing():
+    assert causes(f"-25 a silent; {B_WINS}") == "unknown"
+    assert causes("0.1 a silent", until_s=0.6) == "unknown"
+
+
+def test_a_leader_that_is_started_again_and_wins_has_ended():
+    assert causes("0.1 a down; 1.5 a leads 3") == "leader_ended"
+    assert causes("0.1 a down; 1.5 a leads 2") == "unknown"
+
+
 def test_silence_of_all_nodes_at_once_says_nothing():
     assert causes(f"0.1 a silent; 0.1 b silent; 0.2 c silent; {B_WINS_LATE}") == "unknown"
 
@@ -160,6 +179,8 @@ def test_a_successor_that_follows_at_once_took_over():
     assert causes(HANDOVER) == "transfer"
     assert causes("0.1 a silent; 0.55 a no_leader; 0.7 b leads; 0.8 a follows b", "vault") == "transfer"
     assert causes(f"{HANDOVER}; 0.4 a down") == "leader_left"
+    beside_a_cut_off_member = "-9 c no_leader 2; 0.1 b leads 3; 0.15 a follows 3 b"
+    assert causes(beside_a_cut_off_member, logged=[line(-0.2, "c", "timeout", 2)]) == "transfer"
 
 
 def test_a_quick_election_is_no_transfer_if_anything_shows_a_timeout():
@@ -168,6 +189,7 @@ def test_a_quick_election_is_no_transfer_if_anything_shows_a_timeout():
     assert "transfer" not in causes(HANDOVER, logged=[line(0.05, "b", "timeout", 2)])
     assert "transfer" not in causes(HANDOVER, writes_stopped_s=-1.2)
     assert causes(HANDOVER, readings=[reading("fsync", 0.6, 1.3)]) == "slow_disk"
+    assert causes("0.1 b leads 3; 0.1 c follows 3 b; 0.8 a follows 3 b") != "transfer"
     assert causes(HANDOVER, readings=cpu(1.5)) == "transfer overload"
 
 
@@ -175,6 +197,11 @@ def test_a_quick_election_is_no_transfer_if_anything_shows_a_timeout():
 def test_a_leader_whose_followers_went_first_lost_its_quorum(away):
     assert causes(f"-1 b {away}; -1 c {away}; 0.1 a no_leader 2") == "no_quorum"
     assert "no_quorum" not in causes(f"-1 b {away}; 0.1 a no_leader 2; 9 c leads 3; 9 a follows 3 c")
+
+
+def test_followers_that_fell_silent_may_have_waited_for_their_disks():
+    polls = "-1 b silent; -1 c silent; 0.1 a no_leader 2; 4 b no_leader 2; 4 c no_leader 2"
+    assert causes(polls, readings=[reading("fsync", 4.5, 5.0, "b")]) == "no_quorum slow_disk"
 
 
 def test_a_learner_is_no_missing_voter():

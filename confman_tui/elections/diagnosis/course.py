@@ -10,13 +10,16 @@ from math import inf
 
 from confman_tui.core.quorum import quorum_of
 from confman_tui.elections.diagnosis.habits import habits_of
-from confman_tui.elections.events import ElectionEvent, ElectionEventKind
+from confman_tui.elections.events import ElectionEvent, ElectionEventKind, StepDownReason
 from confman_tui.elections.evidence.recorded import RecordedEvidence, Standing
 
 SAME_MOMENT_S = 0.3
 """Polls can't order what happens within this time: it is a little more than their usual interval."""
 LONG_SILENCE_S = 1.0
 """The shortest usual election timeout."""
+MIN_ABSENCE_S = 1.5
+"""A member that lost the leader less long before the others did may only have been the first to notice."""
+_POLL_IN_FLIGHT_S = 0.1
 
 FAILED = frozenset({Standing.DOWN, Standing.SILENT})
 NOT_LEADING = frozenset({Standing.NO_LEADER, Standing.FOLLOWS, Standing.SEALED})
@@ -75,8 +78,12 @@ class Course:
         return Standing.UNKNOWN if stretch is None else stretch.standing
 
     def changes(self, node: str) -> list[Stretch]:
-        """Return the node's stretches that began with the loss, or after it."""
-        return [stretch for stretch in self.stretches(node) if stretch.start_s >= -SAME_MOMENT_S]
+        """Return the node's stretches that began with the loss or after it, and a failure that lasted into it."""
+        return [
+            stretch
+            for stretch in self.stretches(node)
+            if stretch.start_s >= -SAME_MOMENT_S or (stretch.standing in FAILED and stretch.end_s > SAME_MOMENT_S)
+        ]
 
     def logged(self, node: str | None, *kinds: ElectionEventKind) -> list[ElectionEvent]:
         """Return the events of these kinds that the node logged, or that any node did."""
@@ -113,14 +120,29 @@ class Course:
         before = self.stretch_at(self.leader, polled.start_s - 0.001)
         return before.start_s if before is not None and self.is_of_step_down(before) else polled.start_s
 
+    @cached_property
+    def _all_silences(self) -> list[Stretch]:
+        stretches = self.stretches(self.leader, since_s=-LONG_SILENCE_S)
+        return [stretch for stretch in stretches if stretch.standing is Standing.SILENT]
+
+    @property
+    def silences(self) -> list[Stretch]:
+        """The old leader's silences that began before it was deposed, without those of its step-down."""
+        before = (stretch for stretch in self._all_silences if stretch.start_s < self.deposed_s)
+        return [stretch for stretch in before if not self.is_of_step_down(stretch)]
+
     def is_of_step_down(self, stretch: Stretch) -> bool:
-        """Return whether the stretch is a silence of the old leader that belongs to its step-down."""
-        if stretch.standing is not Standing.SILENT:
+        """Return whether the stretch is a silence of the old leader that belongs to its step-down. A starved leader
+        steps down too, but only after it has missed polls."""
+        if stretch not in self._all_silences:
             return False
-        if self.logged_step_down is not None and self.logged_step_down.at_s <= stretch.start_s + SAME_MOMENT_S:
-            return True
+        if (logged := self.logged_step_down) is not None:
+            is_handover = logged.reason == StepDownReason.TRANSFER and logged.at_s <= stretch.end_s + SAME_MOMENT_S
+            if is_handover or logged.at_s <= self._all_silences[0].start_s + _POLL_IN_FLIGHT_S:
+                return True
         has_stepped_down = self.standing_at(self.leader, stretch.end_s) in NOT_LEADING | {Standing.DOWN}
-        return has_stepped_down and stretch.seconds < self.habits.step_down_silence_s
+        is_first = stretch is self._all_silences[0]
+        return is_first and has_stepped_down and stretch.seconds < self.habits.step_down_silence_s
 
     @cached_property
     def lost_s(self) -> float:
@@ -154,7 +176,7 @@ class Course:
             return False
         if stretch.term is None or self.loss.term is None:
             return stretch.start_s > self.step_down_s
-        return stretch.term > self.loss.term and stretch.start_s > self.step_down_s
+        return stretch.term > self.loss.term
 
     # -- the others
 
@@ -189,12 +211,17 @@ class Course:
         """When a follower was first seen to know no leader, after it had followed the old one."""
         return min((*self._polled_give_ups(), self.logged_timeout_s))
 
+    @cached_property
+    def _present_followers(self) -> list[str]:
+        """Those that were not away long before. One that was cut off times out all the time."""
+        absent = FAILED | {Standing.NO_LEADER}
+        return [node for node in self.followers if self.standing_at(node, -MIN_ABSENCE_S) not in absent]
+
     def _polled_give_ups(self) -> Iterator[float]:
-        for node in self.followers:
-            for stretch in self.stretches(node, since_s=-self.evidence.longest_timeout_s):
+        for node in self._present_followers:
+            for stretch in self.stretches(node, since_s=0.0):
                 before = self.stretch_at(node, stretch.start_s - 0.001)
-                had_followed = before is not None and before.leader == self.leader
-                if stretch.standing is Standing.NO_LEADER and had_followed and stretch.end_s >= 0:
+                if stretch.standing is Standing.NO_LEADER and before is not None and before.leader == self.leader:
                     yield stretch.start_s
 
     @cached_property
@@ -203,8 +230,8 @@ class Course:
         events = self._logged_in_tenure(None, *_GIVING_UP)
         since_s = -LONG_SILENCE_S
         until_s = self.successor_s + SAME_MOMENT_S
-        times_s = (event.at_s for event in events if event.node in self.followers and since_s <= event.at_s <= until_s)
-        return min(times_s, default=inf)
+        times_s = (event.at_s for event in events if event.node in self._present_followers)
+        return min((at_s for at_s in times_s if since_s <= at_s <= until_s), default=inf)
 
     def failing_since(self, node: str, at_s: float) -> float:
         """Return since when the node had been down or silent at this time."""

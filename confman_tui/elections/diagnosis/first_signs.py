@@ -30,6 +30,8 @@ _MAY_HAVE_HANDED_OVER_WITHIN_S = 0.55
 """Of a refused poll. After a kill, the followers need an election timeout, less a heartbeat and a poll interval."""
 _REMOVED_WITHIN_S = 3.0
 _BUSY_CORES = 0.25
+_MOSTLY = 0.7
+_MAX_FAILURE_TIMEOUTS = 3
 _WHOLE_SILENCE = 0.8
 """An fsync of this share of a silence was not merely slowed by it."""
 
@@ -55,7 +57,7 @@ def _by_what_came_first(course: Course) -> ElectionDiagnosis:
     if loss.is_downtime and _has_kept_leading(course):
         return _of_downtime(course)
     if (away := missing_quorum(course, min(course.lost_s, course.until_s))) and not _did_leader_end_with_them(course):
-        return ElectionDiagnosis((Cause.NO_QUORUM,), None, away)
+        return _of_missing_quorum(course, away)
     if course.logged_shutdown_s <= min(course.deposed_s, course.until_s) + SAME_MOMENT_S:
         return ElectionDiagnosis(
             (Cause.LEADER_LEFT,), course.leader, (Symptom(SymptomKind.LOGGED_SHUTDOWN, course.leader),)
@@ -81,7 +83,9 @@ def _why_not_seen(course: Course) -> Symptom | None:
     is_cut_short = course.blind_s < min(course.lost_s + LONG_SILENCE_S, course.successor_s)
     if was_blind_before or is_cut_short or course.lost_s == inf:
         return Symptom(SymptomKind.NOT_OBSERVED)
-    if course.standing_at(course.leader, course.lost_s) is Standing.UNKNOWN:
+    # A leader that has failed its polls for long, while the others followed it, was only out of our reach.
+    was_out_of_reach = course.lost_s < -_MAX_FAILURE_TIMEOUTS * course.evidence.longest_timeout_s
+    if was_out_of_reach or course.standing_at(course.leader, course.lost_s) is Standing.UNKNOWN:
         return Symptom(SymptomKind.NOT_OBSERVED, course.leader)
     return None
 
@@ -106,6 +110,13 @@ def _were_all_restarted(course: Course) -> bool:
     return len(new) >= course.quorum
 
 
+def _of_missing_quorum(course: Course, away: tuple[Symptom, ...]) -> ElectionDiagnosis:
+    slow = Strain(course).slow_disk(of_leader=False) if course.habits.disk_may_silence else None
+    if slow is not None and any(symptom.node == slow.node for symptom in away):
+        return ElectionDiagnosis((Cause.NO_QUORUM, Cause.SLOW_DISK), None, (*away, slow))
+    return ElectionDiagnosis((Cause.NO_QUORUM,), None, away)
+
+
 def _did_leader_end_with_them(course: Course) -> bool:
     down = course.first_while_leading(Standing.DOWN)
     return down is not None and not missing_quorum(course, down.start_s - 3 * SAME_MOMENT_S)
@@ -126,7 +137,7 @@ def _of_downtime(course: Course) -> ElectionDiagnosis:
     if course.blind_s < course.loss.end_s:
         return _unknown(Symptom(SymptomKind.NOT_OBSERVED))
     if away := missing_quorum(course, min(LONG_SILENCE_S, course.loss.end_s / 2)):
-        return ElectionDiagnosis((Cause.NO_QUORUM,), None, away)
+        return _of_missing_quorum(course, away)
     return of_downtime_under_leader(course)
 
 
@@ -185,16 +196,17 @@ def _sign_of_leaving(course: Course, down: Stretch) -> Symptom | None:
 
 
 def _causal_silence(course: Course) -> Stretch | None:
-    """Return the leader's silence that began before it was deposed, and was long enough to have had that effect."""
-    silences = [
-        stretch
-        for stretch in course.changes(course.leader)
-        if stretch.standing is Standing.SILENT and stretch.start_s < course.deposed_s
-        if not course.is_of_step_down(stretch)
-    ]
+    """Return the leader's longest silence before it was deposed, if it was silent for long enough to be deposed for
+    that. A starved leader responds now and then."""
+    silences = course.silences
+    if not silences:
+        return None
+    longest = max(silences, key=lambda stretch: stretch.seconds)
     if course.deposed_s == inf:  # the leader stayed, or may still: nothing else has happened
-        return max(silences, key=lambda stretch: stretch.seconds, default=None)
-    return next((stretch for stretch in silences if stretch.seconds >= LONG_SILENCE_S), None)
+        return longest
+    silent_s = sum(stretch.seconds for stretch in silences)
+    is_mostly_silent = silent_s >= max(LONG_SILENCE_S, _MOSTLY * (course.deposed_s - silences[0].start_s))
+    return longest if longest.seconds >= LONG_SILENCE_S or is_mostly_silent else None
 
 
 def _of_silent_leader(course: Course, silence: Stretch) -> ElectionDiagnosis:
@@ -208,7 +220,9 @@ def _of_silent_leader(course: Course, silence: Stretch) -> ElectionDiagnosis:
     # A process that only waits for its disk can use too little CPU for one sample to show it.
     if len(cores) >= (2 if strain.slow_disk() else 1) and not any(cores):
         return ElectionDiagnosis((Cause.LEADER_SILENT,), leader, (silent, Symptom(SymptomKind.USED_NO_CPU, leader)))
-    if has_ended and silence.seconds < LONG_SILENCE_S:
+    if not has_ended and silence.seconds < max(LONG_SILENCE_S, course.habits.step_down_silence_s):
+        return _unknown(silent)  # it is too early to tell
+    if silence.seconds < LONG_SILENCE_S and course.deposed_s == inf:
         return _of_missed_polls(course, strain, silent)
     causes, symptoms = _disk_of_silent_leader(course, strain, silence)
     if cores and min(cores) >= 2 * _BUSY_CORES:  # so it was neither frozen nor starved, but may have spun in a bug

@@ -18,6 +18,8 @@ class SystemHabits:
     """Whether a hanging disk shows as a long apply, and not as a long fsync."""
     always_pre_votes: bool = False
     """Whether a term begins only when a majority agrees. A lone member then can't depose a leader."""
+    falls_silent_without_quorum: bool = False
+    """Whether waiting reads can keep a leader from responding once it has stepped down."""
     may_remove_dead_members: bool = False
     """Whether a new leader may remove its predecessor by itself, so that a removal is no sign of leaving."""
     step_down_silence_s: float = 0.0
@@ -25,7 +27,9 @@ class SystemHabits:
 
 
 _HABITS = {
-    "confman": SystemHabits(transfers=False, applies_wait_for_disk=True, always_pre_votes=True),
+    "confman": SystemHabits(
+        transfers=False, applies_wait_for_disk=True, always_pre_votes=True, falls_silent_without_quorum=True
+    ),
     "etcd": SystemHabits(disk_may_silence=True),
     "consul": SystemHabits(may_remove_dead_members=True),
     "vault": SystemHabits(may_resign=True, may_remove_dead_members=True, step_down_silence_s=1.5),

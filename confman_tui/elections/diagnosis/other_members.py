@@ -6,12 +6,18 @@ from collections.abc import Iterator
 from math import inf
 
 from confman_tui.elections.diagnosis.causes import Symptom, SymptomKind
-from confman_tui.elections.diagnosis.course import FAILED, LONG_SILENCE_S, RESPONDING, SAME_MOMENT_S, Course, Stretch
+from confman_tui.elections.diagnosis.course import (
+    FAILED,
+    LONG_SILENCE_S,
+    MIN_ABSENCE_S,
+    RESPONDING,
+    SAME_MOMENT_S,
+    Course,
+    Stretch,
+)
 from confman_tui.elections.events import ElectionEventKind, StepDownReason
 from confman_tui.elections.evidence.recorded import Standing
 
-_MIN_ABSENCE_S = 1.5
-"""A member that lost the leader less long before the others did may only have been the first to notice."""
 _STALE_REPORT_S = 0.5
 """A member that was paused reports its old leader for a moment."""
 _HOPELESS_ATTEMPTS = 3
@@ -58,7 +64,7 @@ def _absent_since(course: Course, node: str) -> float:
     since_s = inf
     was_down = False
     for stretch in reversed(course.stretches(node, until_s=deposed_s - 0.001)):
-        if stretch.standing is Standing.UNKNOWN:
+        if stretch.standing in (Standing.UNKNOWN, Standing.LEADS):
             break
         if stretch.standing is not Standing.FOLLOWS:
             since_s = stretch.start_s
@@ -66,7 +72,7 @@ def _absent_since(course: Course, node: str) -> float:
         elif min(stretch.end_s, deposed_s) - stretch.start_s > _STALE_REPORT_S:
             break
     since_s = min(since_s, _campaigning_since(course, node))
-    return since_s if was_down or deposed_s - since_s >= _MIN_ABSENCE_S else inf
+    return since_s if was_down or deposed_s - since_s >= MIN_ABSENCE_S else inf
 
 
 def _campaigning_since(course: Course, node: str) -> float:
@@ -80,7 +86,7 @@ def _campaigning_since(course: Course, node: str) -> float:
 
 def _has_returned(course: Course, node: str) -> bool:
     """Return whether the node responded about when the leader was deposed. A node votes before it serves clients."""
-    return course.responded_after(node, course.deposed_s) <= course.deposed_s + _MIN_ABSENCE_S
+    return course.responded_after(node, course.deposed_s) <= course.deposed_s + MIN_ABSENCE_S
 
 
 def _passed_pre_vote(course: Course, node: str) -> bool:

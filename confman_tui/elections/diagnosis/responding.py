@@ -33,6 +33,8 @@ _HANDOVER_S = 0.7
 """An election timeout takes longer than this, even less a heartbeat interval."""
 _UNAWARE_S = 1.0
 """A connected node hears of a new leader much sooner."""
+_NEXT_POLL_S = 0.4
+_ONE_VOTE_S = 0.05
 _STOPPED_WITHIN_S = 2.0
 _DRAINED_WITHIN_S = 15.0
 """A Consul server that leaves goes on serving its clients for about 9 s."""
@@ -107,14 +109,19 @@ def _of_handover(course: Course, strain: Strain) -> ElectionDiagnosis | None:
     leader = course.leader
     if _logged_reason(course) == StepDownReason.TRANSFER:
         return _listing(course, [Cause.TRANSFER], [Symptom(SymptomKind.LOGGED_HANDOVER, leader)])
-    if not _is_handover(course) or _unaware_s(course) >= _UNAWARE_S or course.rejoined_s == inf:
+    # A leader that hands over is the first to know. Without terms, only its successor's record in the store tells it.
+    patience_s = _UNAWARE_S if course.loss.term is None else _NEXT_POLL_S
+    if not _is_handover(course) or _unaware_s(course) >= patience_s or course.rejoined_s == inf:
         return None
     if _logged_reason(course) == StepDownReason.NO_QUORUM or strain.slow_disk() or _returning_with_term(course):
         return None
     # With short timeouts, or too few polls, a late heartbeat looks the same.
     silence = _brief_silence(course)
+    had_no_leader = course.loss.term is not None and course.other_leader_s - course.step_down_s > _ONE_VOTE_S
     causes = [Cause.TRANSFER]
-    causes += [Cause.OVERLOAD] if strain.possible_overload or (silence and not strain.was_idle) else []
+    causes += (
+        [Cause.OVERLOAD] if strain.possible_overload or ((silence or had_no_leader) and not strain.was_idle) else []
+    )
     causes += [Cause.LEADER_SILENT] if silence else []
     return _listing(course, causes, [Symptom(SymptomKind.HANDOVER, leader), *strain.possible_overload, silence])
 
@@ -172,6 +179,7 @@ def _of_unaware_leader(course: Course, strain: Strain) -> ElectionDiagnosis | No
     causes += [Cause.OVERLOAD] if strain.overload else []
     causes += [Cause.LINKS] if slow is None and _may_all_links_have_failed(course, unaware_s) else []
     causes += [Cause.LEADER_LEFT] if _may_be_leaving(course) else []
+    causes += [Cause.LEADER_SILENT] if _may_be_starved(course) else []
     return _listing(course, causes, [slow, unaware, stepped_down, strain.usual_disk, *strain.overload])
 
 
@@ -193,11 +201,20 @@ def _may_be_leaving(course: Course) -> bool:
 
 
 def _brief_silence(course: Course) -> Symptom | None:
-    for stretch in course.changes(course.leader):
-        is_before = stretch.start_s < course.deposed_s and not course.is_of_step_down(stretch)
-        if stretch.standing is Standing.SILENT and is_before:
-            return Symptom(SymptomKind.SILENT, course.leader, round(stretch.seconds, 3))
-    return None
+    longest_s = max((stretch.seconds for stretch in course.silences), default=None)
+    return None if longest_s is None else Symptom(SymptomKind.SILENT, course.leader, round(longest_s, 3))
+
+
+def _may_be_starved(course: Course) -> bool:
+    """Return whether the old leader missed polls before it stepped down, or most of them afterwards."""
+    if course.silences:
+        return True
+    since_s = course.other_leader_s
+    until_s = since_s + _unaware_s(course)
+    stretches = course.stretches(course.leader, since_s, until_s)
+    silences = [stretch for stretch in stretches if stretch.standing is Standing.SILENT]
+    silent_s = sum(min(until_s, silence.end_s) - max(since_s, silence.start_s) for silence in silences)
+    return silent_s > (until_s - since_s) / 2 and not course.habits.falls_silent_without_quorum
 
 
 def _of_late_heartbeats(course: Course, strain: Strain) -> ElectionDiagnosis:
@@ -242,7 +259,7 @@ def of_downtime_under_leader(course: Course) -> ElectionDiagnosis:
     strain = Strain(course)
     kept_leading = Symptom(SymptomKind.KEPT_LEADING, course.leader)
     slow = strain.slow_disk(of_leader=False, at_least_s=course.loss.end_s / 2)
-    if strain.overload:
+    if strain.overload and (course.loss.did_writes_wait or slow):
         return _listing(course, [Cause.OVERLOAD, *([Cause.SLOW_DISK] if slow else [])], [*strain.overload, slow])
     if slow is not None:
         return ElectionDiagnosis((Cause.SLOW_DISK,), slow.node, (slow, kept_leading))

@@ -87,6 +87,8 @@ def _observed_text(diagnosis: ElectionDiagnosis, was_replaced: bool) -> str:
         return "went down"
     if diagnosis.evidence and diagnosis.evidence[0].kind is SymptomKind.SILENT:
         return "became unresponsive"
+    if diagnosis.causes[0] is Cause.NO_QUORUM:
+        return "lost its quorum"
     if diagnosis.symptom(SymptomKind.UNAWARE):
         return "responded to us, but not to the others"
     return "lost its leadership although it responded" if was_replaced else "was not seen to lead for a while"

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
+from confman_tui.cluster.downtime.part_lists import main_reason
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.elections.diagnosis.first_signs import diagnose
@@ -128,7 +129,8 @@ class ElectionRecords:
             start = window.likely_start
             if window.end is None and not is_concluding:
                 continue
-            evidence = self._unsaved[start] = self.sources.evidence_of_downtime(start, window.end or now, window.reason)
+            reason = main_reason(window.parts, window.reason)
+            evidence = self._unsaved[start] = self.sources.evidence_of_downtime(start, window.end or now, reason)
             if is_concluding or start in reported or now >= (window.end or now) + _FIRST_SCRAPES_S:
                 diagnosis = self._of_downtimes[start] = diagnose(evidence)
                 if diagnosis != (known := reported.get(start)):

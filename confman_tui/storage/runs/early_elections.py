@@ -71,7 +71,7 @@ class EarlyElections:
             outage = with_diagnosis_of_cause(outage, elections)
         if outage.diagnosis is not None or outage.seconds <= DIAGNOSED_DOWNTIME_S:
             return outage
-        evidence = self._recorded.elections.evidence_of_downtime(outage.start, outage.end, outage.reason)
+        evidence = self._recorded.elections.evidence_of_downtime(outage.start, outage.end, outage.main_reason)
         return replace(outage, diagnosis=diagnose(evidence))
 
     def in_result(self, result: ScenarioResult) -> ScenarioResult:

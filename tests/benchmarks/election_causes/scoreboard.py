@@ -70,7 +70,7 @@ def read_recording(folder: Path) -> Recording:
     }
     began, *_, undone, ended = [step["time"] for step in truth["steps"][:1] + truth["steps"]]
     since = [by_origin[origin] for origin in sorted(by_origin) if origin > began - _POLLED_BEFORE_S]
-    until = ended if truth["cause"] == "transfer" else undone
+    until = ended if truth["cause"] == "transfer" else undone - _POLLED_BEFORE_S
     losses = since[:1] + [evidence for evidence in since[1:] if evidence.loss.origin < until]
     losses.sort(key=lambda evidence: evidence.loss.is_stall or evidence.loss.is_downtime)
     name = f"{folder.name} ({truth['version']}, {truth['settings']})"
