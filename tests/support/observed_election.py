@@ -30,11 +30,11 @@ class ObservedElection:
         for node in NODES:
             self.poll(-100, node, "leader" if node == A else "follower", 2, A)
 
-    def poll(self, at_s, node, state, term=None, leader=None):
+    def poll(self, at_s, node, state, term=None, leader=None, detail=""):
         """Let the node report this, after a poll that found it unchanged."""
         at = ORIGIN + at_s
         unchanged = replace(self._views[node], last_answer=at - POLL_INTERVAL_S)
-        changed = NodeView(node, NodeState(state), at, term, leader is not None, leader, last_answer=at)
+        changed = NodeView(node, NodeState(state), at, term, leader is not None, leader, last_answer=at, detail=detail)
         for view in (unchanged, changed):
             self._views[node] = view
             self.sources.add_view(ClusterView(at, tuple(self._views.values())))

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import errno
+import os
 from bisect import bisect_left, bisect_right, insort
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
@@ -29,6 +31,8 @@ _READINGS_LOOK_BACK_S = 3.0
 _MAX_STORED_CHANGES = 4 * MAX_CHANGES_PER_NODE
 _SEALED = "sealed"
 """The `NodeStatus.not_ready` of a Vault server that is sealed."""
+_HOST_GONE = frozenset(os.strerror(number).lower() for number in (errno.EHOSTUNREACH, errno.EHOSTDOWN))
+"""The `NodeView.detail` of a node whose host does not respond."""
 _STANDINGS = {
     NodeState.LEADER: Standing.LEADS,
     NodeState.STALE_LEADER: Standing.LEADS,
@@ -169,7 +173,7 @@ class EvidenceLog:
 
 def _change_of(view: NodeView, now: float) -> PolledChange:
     """Date a response by its arrival, and a failure by its first poll."""
-    standing = _STANDINGS.get(view.state, Standing.UNKNOWN)
+    standing = _STANDINGS.get(view.state, Standing.SILENT if view.detail in _HOST_GONE else Standing.UNKNOWN)
     if standing in (Standing.DOWN, Standing.SILENT, Standing.UNKNOWN) or view.last_answer is None:
         return PolledChange(view.since or now, view.node, standing)
     if standing is Standing.NO_LEADER and view.detail == _SEALED:

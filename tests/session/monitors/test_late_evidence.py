@@ -1,10 +1,13 @@
 """A diagnosis follows its evidence until a deadline, in bounded memory."""
 
+import errno
+import os
 import pickle
 from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.http_failures import classify
 from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimeReason, WriteWindow
 from confman_tui.elections.diagnosis.first_signs import diagnose
@@ -70,3 +73,12 @@ def test_downtime_without_an_election_is_diagnosed_once_its_metrics_can_have_com
     assert [outage.diagnosis for outage in timeline.outages(ORIGIN, ORIGIN + 20)] == [update.diagnosis]
     short = replace(window, end=ORIGIN + 1.9)
     assert ElectionRecords(seen.sources).updates([], None, [short], ORIGIN + 13, is_concluding=True) == []
+
+
+@pytest.mark.parametrize(("error", "cause"), [(errno.EHOSTUNREACH, "leader_silent"), (errno.EINVAL, "unknown")])
+def test_a_leader_whose_host_is_gone_is_silent(error, cause):
+    seen = ObservedElection(fault=None, system="Consul")
+    _, detail = classify(OSError(error, os.strerror(error)))
+    seen.poll(0.05, A, "wrong", detail=detail)
+    seen.poll(1.5, B, "leader", 3, B)
+    assert seen.election(1.5).diagnosis.causes == (cause,)
