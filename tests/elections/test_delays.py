@@ -281,6 +281,18 @@ def test_time_without_a_quorum_is_not_blamed_on_the_candidates():
     assert seen.explanation(6.1, term=4) == "a was killed. For 6.0 s, too many voters were away for a quorum."
 
 
+def test_an_earlier_return_does_not_end_the_time_without_a_quorum():
+    seen = ObservedElection(fault=None)
+    for node in (B, C):
+        seen.poll(-20, node, "refused")
+        seen.poll(-10, node, "follower", 2, A)
+        seen.poll(-2, node, "silent")
+    seen.poll(0.05, A, "not_ready", 2)
+    seen.poll(4, B, "follower", 2, A)
+    seen.log_win(5.2)
+    assert "For 4.0 s, too many voters were away" in seen.explanation(5.25)
+
+
 @pytest.mark.parametrize("non_voters", [(D,), ()], ids=["listed", "only counted"])
 @pytest.mark.parametrize(("fault", "undoing"), [("kill", "restart"), ("isolate", "heal")])
 @pytest.mark.parametrize(("paused", "has_quorum"), [((), True), ((C,), False)])

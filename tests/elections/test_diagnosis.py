@@ -196,6 +196,8 @@ def test_a_quick_election_is_no_transfer_if_anything_shows_a_timeout():
 @pytest.mark.parametrize("away", ["down", "silent"])
 def test_a_leader_whose_followers_went_first_lost_its_quorum(away):
     assert causes(f"-1 b {away}; -1 c {away}; 0.1 a no_leader 2") == "no_quorum"
+    falls_on_return = "-0.3 b follows 2 a; -0.3 c follows 2 a; 0.1 a no_leader 3"
+    assert causes(f"-6 b {away}; -6 c {away}; {falls_on_return}", "store") == "no_quorum"
     assert "no_quorum" not in causes(f"-1 b {away}; 0.1 a no_leader 2; 9 c leads 3; 9 a follows 3 c")
 
 

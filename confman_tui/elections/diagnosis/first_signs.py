@@ -56,7 +56,7 @@ def _by_what_came_first(course: Course) -> ElectionDiagnosis:
         return _unknown(Symptom(SymptomKind.NOT_SAVED))
     if loss.is_downtime and _has_kept_leading(course):
         return _of_downtime(course)
-    if (away := missing_quorum(course, min(course.lost_s, course.until_s))) and not _did_leader_end_with_them(course):
+    if (away := _away_as_leader_was_lost(course)) and not _did_leader_end_with_them(course):
         return _of_missing_quorum(course, away)
     if course.logged_shutdown_s <= min(course.deposed_s, course.until_s) + SAME_MOMENT_S:
         return ElectionDiagnosis(
@@ -108,6 +108,15 @@ def _were_all_restarted(course: Course) -> bool:
     returns = (course.stretch_at(node, course.responded_after(node, down_s)) for node in course.evidence.voters)
     new = [stretch for stretch in returns if stretch and stretch.standing in (Standing.NO_LEADER, Standing.SEALED)]
     return len(new) >= course.quorum
+
+
+def _away_as_leader_was_lost(course: Course) -> tuple[Symptom, ...]:
+    """Return the voters whose absence broke the quorum. A leader that never checks it falls as they return."""
+    lost_s = min(course.lost_s, course.until_s)
+    if away := missing_quorum(course, lost_s):
+        return away
+    has_responded = course.standing_at(course.leader, lost_s) not in FAILED
+    return missing_quorum(course, lost_s - LONG_SILENCE_S) if has_responded else ()
 
 
 def _of_missing_quorum(course: Course, away: tuple[Symptom, ...]) -> ElectionDiagnosis:

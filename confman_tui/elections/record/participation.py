@@ -37,6 +37,8 @@ class Participation:
         self._changes = [_Missing(0.0, halted, cut_off)]
         for event in election.events:
             fault = event.reason if event.kind is ElectionEventKind.FAULT else ""
+            if event.at_s < 0 and event.kind in _SIGNS_OF_LIFE and event.node in election.context.absent:
+                continue  # it has gone again since
             if fault in _HALTING or event.kind is ElectionEventKind.DOWN:
                 halted |= {event.node}
             elif fault in (FaultKind.RESUME, FaultKind.RESTART) or event.kind in _SIGNS_OF_LIFE:

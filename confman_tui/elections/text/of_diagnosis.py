@@ -50,7 +50,16 @@ _ADVICE = {
     Cause.NO_QUORUM: "keep a majority of the voters up",
     Cause.OVERLOAD: "lower the load, or give the nodes more CPU",
 }
-_SHOWN_BY_LOGS = frozenset({Cause.LEADER_LEFT, Cause.TRANSFER, Cause.RETURNING_MEMBER, Cause.LINKS})
+_WITNESSES = {
+    Cause.SLOW_DISK: "its fsync times",
+    Cause.LEADER_SILENT: "its CPU use",
+    Cause.OVERLOAD: "its CPU use",
+    Cause.LEADER_CUT_OFF: "the latency between the members",
+    Cause.LINKS: "the latency between the members",
+    Cause.NO_QUORUM: "the state of the other voters",
+}
+"""What would show each cause, or rule it out."""
+_MAX_WITNESSES = 2
 _DISK = (SymptomKind.SLOW_FSYNC, SymptomKind.SLOW_APPLY)
 _OF_OVERLOAD = (SymptomKind.LONG_SNAPSHOT, SymptomKind.SLOW_APPLIES_EVERYWHERE, SymptomKind.BUSY_CPU)
 
@@ -118,16 +127,10 @@ def advice_text(diagnosis: ElectionDiagnosis, *, has_logs: bool, was_replaced: b
     if (cause := diagnosis.only_cause) is not None:
         may_wait = was_replaced and cause in (Cause.SLOW_DISK, Cause.OVERLOAD)
         return _ADVICE.get(cause, "") + (", or a longer election timeout" if may_wait else "")
-    causes = set(diagnosis.causes)
-    witnesses = []
-    if Cause.SLOW_DISK in causes and not diagnosis.symptom(*_DISK):
-        witnesses.append("its fsync times")
-    if causes & {Cause.OVERLOAD, Cause.LEADER_SILENT}:
-        witnesses.append("its CPU use")
-    if causes & {Cause.LINKS, Cause.LEADER_CUT_OFF}:
-        witnesses.append("the latency between the members")
-    if Cause.NO_QUORUM in causes:
-        witnesses.append("polls of all voters")
-    if was_replaced and not has_logs and (causes & _SHOWN_BY_LOGS or Cause.SLOW_DISK in causes):
-        witnesses.append("the nodes' logs (see --log-cmd)")
-    return f"to tell which, look at {name_list(witnesses or ['its log'])}"
+    witnesses = [_WITNESSES[cause] for cause in diagnosis.causes if cause in _WITNESSES]
+    if diagnosis.symptom(*_DISK):
+        witnesses = [witness for witness in witnesses if witness != _WITNESSES[Cause.SLOW_DISK]]
+    if was_replaced and not has_logs:
+        witnesses.insert(0, "the nodes' logs (see --log-cmd)")
+    chosen = list(dict.fromkeys(witnesses))[:_MAX_WITNESSES] or ["its log"]
+    return f"to tell which, look at {name_list(chosen)}"
