@@ -32,22 +32,22 @@ from confman_tui.presentation.tables.result_notes import (
     slower_failures_note,
 )
 from confman_tui.results import formatting
+from confman_tui.results.formatting import NodeNamer
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.drill_rounds import round_downtime
 from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_failure_text
-from confman_tui.results.timeline.run_timeline import (
-    NodeNamer,
+from confman_tui.results.timeline.incident_text import (
     downtime_diagnosis_text,
     election_text,
     fault_text,
     recovery_impact_text,
     recovery_steps_text,
-    shown_elected_at,
     stalled_writes_text,
     unobserved_text,
 )
+from confman_tui.results.timeline.run_timeline import shown_elected_at
 from confman_tui.results.verdict import State, verdict_of
 from confman_tui.session.events import (
     CheckEnded,

@@ -71,7 +71,8 @@ def test_a_leader_that_steps_down_has_left_only_if_it_then_goes():
 @pytest.mark.parametrize("system", ["confman", "consul", "vault"])
 def test_a_leader_that_alone_fell_silent_stays_the_cause(system):
     assert causes(FROZEN, system) == "leader_silent"
-    assert causes(FROZEN, system, readings=[*SLOW_FSYNC, reading("apply", 5.5, 4.8)]) == "leader_silent"
+    assert causes(FROZEN, system, readings=SLOW_FSYNC) == "leader_silent slow_disk"
+    assert causes(FROZEN, system, readings=SLOW_FSYNC + cpu(0, 0, 0, first_s=2)) == "leader_silent"
     others_stall = "0.1 a silent; 2.2 b silent; 2.3 c silent; 9 b leads 3; 9 c follows 3 b"
     assert causes(others_stall, system) == "leader_silent"
 
@@ -88,6 +89,7 @@ def test_a_starved_leader_that_steps_down_between_its_silences_is_not_called_cut
 def test_a_leader_that_was_long_out_of_our_reach_and_one_that_has_just_fallen_silent_tell_nothing():
     assert causes(f"-25 a silent; {B_WINS}") == "unknown"
     assert causes("0.1 a silent", until_s=0.6) == "unknown"
+    assert causes("0.1 a silent; 9 a leads 2", is_stall=True, end_s=9.0) == "unknown"
 
 
 def test_a_leader_that_is_started_again_and_wins_has_ended():
@@ -109,8 +111,12 @@ def test_where_a_hanging_disk_silences_a_node_more_evidence_must_tell(system):
     assert causes(FROZEN, system) == "leader_silent slow_disk"
     assert causes(FROZEN, system, readings=USUAL_FSYNC) == "leader_silent"
     assert causes(FROZEN, system, readings=SLOW_FSYNC) == "slow_disk leader_silent"
-    assert causes(FROZEN, system, readings=SLOW_FSYNC + cpu(0, 0, 0, first_s=2)) == "leader_silent"
     assert causes(FROZEN, system, readings=SLOW_FSYNC + cpu(0.02, 0.01, 0.02, first_s=2)) == "slow_disk"
+
+
+def test_a_process_without_cpu_use_is_frozen_unless_it_may_have_only_one_thread():
+    assert causes(FROZEN, readings=cpu(0, 0, 0, first_s=2)) == "leader_silent"
+    assert causes(FROZEN, "store", readings=cpu(0, 0, 0, first_s=2)) == "leader_silent slow_disk"
 
 
 def test_a_leader_that_does_not_hear_of_its_successor_is_cut_off_or_its_disk_hangs():

@@ -9,8 +9,9 @@ from confman_tui.cluster.injected_fault import Fault
 from confman_tui.elections.election import ElectionCause
 from confman_tui.results.disruptions import RunFault
 from confman_tui.results.timeline.cluster_events import ElectionMeasured, FaultCaused, WindowClosed, WritesAcknowledged
+from confman_tui.results.timeline.incident_text import IncidentKind, outage_text
 from confman_tui.results.timeline.incidents import incidents_of
-from confman_tui.results.timeline.run_timeline import IncidentKind, RunTimeline, outage_text
+from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.result_samples import NODES, START, election, node_return, result
 

@@ -10,7 +10,7 @@ from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.presentation.commands.results_only import results_only
 from confman_tui.presentation.tables.table import MAX_TABLE_WIDTH
-from confman_tui.results.timeline.run_timeline import generator_bound_text
+from confman_tui.results.timeline.incident_text import generator_bound_text
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.summary import read_summary, save_result

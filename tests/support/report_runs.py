@@ -17,7 +17,7 @@ from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.histogram import LatencyCounts, encode, percentiles_us
 from confman_tui.load.run_model import Cause, NodeOutcome, SecondSample
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.timeline.run_timeline import fault_text
+from confman_tui.results.timeline.incident_text import fault_text
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.storage.files.timeline_csv import TimelineWriter, election_mark
 from confman_tui.storage.runs.run_store import StoredRun

@@ -20,7 +20,7 @@ from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, Symptom, SymptomKind, of_fault
 from confman_tui.elections.diagnosis.course import FAILED, LONG_SILENCE_S, SAME_MOMENT_S, Course, Stretch
 from confman_tui.elections.diagnosis.other_members import missing_quorum
-from confman_tui.elections.diagnosis.responding import of_downtime_under_leader, of_responding_leader
+from confman_tui.elections.diagnosis.responding import REMOVED_WITHIN_S, of_downtime_under_leader, of_responding_leader
 from confman_tui.elections.diagnosis.strain import Strain
 from confman_tui.elections.events import ElectionEventKind, StepDownReason
 from confman_tui.elections.evidence.recorded import RecordedEvidence, Standing
@@ -28,10 +28,11 @@ from confman_tui.elections.evidence.recorded import RecordedEvidence, Standing
 _HANDED_OVER_WITHIN_S = 0.25
 _MAY_HAVE_HANDED_OVER_WITHIN_S = 0.55
 """Of a refused poll. After a kill, the followers need an election timeout, less a heartbeat and a poll interval."""
-_REMOVED_WITHIN_S = 3.0
 _BUSY_CORES = 0.25
+"""A process that gets this much is not starved."""
 _MOSTLY = 0.7
 _MAX_FAILURE_TIMEOUTS = 3
+"""Followers replace a leader that has failed within this many election timeouts."""
 _WHOLE_SILENCE = 0.8
 """An fsync of this share of a silence was not merely slowed by it."""
 
@@ -59,9 +60,8 @@ def _by_what_came_first(course: Course) -> ElectionDiagnosis:
     if (away := _away_as_leader_was_lost(course)) and not _did_leader_end_with_them(course):
         return _of_missing_quorum(course, away)
     if course.logged_shutdown_s <= min(course.deposed_s, course.until_s) + SAME_MOMENT_S:
-        return ElectionDiagnosis(
-            (Cause.LEADER_LEFT,), course.leader, (Symptom(SymptomKind.LOGGED_SHUTDOWN, course.leader),)
-        )
+        shutdown = Symptom(SymptomKind.LOGGED_SHUTDOWN, course.leader)
+        return ElectionDiagnosis((Cause.LEADER_LEFT,), course.leader, (shutdown,))
     if (blindness := _why_not_seen(course)) is not None:
         return _unknown(blindness)
     if (down := _down_while_leading(course)) is not None:
@@ -190,7 +190,7 @@ def _sign_of_leaving(course: Course, down: Stretch) -> Symptom | None:
         return Symptom(SymptomKind.LOGGED_HANDOVER, leader)
     if not course.habits.may_remove_dead_members:
         removals = (stretch for stretch in course.changes(leader) if not stretch.is_member)
-        if any(stretch.start_s <= course.successor_s + _REMOVED_WITHIN_S for stretch in removals):
+        if any(stretch.start_s <= course.successor_s + REMOVED_WITHIN_S for stretch in removals):
             return Symptom(SymptomKind.REMOVED, leader)
     if not (course.habits.transfers and course.habits.is_known) or course.logged_timeout_s < inf:
         return None
@@ -226,14 +226,16 @@ def _of_silent_leader(course: Course, silence: Stretch) -> ElectionDiagnosis:
     has_ended = silence.end_s < course.until_s
     silent = Symptom(SymptomKind.SILENT, leader, round(silence.seconds, 3) if has_ended else None)
     cores = strain.cores_during(silence)
-    # A process that only waits for its disk can use too little CPU for one sample to show it.
-    if len(cores) >= (2 if strain.slow_disk() else 1) and not any(cores):
+    # A process that waits for its disk can use too little CPU for one sample to show, or none if it has one thread.
+    if course.habits.is_known and len(cores) >= (2 if strain.slow_disk() else 1) and not any(cores):
         return ElectionDiagnosis((Cause.LEADER_SILENT,), leader, (silent, Symptom(SymptomKind.USED_NO_CPU, leader)))
     if not has_ended and silence.seconds < max(LONG_SILENCE_S, course.habits.step_down_silence_s):
         return _unknown(silent)  # it is too early to tell
     if silence.seconds < LONG_SILENCE_S and course.deposed_s == inf:
         return _of_missed_polls(course, strain, silent)
     causes, symptoms = _disk_of_silent_leader(course, strain, silence)
+    if causes[0] is not Cause.SLOW_DISK and _was_followed_throughout(course, silence):
+        return _unknown(silent)
     if cores and min(cores) >= 2 * _BUSY_CORES:  # so it was neither frozen nor starved, but may have spun in a bug
         strained = strain.overload or (Symptom(SymptomKind.BUSY_CPU, leader, min(cores)),)
         causes = (Cause.OVERLOAD,) if strain.overload else (*causes, Cause.OVERLOAD)
@@ -248,6 +250,12 @@ def _has_another_responded(course: Course, silence: Stretch) -> bool:
     return any(course.responded_after(node, since_s) < silence.end_s for node in course.others)
 
 
+def _was_followed_throughout(course: Course, silence: Stretch) -> bool:
+    """Return whether the followers kept the leader for so long that it was silent only to us."""
+    is_long = silence.seconds > 2 * course.evidence.longest_timeout_s
+    return is_long and course.loss.term is not None and min(course.deposed_s, course.gave_up_s) == inf
+
+
 def _of_missed_polls(course: Course, strain: Strain, silent: Symptom) -> ElectionDiagnosis:
     """Diagnose a leader that stayed, and was silent only for a moment, as a busy one can be."""
     if strain.overload:
@@ -260,11 +268,12 @@ def _disk_of_silent_leader(
     course: Course, strain: Strain, silence: Stretch
 ) -> tuple[tuple[Cause, ...], tuple[Symptom, ...]]:
     """Tell a hanging disk from a frozen process, which measures a long fsync too if it was frozen in one."""
+    slow = strain.slow_disk(at_least_s=_WHOLE_SILENCE * silence.seconds)
     if not course.habits.disk_may_silence:
-        return (Cause.LEADER_SILENT,), ()
+        return ((Cause.LEADER_SILENT,), ()) if slow is None else ((Cause.LEADER_SILENT, Cause.SLOW_DISK), (slow,))
     if (usual := strain.usual_disk) is not None:
         return (Cause.LEADER_SILENT,), (usual,)
-    if (slow := strain.slow_disk(at_least_s=_WHOLE_SILENCE * silence.seconds)) is None:
+    if slow is None:
         return (Cause.LEADER_SILENT, Cause.SLOW_DISK), tuple(filter(None, [strain.slow_disk()]))
     logged = course.logged(course.leader, *ElectionEventKind)
     has_logged = any(silence.start_s < event.at_s < silence.end_s - LONG_SILENCE_S for event in logged)

@@ -35,10 +35,12 @@ _UNAWARE_S = 1.0
 """A connected node hears of a new leader much sooner."""
 _NEXT_POLL_S = 0.4
 _ONE_VOTE_S = 0.05
+"""In a transfer, the old leader is without a leader only while the vote is under way."""
 _STOPPED_WITHIN_S = 2.0
 _DRAINED_WITHIN_S = 15.0
 """A Consul server that leaves goes on serving its clients for about 9 s."""
-_REMOVED_WITHIN_S = 3.0
+REMOVED_WITHIN_S = 3.0
+"""The member list is read again this soon after an election."""
 _ORDINARY_VOTE_S = 2.0
 _OF_THE_LEADER = frozenset(Cause) - {Cause.LINKS, Cause.NO_QUORUM, Cause.RETURNING_MEMBER}
 
@@ -75,7 +77,7 @@ def _of_leaving(course: Course) -> ElectionDiagnosis | None:
     down_s = min((stretch.start_s for stretch in later if stretch.standing is Standing.DOWN), default=inf)
     removed_s = min((stretch.start_s for stretch in later if not stretch.is_member), default=inf)
     refused = Symptom(SymptomKind.REFUSED, leader) if down_s < inf else None
-    removed = Symptom(SymptomKind.REMOVED, leader) if removed_s < course.successor_s + _REMOVED_WITHIN_S else None
+    removed = Symptom(SymptomKind.REMOVED, leader) if removed_s < course.successor_s + REMOVED_WITHIN_S else None
     if down_s - course.step_down_s <= _STOPPED_WITHIN_S and _is_handover(course):
         return _listing(course, [Cause.LEADER_LEFT], [Symptom(SymptomKind.HANDOVER, leader), refused])
     if not (removed or refused) or not _has_withdrawn(course, min(down_s, removed_s)):
@@ -118,10 +120,9 @@ def _of_handover(course: Course, strain: Strain) -> ElectionDiagnosis | None:
     # With short timeouts, or too few polls, a late heartbeat looks the same.
     silence = _brief_silence(course)
     had_no_leader = course.loss.term is not None and course.other_leader_s - course.step_down_s > _ONE_VOTE_S
+    may_be_busy = strain.possible_overload or ((silence or had_no_leader) and not strain.was_idle)
     causes = [Cause.TRANSFER]
-    causes += (
-        [Cause.OVERLOAD] if strain.possible_overload or ((silence or had_no_leader) and not strain.was_idle) else []
-    )
+    causes += [Cause.OVERLOAD] if may_be_busy else []
     causes += [Cause.LEADER_SILENT] if silence else []
     return _listing(course, causes, [Symptom(SymptomKind.HANDOVER, leader), *strain.possible_overload, silence])
 
@@ -222,9 +223,8 @@ def _of_late_heartbeats(course: Course, strain: Strain) -> ElectionDiagnosis:
     silence = _brief_silence(course)
     if slow is not None and slow.node == course.leader and not strain.overload:
         # Confman's applies are slow under load too, and a disk that only holds them up stops no heartbeat.
-        return _listing(
-            course, [Cause.SLOW_DISK, *([Cause.OVERLOAD] if slow.kind is SymptomKind.SLOW_APPLY else [])], [slow]
-        )
+        may_be_busy = slow.kind is SymptomKind.SLOW_APPLY
+        return _listing(course, [Cause.SLOW_DISK, Cause.OVERLOAD] if may_be_busy else [Cause.SLOW_DISK], [slow])
     if strain.overload and course.successor_s < inf:
         return _listing(course, [Cause.OVERLOAD, *([Cause.SLOW_DISK] if slow else [])], [*strain.overload, slow])
     returning = returning_member(course)

@@ -14,8 +14,8 @@ from confman_tui.presentation.tables.election_text import elections_table, start
 from confman_tui.results.formatting import counted
 from confman_tui.results.model import DrillRound
 from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.timeline.incident_text import election_cause_text, election_outcome_text, election_text
 from confman_tui.results.timeline.incidents import election_cost_s
-from confman_tui.results.timeline.run_timeline import election_cause_text, election_outcome_text, election_text
 
 MAX_PICTURES = 100
 MAX_PICTURED_EVENTS = 2000

@@ -29,8 +29,8 @@ from confman_tui.results.series_text import insignificant_change_lines, step_val
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.repeats import merge_verifications
 from confman_tui.results.timeline.importance import KEY_KINDS, importance_ranks
+from confman_tui.results.timeline.incident_text import Incident, IncidentKind
 from confman_tui.results.timeline.incidents import incidents_of, time_in_run_text
-from confman_tui.results.timeline.run_timeline import Incident, IncidentKind
 from confman_tui.results.tree import runs_in
 from confman_tui.results.verdict import reasons_of_part, verdict_of
 from confman_tui.settings.tiers import DEFAULT_TIER

@@ -31,8 +31,8 @@ from confman_tui.results.model import ScenarioResult
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.suites import SUITE
+from confman_tui.results.timeline.incident_text import Incident, IncidentKind, fault_text
 from confman_tui.results.timeline.incidents import cluster_incidents, incidents_of, membership_incidents
-from confman_tui.results.timeline.run_timeline import Incident, IncidentKind, fault_text
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.results.verdict import Verdict
 from confman_tui.settings.tiers import DEFAULT_TIER

@@ -19,12 +19,13 @@ from confman_tui.presentation.graphs.graph import Span as Span
 from confman_tui.presentation.graphs.over_time import wait_lines
 from confman_tui.presentation.graphs.steps import chart_steps, step_length_s
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.formatting import one_line
+from confman_tui.results.formatting import NodeNamer, one_line
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
+from confman_tui.results.timeline.incident_text import Incident, outage_text
 from confman_tui.results.timeline.roles import Roles, Track, V
-from confman_tui.results.timeline.run_timeline import Incident, NodeNamer, RunTimeline, outage_text
+from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.storage.files.timeline_rows import Timeline, TimelineRow, merge_rows
 
 _INCIDENT_LOOKBACK_S = 1.0

@@ -27,7 +27,7 @@ from confman_tui.presentation.graphs.election_lanes import (
 from confman_tui.results.formatting import counted, seconds
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.timeline.run_timeline import election_cause_text, stalled_writes_text
+from confman_tui.results.timeline.incident_text import election_cause_text, stalled_writes_text
 
 _MARGIN_SHARE = 0.05
 """The time range exceeds the events by this share on each side, to show the states before and after them."""

@@ -29,7 +29,7 @@ from confman_tui.presentation.graphs.over_time import (
 )
 from confman_tui.results.formatting import clock_time
 from confman_tui.results.seconds_bucket import RequestStep
-from confman_tui.results.timeline.run_timeline import IncidentKind
+from confman_tui.results.timeline.incident_text import IncidentKind
 
 _TICK_INTERVALS_S = (
     *(0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900),

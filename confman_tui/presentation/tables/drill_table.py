@@ -26,7 +26,7 @@ from confman_tui.results.statistics.drill_rounds import (
     round_metrics,
     statistic_names_to_show,
 )
-from confman_tui.results.timeline.run_timeline import stalled_writes_text
+from confman_tui.results.timeline.incident_text import stalled_writes_text
 
 _RATE_TITLE = PHASE_NAMES["recover90_s"]
 _CLIENT_IMPACT_COLUMNS = {"downtime": "without_writes_s", "stall": "client_stall_s"}

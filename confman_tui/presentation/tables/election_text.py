@@ -8,11 +8,17 @@ from confman_tui.elections.diagnosis.causes import DiagnosedCause
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.presentation.tables.phase_columns import PHASE_TITLES, phase_columns
 from confman_tui.presentation.tables.table import NO_TABLE, Table
-from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, name_list, node_display_name, two_decimals
+from confman_tui.results.formatting import (
+    UNKNOWN_TEXT,
+    NodeNamer,
+    clock_time,
+    name_list,
+    node_display_name,
+    two_decimals,
+)
 from confman_tui.results.metrics import PHASE_NAMES as PHASE_NAMES
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.timeline.run_timeline import NodeNamer
 
 _TIME_FORMAT = "%a %H:%M:%S"
 _LEADER_STATES: dict[tuple[DiagnosedCause, ...], str] = {

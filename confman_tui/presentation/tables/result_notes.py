@@ -13,6 +13,7 @@ from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
 from confman_tui.results.comparison.comparability import differing_key_counts, shown_comparison
 from confman_tui.results.comparison.disturbances import load_changes
 from confman_tui.results.formatting import (
+    NodeNamer,
     counted,
     milliseconds,
     node_display_name,
@@ -27,7 +28,6 @@ from confman_tui.results.monitoring_text import monitoring_requests_text
 from confman_tui.results.statistics.noise import relative_margin_text
 from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.results.statistics.trend import first_seconds_differ
-from confman_tui.results.timeline.run_timeline import NodeNamer
 from confman_tui.results.tree import ran_own_cluster
 from confman_tui.settings.payload_kinds import PAYLOAD_KIND_LABELS, PayloadKind
 from confman_tui.settings.scenarios import DRILL_NAME, ReadRouting

@@ -8,11 +8,10 @@ from confman_tui.load.metrics.failure_rows import failure_rows
 from confman_tui.presentation.tables import result_notes as notes
 from confman_tui.presentation.tables.run_tables import operations_table
 from confman_tui.presentation.tables.table import NO_TABLE, Table
-from confman_tui.results.formatting import milliseconds, one_line, per_cent, rate, three_digits
+from confman_tui.results.formatting import NodeNamer, milliseconds, one_line, per_cent, rate, three_digits
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.statistics.repeats import median_of, repetitions_of
-from confman_tui.results.timeline.run_timeline import NodeNamer
 from confman_tui.settings.scenarios import builtin_names, by_name
 
 _COLUMN_TITLES = ("scenario", "requests", "failed", "req/s", "p50 ms", "p95 ms", "p99 ms", "max ms", "keys")

@@ -20,6 +20,7 @@ from confman_tui.presentation.tables.result_notes import (
 from confman_tui.presentation.tables.table import NO_TABLE, NameValueRow, Table, Tone
 from confman_tui.results.formatting import (
     UNKNOWN_TEXT,
+    NodeNamer,
     count,
     counted,
     format_target_rate,
@@ -37,7 +38,6 @@ from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.noise import relative_margin_text, shown_interval
 from confman_tui.results.statistics.repeats import repetitions_of, spread_by_metric
 from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS, threshold_state_text
-from confman_tui.results.timeline.run_timeline import NodeNamer
 from confman_tui.settings.scenarios import Routing
 from confman_tui.settings.values import format_size
 from confman_tui.settings.workload import OperationKind

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Sequence
 
-from confman_tui.results.timeline.run_timeline import Incident, IncidentKind
+from confman_tui.results.timeline.incident_text import Incident, IncidentKind
 
 KEY_KINDS = (IncidentKind.FAULT, IncidentKind.ELECTION, IncidentKind.OUTAGE, IncidentKind.VIOLATION)
 _INCIDENTS_BEFORE_VIOLATION = 3

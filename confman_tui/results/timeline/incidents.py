@@ -12,12 +12,11 @@ from confman_tui.cluster.states import Fact
 from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.results.disruptions import Outage, RunFault, downtime_events
-from confman_tui.results.formatting import name_list, node_display_name
+from confman_tui.results.formatting import NodeNamer, name_list, node_display_name
 from confman_tui.results.model import ScenarioResult
-from confman_tui.results.timeline.run_timeline import (
+from confman_tui.results.timeline.incident_text import (
     Incident,
     IncidentKind,
-    NodeNamer,
     election_outcome_text,
     election_text,
     fault_text,
@@ -26,11 +25,11 @@ from confman_tui.results.timeline.run_timeline import (
     rate_change_text,
     recovery_text,
     saved_cause_text,
-    shown_elected_at,
     stalled_writes_text,
     unobserved_text,
     user_change_text,
 )
+from confman_tui.results.timeline.run_timeline import shown_elected_at
 from confman_tui.settings.faults.kinds import format_fault
 
 _SIMULTANEOUS_S = 0.25

@@ -32,14 +32,14 @@ from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.timeline.node_times import node_times
-from confman_tui.results.timeline.run_timeline import (
-    RunTimeline,
+from confman_tui.results.timeline.incident_text import (
     fault_text,
     generator_bound_text,
     rate_change_text,
     user_change_text,
 )
+from confman_tui.results.timeline.node_times import node_times
+from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import (
     ElectionAdvanced,

@@ -13,7 +13,7 @@ from confman_tui.core.text.log_lines import LogLevel, message_of
 from confman_tui.load.run_model import CAUSE_TEXT
 from confman_tui.presentation.tables.health_tables import SEVERITY_TONES, database_size_text
 from confman_tui.results.formatting import three_digits
-from confman_tui.results.timeline.run_timeline import fault_text
+from confman_tui.results.timeline.incident_text import fault_text
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.node_names import name_of

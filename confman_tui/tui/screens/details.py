@@ -19,7 +19,7 @@ from confman_tui.presentation.tables.reply_table import failed_requests_table
 from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.formatting import clock_time, count, format_target_rate, milliseconds
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.timeline.run_timeline import generator_bound_text
+from confman_tui.results.timeline.incident_text import generator_bound_text
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.node_names import name_of

@@ -15,7 +15,7 @@ from confman_tui.cluster.states import FactKind
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.results.timeline import run_timeline
+from confman_tui.results.timeline import incident_text
 from confman_tui.results.timeline.watch_summary import PROBLEMS_OF_A_RESTART
 from confman_tui.results.verdict import label_of
 from confman_tui.session import event_text
@@ -316,4 +316,4 @@ def deferred_run_message(event: RunDeferred | DeferredRunDropped, stop_key: str 
 
 
 def fault_text(fault: Fault, names: Mapping[str, str]) -> str:
-    return clean(run_timeline.fault_text(fault, lambda node: name_of(node, names)))
+    return clean(incident_text.fault_text(fault, lambda node: name_of(node, names)))

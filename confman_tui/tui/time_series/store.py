@@ -13,8 +13,9 @@ from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeStat
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import format_target_rate
 from confman_tui.results.seconds_bucket import SecondsBucket
+from confman_tui.results.timeline.incident_text import user_change_text
 from confman_tui.results.timeline.roles import MAX_RECORDS, Track
-from confman_tui.results.timeline.run_timeline import RunTimeline, user_change_text
+from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.session import events
 from confman_tui.tui.time_series.acks import AckStore
 from confman_tui.tui.time_series.nodes import NodeStore

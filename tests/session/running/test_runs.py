@@ -16,8 +16,8 @@ from confman_tui.presentation.graphs.chart_data import time_chart_data
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.timeline.incident_text import IncidentKind, outage_text
 from confman_tui.results.timeline.incidents import incidents_of, time_in_run_text
-from confman_tui.results.timeline.run_timeline import IncidentKind, outage_text
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import (
     Level,

@@ -11,7 +11,7 @@ from textual.message import Message
 
 from confman_tui.cluster.states import STATE_TEXT, NodeState
 from confman_tui.presentation.graphs.gap_reasons import GapReason
-from confman_tui.results.timeline.run_timeline import outage_cause
+from confman_tui.results.timeline.incident_text import outage_cause
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, format_clock
 from confman_tui.tui.charts.columns import Grid

@@ -1,0 +1,176 @@
+"""The entries of a run's timeline, and their texts."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from enum import StrEnum
+
+from confman_tui.cluster.injected_fault import Fault
+from confman_tui.cluster.restarts.model import restart_text
+from confman_tui.cluster.unobserved import Unobserved
+from confman_tui.core.text.plural import plural_s
+from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
+from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.elections.text.explanation import election_advice_text, explanation_text
+from confman_tui.elections.text.of_diagnosis import advice_text, diagnosis_text, with_advice
+from confman_tui.faults.node_recovery import NodeRecovery
+from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.results.disruptions import Outage
+from confman_tui.results.formatting import NodeNamer as NodeNamer
+from confman_tui.results.formatting import name_list, node_display_name
+from confman_tui.results.number import duration, format_number
+from confman_tui.settings.faults.kinds import format_fault
+
+
+class IncidentKind(StrEnum):
+    FAULT = "fault"
+    LEADER_LOST = "lost"
+    ELECTION = "election"
+    OUTAGE = "outage"
+    RECOVERY = "return"
+    VIOLATION = "violation"
+    LOAD = "load"  # the rate or the users were changed, or the generator became the limit
+    OTHER = "other"
+    """For example, writes stalled, the membership changed, or a fault command took effect."""
+
+
+@dataclass(frozen=True, slots=True)
+class Incident:
+    """One entry in a run's timeline, such as a fault, an election or a recovery; ``at`` is in epoch seconds."""
+
+    at: float
+    kind: IncidentKind
+    text: str
+    cost_s: float = 0.0
+    """How long an election or write downtime lasted, by which a summary chooses the worst."""
+    fault: Fault | None = None
+    """The injected fault that caused an election or write downtime."""
+
+
+def unobserved_text(interval: Unobserved, name_of: NodeNamer = node_display_name) -> str:
+    what = f"{name_of(interval.node)} not observed" if interval.node else "not observed"
+    how_long = "from now on" if interval.end is None else f"for {interval.seconds:.1f} s"
+    return f"{what} {how_long}: {interval.cause.text}"
+
+
+def rate_change_text(rate: float) -> str:
+    return f"rate {rate:g}/s"
+
+
+def user_change_text(users: int) -> str:
+    return "1 user" if users == 1 else f"{users} users"
+
+
+def generator_bound_text(bound: GeneratorBound) -> str:
+    """Say why the load generator, not the cluster, limited the run."""
+    return f"generator-bound: {bound.reason}"
+
+
+def fault_text(fault: Fault, name_of: NodeNamer = node_display_name) -> str:
+    node = name_of(fault.node) if fault.node else "a node"
+    peer = fault.peer and name_of(fault.peer)
+    return f"{format_fault(fault.kind, node, fault.amount, peer)} ({fault.by})"
+
+
+def election_cause_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
+    """Return why the leader was lost, such as ``kill 127.0.0.1:6100 (you)``; empty if not determined."""
+    if election.fault is not None:
+        return fault_text(election.fault, name_of)
+    if election.is_restart:
+        return "the cluster was restarted"
+    if election.shown_diagnosis is not None:
+        return election.cause_label
+    return "" if election.cause is None else ": ".join(filter(None, (election.cause_label, election.evidence)))
+
+
+def saved_cause_text(election: Election) -> str:
+    """Return the value of `Outage.cause`, which names the election's `cause` as JSON does."""
+    if election.fault is not None or election.is_restart or election.cause is None:
+        return election_cause_text(replace(election, diagnosis=None))
+    word = "cause unknown" if election.cause is ElectionCause.UNKNOWN else election.cause.text
+    return ": ".join(filter(None, (word, election.evidence)))
+
+
+def election_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
+    """Return the outcome with the explanation or, without one, with the cause."""
+    outcome = election_outcome_text(election, name_of)
+    if election.restart_away_s is not None:
+        return f"{restart_text(election.restart_away_s)}; then {outcome}"
+    explanation = explanation_text(election, name_of)
+    if not explanation:
+        return "; ".join(filter(None, (outcome, election_cause_text(election, name_of))))
+    return with_advice(f"{outcome}. {explanation}", election_advice_text(election))
+
+
+def election_outcome_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
+    if election.is_restart and election.new_leader is not None:
+        term = "" if election.term_after is None else f" term {election.term_after}"
+        return f"{name_of(election.new_leader)} leads{term}"
+    how = "leads again, still" if election.leader_stayed else "took over" if election.transfer else "elected"
+    text = f"{name_of(election.new_leader)} {how} in term {election.term_after}"
+    if election.term_after is None:
+        text = f"{name_of(election.new_leader)} {'leads again' if election.stalled else 'elected'}"
+    if election.new_leader is None:
+        text = "election without a winner"
+    return text if election.elected_s is None else f"{text} after {election.elected_s:.2f} s"
+
+
+def stalled_writes_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
+    some = "1 write was" if election.stuck_writes == 1 else f"{election.stuck_writes:,} writes were"
+    nodes = name_list(map(name_of, (election.stuck_on or "").split()))
+    return f"{some} stalled for {election.stuck_s:.1f} s on {nodes}"
+
+
+def outage_text(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
+    text = f"write downtime {format_number(duration(outage.seconds, outage.uncertainty_s, unfinished=outage.lasting))}"
+    text += ", until the end of the run" if outage.lasting else ""
+    if (diagnosis := outage.own_diagnosis) is not None:
+        text = "; ".join(filter(None, (text, outage.why)))
+        return f"{text}. {downtime_diagnosis_text(diagnosis, name_of)}"
+    return "; ".join(filter(None, (text, outage.why, outage_cause(outage, name_of))))
+
+
+def downtime_diagnosis_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer = node_display_name) -> str:
+    sentence = diagnosis_text(diagnosis, name_of, was_replaced=False)
+    return with_advice(f"{sentence}.", advice_text(diagnosis, has_logs=False, was_replaced=False))
+
+
+def outage_cause(outage: Outage, name_of: NodeNamer = node_display_name) -> str:
+    """Return what began the outage. Early versions saved a later fault too, and ``cause`` may be a later election's."""
+    if outage.fault is not None:
+        return "" if outage.began_before(outage.fault.at) else fault_text(outage.fault, name_of)
+    if len(outage.parts) > 1 and outage.parts[0].had_leader:
+        return ""
+    if outage.diagnosis is not None and (outage.had_election or not outage.diagnosis.is_unknown):
+        return outage.diagnosis.label
+    return outage.cause.removeprefix(f"{ElectionCause.NODE_GONE.text}: ")
+
+
+def recovery_text(recovery: NodeRecovery, name_of: NodeNamer = node_display_name) -> str:
+    cost = recovery_impact_text(recovery) if recovery.over else "the run ended before the recovery was measured in full"
+    return f"{name_of(recovery.node)} back: {'; '.join(filter(None, (recovery_steps_text(recovery), cost)))}"
+
+
+def recovery_steps_text(recovery: NodeRecovery) -> str:
+    steps = (
+        ("responds", "no response", recovery.answers_s),
+        ("follows", "does not follow", recovery.follows_s),
+        ("caught up", "not seen to catch up", recovery.caught_up_s),
+    )
+    parts: list[str] = []
+    for done, missing, after_s in steps:
+        if after_s is None:
+            return ", ".join([*parts, missing])
+        parts.append(f"{done} after {after_s:.2f} s")
+    return ", ".join(parts)
+
+
+def recovery_impact_text(recovery: NodeRecovery) -> str:
+    parts = []
+    if recovery.dip_s:
+        parts.append(f"writes at {100 * (recovery.dip_share or 0.0):.0f} % for {recovery.dip_s:.1f} s")
+    if recovery.writes_failed:
+        parts.append(f"{recovery.writes_failed:,} write{plural_s(recovery.writes_failed)} failed")
+    if recovery.election_s is not None:
+        parts.append(f"leader lost again after {recovery.election_s:.2f} s")
+    return ", ".join(parts)
