@@ -4,8 +4,8 @@
 
 The week takes minutes: the views, changes, elections and readings of metrics of three nodes come as a watch has them,
 one view a second while all is calm and 20 in trouble, an election every two hours and one every 20 s in a bad hour. All
-that keeps something of them is the program's own: the screen's state and history, and the recording. Then the kept
-watch is opened as a replay.
+that keeps something of them is the program's own: the evidence and the diagnoses, the dashboard's state and history,
+and the recording. Then the saved watch is opened as a replay.
 """
 
 from __future__ import annotations
@@ -20,18 +20,22 @@ from pathlib import Path
 from confman_tui.clients.metrics.activity import NodeScrape
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.elections.election import Election
+from confman_tui.elections.record.sources import ElectionSources
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME, Recording
 from confman_tui.session.event_log.replay import RecordedEvents
 from confman_tui.session.events import (
     ClusterChanged,
+    ElectionEventsAdded,
     ElectionMeasured,
     Event,
     FactObserved,
     MetricsScraped,
     WatchModeChanged,
 )
+from confman_tui.session.monitors.election_records import ElectionRecords
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.storage.runs.run_folder import RunFolder
 from confman_tui.tui.state import updates
@@ -74,20 +78,49 @@ def watched(seconds: int) -> Iterator[tuple[float, Event]]:
                 yield at, MetricsScraped(NodeScrape(node, at, activity=activity))
 
 
+class Analysis:
+    """Gives the elections their records, as a session does, and measures the CPU time of that."""
+
+    def __init__(self) -> None:
+        self.seconds = 0.0
+        self._records = ElectionRecords(ElectionSources("Confman"))
+        self._elections: list[Election] = []
+
+    def events_after(self, at: float, event: Event) -> list[Event]:
+        began = time.perf_counter()
+        match event:
+            case ClusterChanged(view):
+                self._records.sources.add_view(view)
+            case MetricsScraped(scrape):
+                self._records.sources.add_scrape(scrape)
+            case ElectionMeasured(election):
+                self._elections.append(self._records.of_finished(election, ()))
+                event = ElectionMeasured(self._elections[-1])
+        later = self._records.updates(self._elections, None, (), at) if self._records.is_update_due(at) else []
+        for update in later:
+            if isinstance(update, ElectionEventsAdded):
+                origins = [known.origin for known in self._elections]
+                self._elections[origins.index(update.election.origin)] = update.election
+        self.seconds += time.perf_counter() - began
+        return [event, *later]
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--days", type=float, default=7.0)
     days = parser.parse_args().days
     state, history = initial_state(CATALOGUE), History()
     state.watch_summary = WatchSummary()
+    analysis = Analysis()
     with tempfile.TemporaryDirectory() as folder:
         manifest = Manifest(id="week", kind="watch", started=START, scenario="watch", tier="")
         recording = Recording(RunFolder(Path(folder), manifest), START, (), sys.exit, sparse=True)
         began = time.process_time()
-        for at, event in watched(round(days * DAY_S)):
-            history.apply(event)
-            updates.apply(state, event, at)
-            recording.write(at, event)
+        for at, observed in watched(round(days * DAY_S)):
+            for event in analysis.events_after(at, observed):
+                history.apply(event)
+                updates.apply(state, event, at)
+                recording.write(at, event)
         recording.close()
         peak, took = peak_mb(), time.process_time() - began
         file = recording.folder.path / EVENT_LOG_NAME
@@ -98,6 +131,7 @@ def main() -> int:
         kept = sum(isinstance(event, ElectionMeasured) for _, event in recorded.events(0, len(recorded)))
         opened = time.process_time() - began
     print(f"{days:g} days with {seen:,} elections, fed in {took:.0f} s")
+    print(f"their evidence and diagnoses took {100 * analysis.seconds / (days * DAY_S):.3f} % of a core")
     print(f"memory {peak:.0f} MB (bound {MEMORY_MB}), disk {disk:.1f} MB (bound {DISK_MB})")
     print(f"a replay opens in {opened:.1f} s and holds {kept:,} elections; peak then {peak_mb():.0f} MB")
     return 0 if peak < MEMORY_MB and disk < DISK_MB and kept == seen else 1

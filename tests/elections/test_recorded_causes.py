@@ -9,7 +9,7 @@ import pytest
 
 from confman_tui.presentation.commands.run_listing import run_details_json, run_details_text
 from confman_tui.storage.runs.run_store import RunStore
-from tests.benchmarks.election_causes.scoreboard import Outcome, saved_recordings, table
+from tests.support.scoreboard import Outcome, saved_recordings, table
 
 CONFMAN = Path(__file__).parents[1] / "data" / "confman-outside-causes.tar.xz"
 """Cut down to the events that concern elections. ``nodes.log`` has the lines of the nodes' own files."""

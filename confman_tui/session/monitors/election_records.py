@@ -24,6 +24,7 @@ FINAL_AFTER_S = 2 * LATE_REPORT_S
 """This long after its last step, an election's events no longer change."""
 _MAX_REFRESHED = 3
 """Of elections, and of downtimes. In a storm, the earlier ones stay as they are."""
+_MAX_RECENT_ELECTIONS = 100
 _REST_PER_ENTRY_S = 0.01
 """Updates take time from the load, so those with many events or much evidence come less often."""
 _FIRST_SCRAPES_S = 2.0
@@ -95,7 +96,7 @@ class ElectionRecords:
                 updates.append(ElectionAdvanced(election))
             self._in_progress = election
             open_elections.append(election)
-        elections = [*finished[-MAX_RECORDS:], *filter(None, [unfinished])] if downtimes else []
+        elections = [*finished[-_MAX_RECENT_ELECTIONS:], *filter(None, [unfinished])]
         windows = [window for window in downtimes if _needs_diagnosis(window, elections, now)][-_MAX_REFRESHED:]
         updates += self._downtime_updates(windows, now, is_concluding=is_concluding)
         origins = {*(election.origin for election in open_elections), *(window.likely_start for window in windows)}
