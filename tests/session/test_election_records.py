@@ -76,3 +76,12 @@ async def test_a_crash_is_diagnosed_and_its_saved_evidence_gives_the_same_diagno
     assert printed[-1]["diagnosis"]["causes"] == ["leader_ended"]
     *_, (_, saved) = EventLines(run.folder / "events.ndjson.gz", LineDecoder([EvidenceRecorded]))
     assert diagnose(saved.evidence) == open_run(run).run_timeline().elections[0].diagnosis
+
+
+async def test_downtime_whose_election_outlasts_the_run_has_a_diagnosis_of_its_own():
+    async with SimulatedCluster() as cluster:
+        for follower in set(cluster.urls) - {cluster.leader}:
+            asyncio.get_running_loop().call_later(6, cluster.crash, follower, "a bug")
+        ended = await run_command("--scenario write-1u --duration 15 --json", cluster)
+    (outage,) = ended.document["scenarios"][0]["outages"]
+    assert (outage["lasting"], outage["diagnosis"]["causes"]) == (True, ["no_quorum"])

@@ -96,7 +96,8 @@ class ElectionRecords:
                 updates.append(ElectionAdvanced(election))
             self._in_progress = election
             open_elections.append(election)
-        elections = [*finished[-_MAX_RECENT_ELECTIONS:], *filter(None, [unfinished])]
+        # A result lacks an election that has not ended, so its downtime needs a diagnosis of its own.
+        elections = [*finished[-_MAX_RECENT_ELECTIONS:], *filter(None, [None if is_concluding else unfinished])]
         windows = [window for window in downtimes if _needs_diagnosis(window, elections, now)][-_MAX_REFRESHED:]
         updates += self._downtime_updates(windows, now, is_concluding=is_concluding)
         origins = {*(election.origin for election in open_elections), *(window.likely_start for window in windows)}
@@ -128,11 +129,12 @@ class ElectionRecords:
         self._of_downtimes = {}
         for window in windows:
             start = window.likely_start
-            if window.end is None and not is_concluding:
+            end = _end_of(window)
+            if end is None and not is_concluding:
                 continue
             reason = main_reason(window.parts, window.reason)
-            evidence = self._unsaved[start] = self.sources.evidence_of_downtime(start, window.end or now, reason)
-            if is_concluding or start in reported or now >= (window.end or now) + _FIRST_SCRAPES_S:
+            evidence = self._unsaved[start] = self.sources.evidence_of_downtime(start, end or now, reason)
+            if is_concluding or start in reported or now >= (end or now) + _FIRST_SCRAPES_S:
                 diagnosis = self._of_downtimes[start] = diagnose(evidence)
                 if diagnosis != (known := reported.get(start)):
                     yield DowntimeDiagnosed(window, diagnosis, known is None or known.causes != diagnosis.causes)
@@ -154,7 +156,12 @@ def _refreshed_until(election: Election) -> float:
     return election.origin + last_step_s(election) + (EVIDENCE_DEADLINE_S if election.fault is None else FINAL_AFTER_S)
 
 
+def _end_of(window: WriteWindow) -> float | None:
+    """Return when writes resumed, or were no longer tried; None while the downtime lasts."""
+    return window.end or (None if window.end_bounds is None else window.end_bounds[1])
+
+
 def _needs_diagnosis(window: WriteWindow, elections: Sequence[Election], now: float) -> bool:
     start = window.likely_start
-    end = window.end or now
+    end = _end_of(window) or now
     return end - start > DIAGNOSED_DOWNTIME_S and election_behind(start, end, elections) is None

@@ -176,8 +176,7 @@ class IncidentTracker(ChangeListener):
         """Report the recent elections and downtime to which polls, logs or metrics have added something."""
         now = self._clock()
         unfinished = None if self.restarts.is_undecided else self.current_election()
-        downtime = self._monitor.downtime
-        windows = [*downtime.ended_since(now - EVIDENCE_DEADLINE_S), *filter(None, [downtime.ongoing])]
+        windows = self._monitor.downtime.since((now if unfinished is None else unfinished.origin) - EVIDENCE_DEADLINE_S)
         for update in self._records.updates(self.elections, unfinished, windows, now, is_concluding=is_concluding):
             if isinstance(update, ElectionEventsAdded):
                 self._replace_election(update.election)
