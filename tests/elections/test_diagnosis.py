@@ -169,6 +169,12 @@ def test_a_member_that_comes_back_with_a_higher_term_is_named(absence):
     assert causes(f"{absence}; {DEPOSED}", voters=("a", "b"), voter_count=2) == "returning_member"
 
 
+def test_a_member_that_may_have_come_back_is_named_among_the_alternatives():
+    long_vote = "-9 c no_leader 2; 0.1 a no_leader 2; 6 b leads 13; 6 a follows 13 b; 6 c follows 13 b"
+    text = diagnosis_text(diagnose(evidence(long_vote)), str)
+    assert text.endswith("either c came back with a higher term, or all links were slow or cut")
+
+
 def test_a_member_is_not_blamed_if_it_followed_since_passed_a_pre_vote_or_is_still_away():
     assert "returning_member" not in causes(f"-9 c no_leader 2; -3 c follows 2 a; {DEPOSED}")
     pre_vote = [line(-0.1, "c", "pre_vote", 3), line(0, "c", "campaign", 3)]

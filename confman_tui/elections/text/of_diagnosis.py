@@ -108,7 +108,9 @@ def _alternatives_text(diagnosis: ElectionDiagnosis, name_of: NodeNamer) -> str:
     texts = []
     for cause in diagnosis.causes:
         text = _ALTERNATIVES.get(cause, str(cause))
-        if (symptom := measured.get(cause)) is not None:
+        if cause is Cause.RETURNING_MEMBER and (away := diagnosis.symptom(SymptomKind.AWAY)) is not None:
+            text = f"{name_of(away.node)} came back with a higher term"
+        elif (symptom := measured.get(cause)) is not None:
             text += f" ({symptom_text(replace(symptom, usual=None), name_of)})"
         texts.append(text)
     return f"either {', '.join(texts[:-1])}, or {texts[-1]}"
