@@ -305,8 +305,8 @@ def handed_on(*leaders, every=0.05, gap_s=0.1, writes=False):
 
 
 def summaries(replay):
-    latest = {one.origin: one for one in replay.run()}
-    return [(one.old_leader, one.new_leader, one.rounds, one.cause) for one in latest.values()]
+    latest = {found.origin: found for found in replay.run()}
+    return [(found.old_leader, found.new_leader, found.rounds, found.cause) for found in latest.values()]
 
 
 @pytest.mark.parametrize("writes", [False, True])

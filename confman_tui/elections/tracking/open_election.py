@@ -180,7 +180,8 @@ class OpenElection:
         may have caused it; ``transfers`` is whether the system supports leadership transfers."""
         if election.stalled:
             return election
-        fault, known = self.fault, self._evidence(log, suspected_action)
+        fault = self.fault
+        known = self._evidence(log, suspected_action)
         handover = transfer_evidence(known, election, is_handed_on=self.is_handed_on) if transfers and known else ""
         if fault is not None:
             of = "the old leader" if fault.node == self.old_leader else "another node, which left no quorum"

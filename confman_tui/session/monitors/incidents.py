@@ -233,9 +233,8 @@ class IncidentTracker(ChangeListener):
     def _report_elections(self, elections: Sequence[Election], *, stalled_writes_added: bool = False) -> None:
         if not stalled_writes_added:
             elections = [self.restarts.with_restart(election) for election in elections]
-        for measured in (
-            self._election_meter.as_observed(one, self._monitor.observation.unobserved) for one in elections
-        ):
+        for reported in elections:
+            measured = self._election_meter.as_observed(reported, self._monitor.observation.unobserved)
             if stalled_writes_added:
                 measured = with_current_downtime(measured, self._monitor.recorder.stream)
             election = self._stalled_write_counter.with_stalled_writes(measured)
