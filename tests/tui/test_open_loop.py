@@ -114,7 +114,7 @@ async def test_the_details_show_both_while_it_runs_and_afterwards(tmp_path):
         await board.pilot.pause()
         assert isinstance(board.app.screen, DetailsDialog)
         text = board.text()
-        for expected in ("1,020 ms (corrected)", "12.3 ms (uncorrected)", "750.0 ms", "500/s"):
+        for expected in ("1,020 ms (from when due)", "12.3 ms (from sending)", "750.0 ms", "500/s"):
             assert expected in text
         await board.press("escape")
         at = board.clock.now

@@ -27,7 +27,7 @@ from confman_tui.tui.state.steps import StepColumn, Steps
 from confman_tui.wording import of_hunts as words
 
 _COLUMNS = (
-    StepColumn("tries", left_aligned=True),
+    StepColumn("pattern", left_aligned=True),
     StepColumn("outcome", left_aligned=True),
     StepColumn("writes", 2),
     StepColumn("time", 1),
@@ -50,7 +50,7 @@ class HuntFollower(RunnerFollower):
         self._page = page_so_far(progress.result, is_searching=is_searching)
         if progress.ended_runs is None:
             self.steps = self._steps_with_outlook(progress)
-            self.begin_step(words.stage_and_title(trial), words.aim_text(trial), {"tries": words.trial_title(trial)})
+            self.begin_step(words.stage_and_title(trial), words.aim_text(trial), {"pattern": words.trial_title(trial)})
         else:
             self._end_trial(trial, progress.ended_runs)
             self.status = replace(self.status, answer=self._page.head)

@@ -122,6 +122,6 @@ def _live_counts_table(row: Row) -> Table:
         ("rate", row.rate and format_target_rate(row.rate)),
         ("queued", last and count(last.not_started)),
         ("max send delay", last and f"{last.schedule_lag_s * 1000:.1f} ms"),
-        ("p99 from due", last and f"{milliseconds(last.p99_us)} ms (corrected)"),
-        ("p99 reply time", last and f"{milliseconds(last.uncorrected_p99_us)} ms (uncorrected)"),
+        ("p99 latency", last and f"{milliseconds(last.p99_us)} ms (from when due)"),
+        ("uncorrected p99", last and f"{milliseconds(last.uncorrected_p99_us)} ms (from sending)"),
     )

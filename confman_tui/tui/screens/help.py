@@ -32,7 +32,7 @@ _METRIC_HELP = (
     ("req/s, p50 … p99", "of the last second while a scenario runs, of the whole run afterwards"),
     ("latency", "in ms, of successful requests only"),
     ("rate", "open loop: requests per second, sent regardless of responses"),
-    ("latency with a rate", "from when a request was due; reply: from when it was sent"),
+    ("latency with a rate", "from when a request was due; uncorrected: from sending"),
     ("waiting", "scheduled, but no user is free; unsent requests are counted at the end"),
     ("max, failed", "of the run so far"),
     ("keys", "keys in the cluster when the run started; old→new if that may explain the change"),

@@ -274,10 +274,8 @@ class UiState:
 
     @property
     def table_row_count(self) -> int:
-        """The table's rows below its column titles: scenarios, steps, and the steps' own titles between the two."""
-        scenarios = len(self.shown_rows)
-        steps = 0 if self.steps is None else len(self.steps.entries)
-        return scenarios + steps + (1 if scenarios and steps else 0)
+        """The rows of the table's longer list: that of the scenarios, or that of the steps."""
+        return max(len(self.shown_rows), 0 if self.steps is None else len(self.steps.entries))
 
     @property
     def last_ended_row(self) -> Row | None:

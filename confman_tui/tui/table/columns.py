@@ -37,7 +37,7 @@ COLUMNS = (
     ScenarioColumn("failed", 7, 3),
     ScenarioColumn("lost", 4, 11),
 )
-OPEN_LOOP_COLUMNS = {"keys": ScenarioColumn("rate", 7, 2), "p99": ScenarioColumn("reply", 6, 3)}
+OPEN_LOOP_COLUMNS = {"keys": ScenarioColumn("rate", 7, 2), "p99": ScenarioColumn("uncorrected", 11, 3)}
 """Columns for fixed-rate runs (target rate, uncorrected p99), by the title of the column that they follow."""
 CHANGE_COLUMN = {"req/s": ScenarioColumn("change", 8, 3)}
 """The column of the throughput change since an earlier run, by the title of the column that it follows."""
@@ -62,6 +62,7 @@ def columns_for(
     name_column, users_column, time_column, keys_column, *others = COLUMNS
     if widths := [cell_len(text) for text in key_counts]:
         keys_column = replace(keys_column, width=max(keys_column.width, *widths), rank=2)
+    if widths or open_loop:
         name_column = replace(name_column, width=cell_len(name_column.title))  # it gives up its reserve
     name_width = max([name_column.width, *(cell_len(RUNNING_MARKER + name) for name in names)])
     if widths := [len(text) for text in changed_users]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.state.rows import Row, RowStatus
-from confman_tui.tui.state.steps import ListedStep
+from confman_tui.tui.state.steps import ListedStep, Steps
 from confman_tui.tui.state.ui_state import UiState
 
 TableEntry = Row | ListedStep
@@ -12,11 +12,17 @@ EntryKey = str | tuple[float, int]
 """Identifies an entry while others come and go: a scenario's name, or a step's (start of its command, index)."""
 
 
+def scenario_entries(state: UiState) -> dict[EntryKey, Row]:
+    return {row.scenario.name: row for row in state.shown_rows}
+
+
+def step_entries(steps: Steps) -> dict[EntryKey, ListedStep]:
+    return {(steps.started_at, index): step for index, step in enumerate(steps.entries)}
+
+
 def table_entries(state: UiState) -> dict[EntryKey, TableEntry]:
-    entries: dict[EntryKey, TableEntry] = {row.scenario.name: row for row in state.shown_rows}
-    if (steps := state.steps) is not None:
-        entries.update(((steps.started_at, index), step) for index, step in enumerate(steps.entries))
-    return entries
+    """Return the entries in the cursor's order, although the table lists only one kind at a time."""
+    return {**scenario_entries(state), **({} if state.steps is None else step_entries(state.steps))}
 
 
 def _present_key(state: UiState) -> EntryKey | None:
@@ -26,7 +32,7 @@ def _present_key(state: UiState) -> EntryKey | None:
     steps = state.steps
     if steps is None or not steps.entries:
         return last_row
-    if steps.has_ended and (last_start > steps.entries[-1].start or state.last_drill is not None):
+    if steps.has_ended and last_start > steps.entries[-1].start:
         return last_row
     return steps.started_at, len(steps.entries) - 1 if steps.answer_index is None else steps.answer_index
 
@@ -43,6 +49,13 @@ class TableSelection:
 
     def at_cursor(self, state: UiState) -> TableEntry | None:
         return None if self.cursor is None else table_entries(state).get(self.cursor)
+
+    def listed_steps(self, state: UiState) -> Steps | None:
+        """Return the steps if the table lists them, or None if it lists the scenarios."""
+        steps = state.steps
+        if steps is None or isinstance(self.cursor, str) or (steps.has_ended and not steps.entries):
+            return None
+        return steps
 
     def update(self, state: UiState) -> TableEntry | None:
         """Follow the state's changes; return the selected finished entry, or None for the present."""

@@ -85,7 +85,7 @@ def _running_fields(frame: Frame, row: Row, started: ScenarioStarted) -> dict[st
         "p50": numbers.milliseconds(sample.p50_us),
         "p95": numbers.milliseconds(sample.p95_us),
         "p99": numbers.milliseconds(sample.p99_us),
-        "reply": numbers.milliseconds(sample.uncorrected_p99_us) if row.rate is not None else "",
+        "uncorrected": numbers.milliseconds(sample.uncorrected_p99_us) if row.rate is not None else "",
         "waiting": numbers.count(sample.not_started) if sample.not_started else "",
         "max": numbers.milliseconds(row.max_latency_us),
     }
@@ -105,7 +105,7 @@ def _result_fields(result: ScenarioResult) -> dict[str, str]:
         "max": numbers.milliseconds(outcome.max_us),
     }
     if outcome.uncorrected is not None:
-        fields["reply"] = numbers.milliseconds(outcome.uncorrected.p99_us)
+        fields["uncorrected"] = numbers.milliseconds(outcome.uncorrected.p99_us)
         fields["waiting"] = numbers.count(outcome.not_started) if outcome.not_started else ""
     if (change := throughput_change_of(result)) is not None:
         fields["change"] = format_change(change)

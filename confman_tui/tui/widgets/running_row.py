@@ -140,6 +140,6 @@ def _metric_parts(state: UiState, row: Row, fields: Mapping[str, str], look: The
         Part(f"p99 {fields['p99']} ms", style, 1),
         Part(f"max {fields['max']}", style, 4),
     ]
-    if reply := fields.get("reply"):
-        parts.append(Part(f"p99 reply time {reply}", look.text, 3, f"reply {reply}", 8))
+    if uncorrected := fields.get("uncorrected"):
+        parts.append(Part(f"uncorrected p99 {uncorrected}", look.text, 3, f"uncorr. {uncorrected}", 8))
     return parts

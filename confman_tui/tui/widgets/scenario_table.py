@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import lru_cache
-from itertools import accumulate, pairwise
+from itertools import accumulate
 from typing import ClassVar
 
 from rich.cells import cell_len
@@ -19,6 +20,7 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus
+from confman_tui.tui.state.steps import Steps
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.table.columns import (
     CURSOR,
@@ -29,7 +31,7 @@ from confman_tui.tui.table.columns import (
     step_columns_for,
     table_line,
 )
-from confman_tui.tui.table.selection import EntryKey, TableSelection, table_entries
+from confman_tui.tui.table.selection import EntryKey, TableSelection, scenario_entries, step_entries
 from confman_tui.tui.table.step_lines import progress_parts, step_line
 from confman_tui.tui.text import GAP, Part, clean, fit_line
 from confman_tui.tui.verdict import verdict_style
@@ -50,12 +52,15 @@ MORE = ""
 
 class ScenarioTable(FrameLines, can_focus=True):
     """A row per scenario that has run or is queued (the last second's metrics while it runs, the whole run's
-    afterwards), the steps of the last long command, and a line with the keys of the other scenarios. Textual's
-    `DataTable` repaints everything at each update, has no cells that start a run, and can't drop columns."""
+    afterwards) and a line with the keys of the other scenarios; or, while the cursor is among them, the steps of the
+    last long command. Textual's `DataTable` repaints everything at each update, has no cells that start a run, and
+    can't drop columns."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("up", "move(-1)", "Row up", show=False),
         Binding("down", "move(1)", "Row down", show=False),
+        Binding("home", f"move({-sys.maxsize})", "First row", show=False),
+        Binding("end", f"move({sys.maxsize})", "Last row", show=False),
     ]
 
     class RowOpened(Message):
@@ -75,8 +80,8 @@ class ScenarioTable(FrameLines, can_focus=True):
         self._selection = selection
         self._first_visible = 0
         self._title = ""
-        self._entry_by_line: list[EntryKey | None] = []
-        """None for a line of column titles."""
+        self._visible_keys: list[EntryKey] = []
+        """The entries on the lines below the column titles."""
         self._key_areas: list[tuple[int, int, str | None]] = []
         """(line, end column, scenario) of each entry in the line of keys; None stands for the default scenarios."""
 
@@ -113,7 +118,7 @@ class ScenarioTable(FrameLines, can_focus=True):
         spot = event.get_content_offset(self)
         if spot is None or self._frame is None:
             return
-        key = self._entry_by_line[spot.y] if spot.y < len(self._entry_by_line) else None
+        key = self._visible_keys[spot.y - 1] if 0 < spot.y <= len(self._visible_keys) else None
         if isinstance(key, str) and spot.x < HOTKEY_COLUMN_WIDTH:
             self.post_message(self.RowStarted(key))
         elif key is not None:
@@ -128,56 +133,65 @@ class ScenarioTable(FrameLines, can_focus=True):
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         state = frame.state
         self._key_areas = []
-        self._scroll_to_cursor(state, height)
-        self._update_title(frame, width)
+        steps = self._selection.listed_steps(state)
+        entries = scenario_entries(state) if steps is None else step_entries(steps)
+        self._scroll_to_cursor(list(entries), max(height - 1, 1))
+        self._update_title(frame, steps, len(entries), width)
         self._update_hint(frame, width)
-        lines = self._entry_lines(frame, width, look)
-        if not lines:
-            noun = "scenario" if state.steps is None else state.steps.noun
-            lines = [Content.assemble((f"no {noun} has run yet", look.dim))]
+        if steps is not None:
+            return self._step_lines(steps, width, look)
+        lines = self._scenario_lines(frame, width, look)
         if state.is_replay or state.command or len(lines) >= height:  # results matter more than the line of keys
             return lines
         return [*lines, self._line_of_keys(state, len(lines), width, look)]
 
-    def _scroll_to_cursor(self, state: UiState, height: int) -> None:
-        keys = list(table_entries(state))
-        scenarios = len(state.shown_rows)
-        height = max(height, 2)
-
-        def lines_from(first: int) -> list[EntryKey | None]:
-            """Return the scenarios and the steps from this index on, each below their column titles."""
-            sections = filter(None, (keys[first:scenarios], keys[max(first, scenarios) :][:height]))
-            return [line for section in sections for line in (None, *section)]
-
+    def _scroll_to_cursor(self, keys: list[EntryKey], rows: int) -> None:
         cursor = keys.index(self._selection.cursor) if self._selection.cursor in keys else 0
-        first = max(min(self._first_visible, cursor), cursor - height)
-        while first < cursor and keys[cursor] not in lines_from(first)[:height]:
-            first += 1
-        while first > 0 and len(lines_from(first - 1)) <= height:
-            first -= 1
+        first = max(min(self._first_visible, cursor, len(keys) - rows), cursor - rows + 1, 0)
         self._first_visible = first
-        self._entry_by_line = lines_from(first)[:height]
+        self._visible_keys = keys[first : first + rows]
 
-    def _update_title(self, frame: Frame, width: int) -> None:
+    def _update_title(self, frame: Frame, listed_steps: Steps | None, total: int, width: int) -> None:
+        """Name what is listed, and the way to the other list. A running command's progress is shown over both."""
         steps = frame.state.steps
-        visible = [key for key in self._entry_by_line if key is not None]
-        parts = [Part("scenarios"), Part("latency in ms", rank=2)]
-        if steps is not None and not (steps.has_ended and isinstance(self._selection.cursor, str)):
-            parts = [Part(clean(steps.title), rank=1), *progress_parts(steps, frame.now)]
-        if len(visible) < (total := len(table_entries(frame.state))):
-            shown = f"{self._first_visible + 1}–{self._first_visible + len(visible)} of {total} ↑ ↓"
-            parts.append(Part(shown if steps is None else "↑ ↓ more", rank=1))
-        elif total > 1:
+        parts = [Part("scenarios"), Part("latency in ms", rank=3)]
+        if listed_steps is not None:
+            parts = [Part(clean(listed_steps.title), rank=1), *progress_parts(listed_steps, frame.now)]
+        elif steps is not None and not steps.has_ended:
+            parts = [Part("scenarios"), *progress_parts(steps, frame.now)]
+        visible = len(self._visible_keys)
+        if visible < total and listed_steps is None:
+            parts.append(Part(f"{self._first_visible + 1}–{self._first_visible + visible} of {total} ↑ ↓", rank=1))
+        if listed_steps is not None and frame.state.shown_rows:
+            parts.append(Part("↑ more, scenarios" if self._first_visible else "↑ scenarios", rank=1, short="↑ more"))
+        elif listed_steps is None and steps is not None and steps.entries:
+            parts.append(Part(f"↓ {steps.noun}s", rank=1))
+        elif visible < total and listed_steps is not None:
+            parts.append(Part("↑ ↓ more", rank=1))
+        elif visible == total > 1:
             parts.append(Part("↑ ↓ select", rank=1))
         title = fit_line(width - 2, parts, gap=" · ").plain
         if title != self._title:
             self._title = title
             self.border_title = Content(title)
 
-    def _entry_lines(self, frame: Frame, width: int, look: ThemeStyles) -> list[Content]:
+    def _step_lines(self, steps: Steps, width: int, look: ThemeStyles) -> list[Content]:
+        if not steps.entries:
+            return [Content.assemble((f"no {steps.noun} has run yet", look.dim))]
+        entries = step_entries(steps)
+        columns = step_columns_for(width, steps)
+        lines = [_titles_line("", columns, width, look)]
+        for key in self._visible_keys:
+            line = step_line(entries[key], columns, width, look, at_cursor=key == self._selection.cursor)
+            lines.append(self._highlighted(line, key, width))
+        return lines
+
+    def _scenario_lines(self, frame: Frame, width: int, look: ThemeStyles) -> list[Content]:
         state = frame.state
-        entries = table_entries(state)
-        row_columns = columns_for(
+        entries = scenario_entries(state)
+        if not entries:
+            return [Content.assemble(("no scenario has run yet", look.dim))]
+        columns = columns_for(
             width,
             open_loop=any(row.rate is not None for row in state.rows.values()),
             with_change=any(throughput_change_of(row.result) is not None for row in state.rows.values()),
@@ -185,22 +199,16 @@ class ScenarioTable(FrameLines, can_focus=True):
             changed_users=(users_text(row) for row in state.shown_rows if row.changed_users),
             key_counts=filter(None, (both_key_counts_text(row.result) for row in state.shown_rows)),
         )
-        step_columns = () if state.steps is None else step_columns_for(width, state.steps)
-        lines = []
-        for key, following in pairwise([*self._entry_by_line, None]):
-            at_cursor = key is not None and key == self._selection.cursor
-            if key is None and isinstance(following, str):
-                line = _titles_line("key", row_columns, width, look)
-            elif key is None:
-                line = _titles_line("", step_columns, width, look)
-            elif isinstance(entry := entries[key], Row):
-                line = self._row_line(frame, entry, row_columns, look, width, at_cursor=at_cursor)
-            else:
-                line = step_line(entry, step_columns, width, look, at_cursor=at_cursor)
-            if at_cursor and self.has_focus:
-                line = line.pad_right(max(0, width - line.cell_length)).stylize("reverse")
-            lines.append(line)
+        lines = [_titles_line("key", columns, width, look)]
+        for key in self._visible_keys:
+            line = self._row_line(frame, entries[key], columns, look, width, at_cursor=key == self._selection.cursor)
+            lines.append(self._highlighted(line, key, width))
         return lines
+
+    def _highlighted(self, line: Content, key: EntryKey, width: int) -> Content:
+        if key != self._selection.cursor or not self.has_focus:
+            return line
+        return line.pad_right(max(0, width - line.cell_length)).stylize("reverse")
 
     def _line_of_keys(self, state: UiState, line: int, width: int, look: ThemeStyles) -> Content:
         """Return the keys and names of the scenarios without a row, as many as fit, and of the default scenarios."""

@@ -193,6 +193,34 @@ async def test_trials_have_their_own_rows_and_no_dialog_covers_them(tmp_path, se
         assert not board.app.state.rows["write-10u"].result.is_trial
 
 
+@pytest.mark.parametrize("size", SIZES)
+async def test_the_table_lists_the_trials_alone_and_the_scenarios_above_the_first(tmp_path, search, size):
+    async with open_screen(tmp_path, size, found=False) as board:
+        table = board.app.dashboard.table
+        await board.play(split_after(search, ScenarioStarted, 3)[0])
+        await shows(board, "↑ scenarios")
+        titles, *rows = table.render().plain.splitlines()
+        assert "rate" in titles
+        assert [re.findall(r"trial \d", row) for row in rows] == [["trial 1"], ["trial 2"]]
+        await board.press("up", "up")
+        await shows(board, "↓ trials")
+        assert "write-10u" in table.render().plain
+        assert "trial" not in table.render().plain
+        table.focus()
+        await board.press("end")
+        await shows(board, "↑ scenarios")
+        await board.press("home")
+        await shows(board, "↓ trials")
+
+
+async def test_the_rounds_stay_listed_after_the_drill(tmp_path, drill):
+    async with open_screen(tmp_path, found=False) as board:
+        await board.play(drill)
+        await board.press("escape")
+        await shows(board, "drill · 3 rounds")
+        assert re.findall(r"round \d", board.app.dashboard.table.render().plain) == ["round 1", "round 2", "round 3"]
+
+
 async def test_series_that_were_started_together_share_one_list(tmp_path, series):
     async with open_screen(tmp_path) as board:
         board.app.action_run("write-10u", "read-1u")
