@@ -6,7 +6,7 @@ import pytest
 
 from confman_tui.elections.events import RaftLibrary
 from confman_tui.elections.record.delays import DelayKind, delays_of
-from confman_tui.elections.record.phases import first_detection
+from confman_tui.elections.record.times import first_detection
 from tests.support.observed_election import A, B, C, ObservedElection
 
 D, E = (f"http://127.0.0.1:{port}" for port in (6400, 6500))

@@ -20,14 +20,12 @@ from confman_tui.elections.events import ElectionEvent, ElectionEventKind, Event
 from confman_tui.elections.record.lost_votes import LostVotes
 from confman_tui.elections.record.own_events import is_of_earlier_term, is_return
 from confman_tui.elections.record.participation import Participation, non_voters_of
-from confman_tui.elections.record.phases import final_win, first_detection
+from confman_tui.elections.record.times import MAX_UNCERTAINTY_S, final_win, first_detection
 from confman_tui.settings.faults.kinds import FaultKind
 
 MIN_DELAY_S = 0.05
 MIN_SLOW_START_S = 0.5
 """A new leader that takes less than this to serve is not called slow."""
-_MAX_UNCERTAINTY_S = 1.5
-"""An event that is dated less exactly, as after this program was suspended, times nothing."""
 _RACE_WITHIN_S = 0.15
 """A pre-vote this shortly before another node's campaign may have been overtaken, and not rejected."""
 _RELEASED_WITHIN_S = 0.4
@@ -98,7 +96,7 @@ class _DelayFinder:
             event
             for event in election.events[: election.events.index(win) + 1]
             if event.source is not EventSource.METRICS
-            and event.uncertainty_s <= _MAX_UNCERTAINTY_S
+            and event.uncertainty_s <= MAX_UNCERTAINTY_S
             and not is_of_earlier_term(election, event)
             and not participation.is_cut_off(event.node, event.at_s)
             and (event.node not in non_voters or event.kind is ElectionEventKind.CAMPAIGN)
@@ -255,7 +253,7 @@ class _DelayFinder:
         """Return until when the winner is known not to have served. A late write alone may only have been sent late."""
         election = self._election
         servings = (event for event in election.events if event.kind is ElectionEventKind.SERVING)
-        dated = (event for event in servings if event.uncertainty_s <= _MAX_UNCERTAINTY_S)
+        dated = (event for event in servings if event.uncertainty_s <= MAX_UNCERTAINTY_S)
         served_s = max((event.at_s for event in dated if event.node == self._win.node), default=self._win.at_s)
         if election.first_write_s is None:
             return served_s

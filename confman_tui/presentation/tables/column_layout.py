@@ -22,8 +22,9 @@ class ColumnLayout:
         left_aligned: Collection[int],
         optional: Sequence[int] = (),
         long: Sequence[int] = (),
+        summands: Sequence[int] = (),
     ) -> None:
-        """The first of ``rows`` is the heading."""
+        """The first of ``rows`` is the heading. The columns of ``summands`` are dropped together."""
         self._width = width
         self._left_aligned = left_aligned
         self._long = [index for index in long if index not in optional]
@@ -34,8 +35,9 @@ class ColumnLayout:
             room = max(columns[index][0], self._widths[index] - self._excess(required))
             self._widths[index] = max(size for size in columns[index] if size <= room)
         for index in (*optional, *reversed(required[1:])):
-            if self._excess(self._widths) > 0:
-                del self._widths[index]
+            if index in self._widths and self._excess(self._widths) > 0:
+                for dropped in summands if index in summands else [index]:
+                    del self._widths[dropped]
 
     def _excess(self, indexes: Iterable[int]) -> int:
         return sum(self._widths[index] + len(_GAP) for index in indexes) - len(_GAP) - self._width

@@ -6,14 +6,17 @@ from collections.abc import Sequence
 
 from confman_tui.elections.election import Election
 from confman_tui.elections.record.phases import ElectionPhaseKind, phases_of
+from confman_tui.elections.record.times import times_of
 
-PHASE_TITLES = tuple(kind.value for kind in reversed(ElectionPhaseKind))
-"""In the order in which a narrow table drops them."""
+TOTAL_TITLE = "first write"
+PHASE_TITLES = tuple(kind.value for kind in ElectionPhaseKind)
+"""For `Table.summand_columns`."""
+PHASES_NOTE = "first write: seconds from the fault, and the sum of the phases; write downtime can begin sooner or later"
 
 
 def phase_columns(elections: Sequence[Election | None]) -> dict[str, list[float | None]]:
-    """Return each election's seconds in a phase, by the phase's title, without the phases that none of them has.
-    Detection and voting share a column unless every election tells them apart."""
+    """Return each election's seconds in a phase, by the phase's title, without the phases that none of them has, and
+    then their sum. Detection and voting share a column unless every election tells them apart."""
     rows = [_seconds_by_phase(election) for election in elections]
     if any(ElectionPhaseKind.ELECTION in row for row in rows):
         for row in rows:
@@ -21,7 +24,10 @@ def phase_columns(elections: Sequence[Election | None]) -> dict[str, list[float 
             if ElectionPhaseKind.VOTING in row:
                 row[ElectionPhaseKind.ELECTION] = detection_s + row.pop(ElectionPhaseKind.VOTING)
     kinds = [kind for kind in ElectionPhaseKind if any(kind in row for row in rows)]
-    return {kind.value: [row.get(kind) for row in rows] for kind in kinds}
+    columns = {kind.value: [row.get(kind) for row in rows] for kind in kinds}
+    if ElectionPhaseKind.FIRST_WRITE in kinds:
+        columns[TOTAL_TITLE] = [election and times_of(election).first_write_s for election in elections]
+    return columns
 
 
 def _seconds_by_phase(election: Election | None) -> dict[ElectionPhaseKind, float]:

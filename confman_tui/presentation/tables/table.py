@@ -42,6 +42,8 @@ class Table:
     """Titles of the columns of text that must not be dropped, but may be too long for any row."""
     ranks: Sequence[int] = ()
     """If rows must go, those with the highest rank go first. Empty: the last ones do."""
+    summand_columns: Sequence[str] = ()
+    """Titles of the columns that add up to another. If one of them is dropped, all are."""
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "title", one_line(self.title))
@@ -112,7 +114,8 @@ class Table:
         left_aligned = {*range(self.texts), *self._indexes(self.long_columns)}
         # a name is of no use without its value
         room = width if self.heading else sys.maxsize
-        return ColumnLayout(self._all_rows, room, left_aligned, self._indexes(self.optional_columns), long)
+        optional = self._indexes(self.optional_columns)
+        return ColumnLayout(self._all_rows, room, left_aligned, optional, long, self._indexes(self.summand_columns))
 
     def text(self, width: int = MAX_TABLE_WIDTH, terminal: Terminal = PLAIN) -> str:
         notes: list[StyledLine] = [
