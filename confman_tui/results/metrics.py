@@ -24,10 +24,10 @@ PHASE_NAMES = {
     "lost_s": "leader lost",
     "detected_s": "detected",
     "claim_s": "leader named",
-    "serving_s": "elected",
+    "serving_s": "serving",
     "agree_s": "agreed",
-    "first_write_s": "write ok",
-    "recover90_s": "90 % rate",
+    "first_write_s": "first write",
+    "recover90_s": "throughput back",
 }
 """The display name of each election phase, keyed by the `Election` field that has its time."""
 

@@ -109,7 +109,8 @@ def test_the_phases_of_a_round_end_at_the_first_write_and_its_metrics_stay():
     rounds = rounds_of(plain_election(), plain_election())
     for row in (0, -1):
         shown = cells(rounds_table(rounds), row)
-        assert [shown[phase] for phase in ("detection", "voting", "first write")] == ["1.20", "0.20", "0.05"]
+        assert [shown[phase] for phase in ("detection", "voting", "takeover")] == ["1.20", "0.20", "0.05"]
+        assert shown["first write"] == "1.45"
     assert round_metrics(rounds[0])["elect_s"] == 1.5
 
 

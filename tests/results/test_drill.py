@@ -82,9 +82,9 @@ def test_the_cost_of_a_recovery_is_in_the_table_and_the_files(tmp_path):
     said = "127.0.0.1:6200 served no reads for 5.2 s while others did (2 times; by reads and polls)"
     assert said in in_pipe(ended)
     assert recovery_table(ended.rounds).lines() == [
-        "round  recovery of     responded  followed  caught up           dip  failed",
-        "1      127.0.0.1:6100       0.02      0.05       0.25  1.40 at 62 %       3",
-        "2      127.0.0.1:6100       0.02      0.05          -          none       0",
+        "round  recovery of     responded  followed  caught up  write throughput  failed",
+        "1      127.0.0.1:6100       0.02      0.05       0.25   62 % for 1.40 s       3",
+        "2      127.0.0.1:6100       0.02      0.05          -         as before       0",
     ]
     assert "round 1: the leader was lost again 0.31 s after" in in_pipe(ended)
     table, document = save_drill(ended, tmp_path, "small", result_samples.CLUSTER)
@@ -111,13 +111,13 @@ def test_an_inconclusive_round_never_counts():
 
 def test_the_drills_table():
     assert in_pipe(_drill()).partition("\nRounds\n")[2].splitlines()[:9] == [
-        "round   fault  node            winner          detection and voting  first write  downtime  stall",
-        "1       kill   127.0.0.1:6100  127.0.0.1:6200                  1.43         0.17      1.62      -",
-        "2       kill   127.0.0.1:6100  127.0.0.1:6200                  1.43         0.17      2.62      -",
-        "3 ?     kill   127.0.0.1:6100  -                                  -            -         -      -",
-        "min                                                            1.43         0.17      1.62      -",
-        "median                                                         1.43         0.17      2.12      -",
-        "max                                                            1.43         0.17      2.62      -",
+        "round   node            winner          detection and voting  takeover  first write  downtime  stall",
+        "1       127.0.0.1:6100  127.0.0.1:6200                  1.43      0.17         1.60      1.62      -",
+        "2       127.0.0.1:6100  127.0.0.1:6200                  1.43      0.17         1.60      2.62      -",
+        "3 ?     127.0.0.1:6100  -                                  -         -            -         -      -",
+        "min                                                     1.43      0.17         1.60      1.62      -",
+        "median                                                  1.43      0.17         1.60      2.12      -",
+        "max                                                     1.43      0.17         1.60      2.62      -",
         "round 2: 127.0.0.1:6100 did not come back: not ready for 30 s",
         "round 3 inconclusive: too few writes to measure",
     ]
@@ -158,8 +158,8 @@ def test_moments_of_a_round_have_one_origin(first_write_s, longer):
         first_write_s=first_write_s, recover90_s=first_write_s + longer, without_writes_s=first_write_s + 0.1
     )
     [row] = rounds_table([DrillRound(1, 1, election.fault, True, "", election)]).rows
-    elected, first_write, back = map(float, row[4:7])
-    assert abs(elected + first_write - first_write_s) <= 0.01
+    elected, takeover, first_write, back = map(float, row[4:8])
+    assert round(elected + takeover, 2) == first_write == round(first_write_s, 2)
     assert round(first_write_s, 2) <= back
 
 
@@ -167,7 +167,7 @@ def test_a_wide_row_of_the_drill_is_shown_whole():
     fault = Fault(FaultKind.ISOLATE, "http://127.0.0.1:21234", 1.0, "drill")
     election = result_samples.election(fault=fault, term_before=98, term_after=99)
     table = in_pipe(DrillEnded((DrillRound(50, 50, fault, False, "too few", election),), None, "Nothing."))
-    assert "50 ?   isolate  127.0.0.1:21234" in table
+    assert "50 ?   127.0.0.1:21234" in table
     assert all(len(line) <= 100 for line in table.splitlines())
 
 

@@ -8,8 +8,14 @@ from dataclasses import replace
 from confman_tui.cluster.downtime.usual_writes import MIN_DOWNTIME_S
 from confman_tui.elections.record.phases import won_s
 from confman_tui.elections.write_downtime import unproven_downtime
-from confman_tui.presentation.tables.election_text import PHASE_NAMES, term_change_text
-from confman_tui.presentation.tables.phase_columns import PHASE_TITLES, phase_columns
+from confman_tui.presentation.tables.election_text import term_change_text
+from confman_tui.presentation.tables.phase_columns import (
+    PHASE_TITLES,
+    PHASES_NOTE,
+    RATE_TITLE,
+    TOTAL_TITLE,
+    phase_columns,
+)
 from confman_tui.presentation.tables.table import Table, Tone
 from confman_tui.results.formatting import (
     UNKNOWN_TEXT,
@@ -28,19 +34,14 @@ from confman_tui.results.statistics.drill_rounds import (
 )
 from confman_tui.results.timeline.incident_text import stalled_writes_text
 
-_RATE_TITLE = PHASE_NAMES["recover90_s"]
 _CLIENT_IMPACT_COLUMNS = {"downtime": "without_writes_s", "stall": "client_stall_s"}
 _BRIEF_COLUMNS = ("round", "node", "member", "leader change", "winner", *_CLIENT_IMPACT_COLUMNS, "±")
 _TILE_NAMES = {"downtime": "write downtime", "stall": "client stall"}
 _BRIEF_ROUNDS, _BRIEF_TOTALS = 8, ("median", "max", "total")
 _NOTABLE_RECOVERY_S = 10.0
-_PHASE_NOTE = (
-    "detection, voting and first write divide the seconds from the fault to the first write; downtime is an "
-    "estimate, and can be shorter; 90 % rate: seconds from the fault until throughput was back"
-)
 _RECOVERY_NOTES = (
     "seconds after the node was brought back: it responded, followed the leader, caught up",
-    "dip: seconds with write throughput below 90 % during recovery; failed: writes during recovery",
+    "write throughput: its share of the earlier rate, while under 90 %; failed: writes during recovery",
 )
 
 
@@ -111,8 +112,8 @@ def _severity(round_: DrillRound) -> tuple[bool, bool, float]:
 
 def _election_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
     columns = phase_columns([round_.election for round_ in rounds])
-    notes = [_PHASE_NOTE] if columns else []
-    for title, metric in {_RATE_TITLE: "recover90_s", **_CLIENT_IMPACT_COLUMNS}.items():
+    notes = [PHASES_NOTE] if TOTAL_TITLE in columns else []
+    for title, metric in {RATE_TITLE: "recover90_s", **_CLIENT_IMPACT_COLUMNS}.items():
         columns[title] = [round_metrics(round_)[metric] for round_ in rounds]
     rows = [
         (
@@ -130,8 +131,9 @@ def _election_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
         for key in statistic_names_to_show(checked):
             rows.append((key, "", "", "", *(two_decimals(spread[key]) for spread in spreads), ""))
     heading = ("round", "fault", "node", "winner", *columns, "term")
-    spare = ("term", _RATE_TITLE, "fault", *PHASE_TITLES)
-    return Table("Rounds", heading, rows, notes, 4, optional_columns=spare, long_columns=("node", "winner"))
+    spare = ("term", RATE_TITLE, "fault", *PHASE_TITLES, TOTAL_TITLE)
+    table = Table("Rounds", heading, rows, notes, 4, optional_columns=spare, long_columns=("node", "winner"))
+    return replace(table, summand_columns=PHASE_TITLES)
 
 
 def _checked_values(column: Sequence[float | None], rounds: Sequence[DrillRound]) -> list[float]:
@@ -244,9 +246,9 @@ def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES, 
         if round_.back is not None or round_.return_s is not None:
             back = round_.back
             steps = _metric_cells(round_, ("back_answers_s", "back_follows_s", "return_s"))
-            dip = UNKNOWN_TEXT if back is None or back.dip_s is None else "none"
+            dip = UNKNOWN_TEXT if back is None or back.dip_s is None else "as before"
             if back is not None and back.dip_s:
-                dip = f"{back.dip_s:.2f} at {100 * (back.dip_share or 0.0):.0f} %"
+                dip = f"{100 * (back.dip_share or 0.0):.0f} % for {back.dip_s:.2f} s"
             rows.append(
                 (
                     str(round_.number),
@@ -256,8 +258,8 @@ def recovery_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES, 
                     count(back.writes_failed) if back else UNKNOWN_TEXT,
                 )
             )
-    heading = ("round", "recovery of", "responded", "followed", "caught up", "dip", "failed")
+    heading = ("round", "recovery of", "responded", "followed", "caught up", "write throughput", "failed")
     notes = _RECOVERY_NOTES if rows and not only_notable else ()
-    optional = ("responded", "followed", "dip")
+    optional = ("responded", "followed", "write throughput")
     table = Table("Recovery", heading, rows, notes, 2, optional_columns=optional, long_columns=("recovery of",))
     return table.first(2) if only_notable else table

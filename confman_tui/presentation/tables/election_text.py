@@ -6,7 +6,13 @@ from collections.abc import Sequence
 
 from confman_tui.elections.diagnosis.causes import DiagnosedCause
 from confman_tui.elections.election import Election, ElectionCause
-from confman_tui.presentation.tables.phase_columns import PHASE_TITLES, PHASES_NOTE, TOTAL_TITLE, phase_columns
+from confman_tui.presentation.tables.phase_columns import (
+    PHASE_TITLES,
+    PHASES_NOTE,
+    RATE_TITLE,
+    TOTAL_TITLE,
+    phase_columns,
+)
 from confman_tui.presentation.tables.table import NO_TABLE, Table
 from confman_tui.results.formatting import (
     UNKNOWN_TEXT,
@@ -20,7 +26,6 @@ from confman_tui.results.metrics import PHASE_NAMES as PHASE_NAMES
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames
 
-_RATE_TITLE = PHASE_NAMES["recover90_s"]
 _TIME_FORMAT = "%a %H:%M:%S"
 _LEADER_STATES: dict[tuple[DiagnosedCause, ...], str] = {
     (DiagnosedCause.LEADER_ENDED,): "gone",
@@ -69,7 +74,7 @@ def _downtime_cell(election: Election) -> str:
 def elections_table(elections: Sequence[Election], name_of: NodeNames) -> Table:
     """Tabulate the elections' numbers. Their explanations are among a page's events."""
     columns = phase_columns(elections)
-    columns[_RATE_TITLE] = [election.recover90_s for election in elections]
+    columns[RATE_TITLE] = [election.recover90_s for election in elections]
     rows = [
         (
             start_time_text(election),
@@ -83,15 +88,14 @@ def elections_table(elections: Sequence[Election], name_of: NodeNames) -> Table:
         )
         for index, election in enumerate(elections)
     ]
-    notes = [
-        "Seconds from the fault, or from when the old leader was last seen healthy.",
-        PHASES_NOTE if TOTAL_TITLE in columns else "",
-    ]
+    notes = [PHASES_NOTE] if TOTAL_TITLE in columns else []
+    if any(election.fault is None for election in elections):
+        notes.append("Without a fault, times count from when the old leader was last seen healthy.")
     if any(election.writes_from_poll for election in elections):
         notes.append("Without writes in flight, write downtime counts from the last healthy poll.")
     if earlier := [f"{election.earlier_downtime_s:.1f} s" for election in elections if election.earlier_downtime_s]:
         notes.append(f"Write downtime that is longer than its election had begun before it, by {name_list(earlier)}.")
     heading = ("at", "cause", "new leader", "term", *columns, "write downtime", "client stall", "writes missed")
-    spare = ("writes missed", "at", _RATE_TITLE, *PHASE_TITLES, TOTAL_TITLE, "term")
+    spare = ("writes missed", "at", RATE_TITLE, *PHASE_TITLES, TOTAL_TITLE, "term")
     table = Table("Elections", heading, rows, notes, texts=4, optional_columns=spare, summand_columns=PHASE_TITLES)
     return table if rows else NO_TABLE

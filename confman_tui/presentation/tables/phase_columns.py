@@ -7,11 +7,16 @@ from collections.abc import Sequence
 from confman_tui.elections.election import Election
 from confman_tui.elections.record.phases import ElectionPhaseKind, phases_of
 from confman_tui.elections.record.times import times_of
+from confman_tui.results.metrics import PHASE_NAMES
 
-TOTAL_TITLE = "first write"
+TOTAL_TITLE = PHASE_NAMES["first_write_s"]
+RATE_TITLE = f"{PHASE_NAMES['recover90_s']} (s)"
 PHASE_TITLES = tuple(kind.value for kind in ElectionPhaseKind)
 """For `Table.summand_columns`."""
-PHASES_NOTE = "first write: seconds from the fault, and the sum of the phases; write downtime can begin sooner or later"
+PHASES_NOTE = (
+    "first write: seconds from the fault, and the sum of the phases; write downtime can begin sooner or later; "
+    "throughput back: from the fault until 90 % of the earlier rate"
+)
 
 
 def phase_columns(elections: Sequence[Election | None]) -> dict[str, list[float | None]]:

@@ -125,8 +125,8 @@ def warmup_comparison_table(result: ScenarioResult) -> Table:
         )
         for name in ("rps", "p50_us", "p99_us")
     ]
-    title = "Warm-up, left out" if first.left_out else "At first"
-    return Table(title, ("", f"first {first.seconds:.1f} s", "then"), rows)
+    title = "Warm-up, left out" if first.left_out else "Start of the run, compared with the rest"
+    return Table(title, ("", f"first {first.seconds:.1f} s", "the rest"), rows)
 
 
 def repeats_table(result: ScenarioResult) -> Table:
