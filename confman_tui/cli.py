@@ -53,6 +53,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     """Run the program and return its exit code; invalid input gets a one-line error on stderr."""
     open_missing_streams()
     ensure_home()
+    output_dir = None
     try:
         parsed = _parse_command_line(sys.argv[1:] if argv is None else argv)
         if parsed.help_keys:
@@ -70,6 +71,7 @@ def main(argv: Sequence[str] | None = None) -> int:
         resolved = resolve(
             parsed.command, parsed.flags, os.environ, config_file(), themes.last_chosen_theme(), parsed.words
         )
+        output_dir = resolved.settings.output_dir
         if resolved.settings.print_config:
             _check_key_bindings(resolved)
             _check_thresholds(resolved)
@@ -84,14 +86,12 @@ def main(argv: Sequence[str] | None = None) -> int:
     except KeyboardInterrupt:
         return errors.EXIT_INTERRUPTED
     except Exception as error:
-        if (reason := exit_reason_of(error)).code != errors.EXIT_CRASH:
-            print(f"confman-tui: {reason.text}", file=sys.stderr)
-            return reason.code
-        import traceback  # slow to import and rarely needed
+        if (reason := exit_reason_of(error, output_dir)).code == errors.EXIT_CRASH:
+            import traceback  # slow to import and rarely needed
 
-        sys.stderr.write(hide_in_message(traceback.format_exc()))
-        print("confman-tui: internal error; please report the text above", file=sys.stderr)
-        return errors.EXIT_CRASH
+            sys.stderr.write(hide_in_message(traceback.format_exc()))
+        print(f"confman-tui: {reason.text}", file=sys.stderr)
+        return reason.code
 
 
 def _parse_command_line(words: Sequence[str]) -> ParsedCommandLine:

@@ -173,7 +173,7 @@ async def _work_and_close(session: Session, task: SessionTask, error_lines: list
             error_lines.append(f"confman-tui: {error}")
             session.tree.add_finding(Finding.of_reason(error.exit_code, Reason.ABORTED, str(error)))
     except Exception as error:
-        session.tree.add_finding(Finding.of_saved_reason(exit_reason_of(error)))
+        session.tree.add_finding(Finding.of_saved_reason(exit_reason_of(error, session.settings.output_dir)))
         raise
     finally:
         await session.close()

@@ -13,7 +13,6 @@ import select
 import signal
 import sys
 import threading
-import traceback
 
 import msgspec
 
@@ -24,7 +23,7 @@ from confman_tui.core.child_process.start import EXCLUDED_ENV_PREFIXES
 from confman_tui.core.environment import SECRET_VARIABLES, clean_environment, use_user_environment
 from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.paths import ensure_home
-from confman_tui.core.secret import hide_in_message, hide_in_output
+from confman_tui.core.secret import hide_in_output
 
 _CALLER_CHECK_MS = 500
 """How often to check that the caller is alive, since a fork of it may keep the pipe open."""
@@ -88,10 +87,7 @@ def main() -> None:
             reply = CommandReply(error.exit_code, str(error))
         except Exception as error:
             reason = exit_reason_of(error)
-            reply = CommandReply(
-                reason.code,
-                hide_in_message(traceback.format_exc()) if reason.code == errors.EXIT_CRASH else reason.text,
-            )
+            reply = CommandReply(reason.code, reason.text)
         with contextlib.suppress(OSError):
             pipes.send(sink, msgspec.Raw(hide_in_output(msgspec.json.encode(reply).decode())))
     end(0, None)

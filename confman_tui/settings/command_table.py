@@ -230,7 +230,7 @@ _ROWS = (
     CommandTraits(
         AB,
         "find out whether a change helped: alternate two builds or settings",
-        arguments="A B | SPEC --vary NAME=V1,V2",
+        arguments="A B | A --vary NAME=V1,V2",
         manual_topic="ab",
         cluster_use=ClusterUse.ONE_PER_RUN,
         front_end=FrontEnd.LIVE_VIEW,

@@ -31,11 +31,11 @@ from confman_tui.settings.setting import PROGRAM, Setting
 
 HELP_OVERRIDES = {
     AB: {
-        "demo": "use the demo cluster instead of a SPEC",
+        "demo": "use the demo cluster instead of a build or a launch file",
         "scenario": "scenario to measure (repeatable; default: write-stress-10u)",
         "users": "concurrent users (default: the scenario's)",
         "duration": "measured time of each scenario (default: the scenario's)",
-        "warmup": "warm-up of each scenario (default: the longer one of the two SPECs)",
+        "warmup": "warm-up of each scenario (default: the longer one of the two sides)",
         "fault": "make each sample one drill round: kill, pause …",
         "headless": "print progress as lines instead of the live view",
         "report": "write a report of the experiment (repeatable): html, markdown, junit or a FILE so named",

@@ -220,7 +220,7 @@ def _run_session(
 ) -> StageOutcome:
     has_ended = _show_until_closed(app, lazy_session, earlier)
     session = lazy_session.get()
-    result = session.conclude([*app.findings(), *_findings_on_the_session(session, has_ended=has_ended)])
+    result = session.conclude([*app.findings(), *_findings_on_the_session(app, session, has_ended=has_ended)])
     verdict = result.verdict
     has_answer = result.parts or any(reason.finding != INTERRUPTION for reason in verdict.reasons)
 
@@ -302,12 +302,12 @@ def _print_impaired_nodes(session: SessionThread) -> None:
         print_last_line(f"confman-tui: {text}")
 
 
-def _findings_on_the_session(session: SessionThread, *, has_ended: bool) -> list[Finding]:
+def _findings_on_the_session(app: ConfmanApp, session: SessionThread, *, has_ended: bool) -> list[Finding]:
     findings = []
     if not has_ended:
         findings.append(Finding.of_reason(errors.EXIT_INTERRUPTED, errors.Reason.INTERRUPTED, _UNFINISHED_CLEANUP))
     if session.crash is not None:
-        findings.append(Finding.of_saved_reason(exit_reason_of(session.crash)))
+        findings.append(Finding.of_saved_reason(exit_reason_of(session.crash, app.traceback_folder)))
     return findings
 
 
@@ -318,6 +318,6 @@ def _print_how_the_session_ended(app: ConfmanApp, session: SessionThread, *, has
     if session.what_stays_text:
         lines.append(session.what_stays_text)
     if session.crash is not None:
-        lines.append(exit_reason_of(session.crash).text)
+        lines.append(exit_reason_of(session.crash, app.traceback_folder).text)
     for line in lines:
         sys.stderr.write(f"confman-tui: {line}\n")

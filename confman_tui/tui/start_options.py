@@ -68,7 +68,7 @@ class UiOptions:
     launches: bool = False
     """Whether the cluster is that of ``--launch``, so that the demo cluster is not offered in its place."""
     launch: str = ""
-    """The SPEC of ``--launch``, which the experiment form offers as side A."""
+    """The value of ``--launch``, which the experiment form offers as side A."""
     plan_experiment: PlanExperiment | None = None
     plan_hunt: PlanHunt | None = None
     first_phase: Phase | None = None

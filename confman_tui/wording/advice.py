@@ -7,7 +7,7 @@ from functools import cache
 
 from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
-from confman_tui.core.errors import EXIT_DATA_LOSS, FAILURES_OF_NODES
+from confman_tui.core.errors import EXIT_CRASH, EXIT_DATA_LOSS, FAILURES_OF_NODES, Reason
 from confman_tui.faults.unsynced_report import DemoWithoutFsync
 from confman_tui.history.example import Example, ExampleKind
 from confman_tui.history.finding import Finding
@@ -72,6 +72,8 @@ def _general_advice(finding: Finding) -> Advice | None:
         kind = ExampleKind.LOST if finding.example is None else finding.example.kind
         return _ON_WRITES.get(kind, WritesReadBackWording.lost)
     by_label = _general_advice_by_label()
+    if finding.exit_code == EXIT_CRASH:
+        return by_label[Reason.OWN_BUG]
     return by_label.get(label_of(finding.brief)) or by_label.get(finding.check)
 
 

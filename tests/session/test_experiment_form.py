@@ -27,5 +27,5 @@ def test_a_varied_flag_replaces_the_dashboards():
 
 @pytest.mark.parametrize("texts", [{}, {"A": "new"}, {"B": "old"}, {"A": "new", "B": "old", "vary": "X=1,2"}])
 def test_the_form_needs_two_sides(texts):
-    with pytest.raises(UsageError, match="either two SPECs"):
+    with pytest.raises(UsageError, match="either two builds"):
         command_line_of_form(texts, {})

@@ -330,7 +330,7 @@ def test_a_defect_of_a_command_is_a_notice(home, server, monkeypatch):
     session.start(events.put)
     until(events, phase(Phase.IDLE))
     session.revive()
-    until(events, lambda event: isinstance(event, NoticeGiven) and "ZeroDivisionError: a defect" in event.text)
+    until(events, lambda event: isinstance(event, NoticeGiven) and "a defect): this is a bug" in event.text)
     session.quit()
     assert session.join(DEADLINE_S)
     assert isinstance(session.crash, ZeroDivisionError)

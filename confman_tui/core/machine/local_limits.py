@@ -8,8 +8,10 @@ import ssl
 import threading
 from collections.abc import Iterator
 from enum import StrEnum
+from pathlib import Path
 
 from confman_tui.core.errors import EXIT_CRASH, EXIT_USAGE, ExitReason
+from confman_tui.core.secret import hide_in_message
 
 _MAX_CHAINED_EXCEPTIONS = 50
 
@@ -95,11 +97,15 @@ def check_can_start_threads(count: int) -> None:
             thread.join()
 
 
-def exit_reason_of(error: BaseException) -> ExitReason:
-    """Return the exit reason for an unexpected error: a local limit, or else an internal error."""
+def exit_reason_of(error: BaseException, folder: Path | None = None) -> ExitReason:
+    """Return the exit reason for an unexpected error: a local limit, or else our own bug, whose traceback is saved
+    in ``folder`` or the state folder."""
     if isinstance(error, OSError) and error.errno == errno.ENOSPC:
         return ExitReason(EXIT_USAGE, f"this machine's disk is full: {error}")
     limit = local_limit_of(error)
     if limit is not None and limit in _HOW_TO_RAISE_LIMIT:
         return ExitReason(EXIT_USAGE, f"this machine can't run it ({limit}): raise {_HOW_TO_RAISE_LIMIT[limit]}")
-    return ExitReason(EXIT_CRASH, f"internal error: {type(error).__name__}: {error}")
+    from confman_tui.core.traceback_file import report_bug  # slow to import and rarely needed
+
+    what = hide_in_message(f"{type(error).__name__}: {error}")
+    return ExitReason(EXIT_CRASH, f"internal error ({what}): {report_bug(error, folder)}")

@@ -66,7 +66,7 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
         "workload": lambda run: run.workload or "built-in",
         "tier": lambda run: run.tier or None,
         **_parameter_getters(minor=False),
-        "objective": lambda run: run.objective or "none",
+        "objective": lambda run: run.objective.replace("unavailable.", "downtime.") or "none",
         "--protocol": lambda run: run.protocol,
         "--faults": lambda run: run.faults or "none",
         "--lose-unsynced": lambda run: _on_off_text(run.cluster.lose_unsynced),

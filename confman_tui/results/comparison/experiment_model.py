@@ -102,12 +102,12 @@ class Experiment(msgspec.Struct, frozen=True, kw_only=True):
     run_id: str = ""
     a: str
     b: str
-    """What the two sides are: a SPEC, or the value of ``--vary``."""
+    """What the two sides are: a build or a launch file, or the value of ``--vary``."""
     fingerprints: tuple[str, ...] = ()
     """A short hash of what A runs, and one of B; none in the file of a version that took none."""
     differences: tuple[Difference, ...] = ()
     same_spec: bool = False
-    """Whether the user asked for an A/A test, by naming one SPEC twice or varying nothing."""
+    """Whether the user asked for an A/A test, by naming one build twice or varying nothing."""
     loads: tuple[MeasuredLoad, ...]
     fault: str = ""
     """The fault of the drill round in each sample; empty for scenarios."""

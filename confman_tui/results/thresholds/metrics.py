@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum, StrEnum
 from typing import TypeVar
 
@@ -136,8 +136,8 @@ METRICS: tuple[Metric, ...] = (
     _failure_metric("read.failures", RequestGroup.READS, "failed reads"),
     _failure_metric("write.failures", RequestGroup.WRITES, "failed writes"),
     Metric(
-        "unavailable",
-        "write downtime: periods with no acknowledged write (0 s if none)",
+        "downtime",
+        "write downtime: periods with no acknowledged write (0 s if none); also spelled unavailable",
         MetricFamily.WRITE_DOWNTIME,
         RequestGroup.ALL,
         _units_by_aggregation(Unit.SECONDS, total=Unit.SECONDS, count=Unit.COUNT),
@@ -189,5 +189,6 @@ METRICS: tuple[Metric, ...] = (
     *(_failure_metric(f"{kind}.failures", kind, f"failed {kind} requests") for kind in OperationKind),
 )
 METRICS_BY_NAME: dict[str, Metric] = {metric.name: metric for metric in METRICS}
+METRICS_BY_NAME["unavailable"] = replace(METRICS_BY_NAME["downtime"], name="unavailable")
 ALWAYS_KNOWN_COUNTS = frozenset({"unknown", "acknowledged"})
 """Verification fields that are known even if the check was inconclusive."""

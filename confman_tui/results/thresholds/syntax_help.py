@@ -12,7 +12,7 @@ _WIDTH = 100
 _INTRO_PARAGRAPHS = (
     "A threshold is a pass/fail criterion for a run; the exit code is 9 if one fails or has no data: [SCENARIO:] "
     "METRIC.AGGREGATION[WINDOW] OPERATOR NUMBER[UNIT] [abort]",
-    "Examples: 'write.p(99)<50ms', 'read.rps>1000', 'failures.rate<1%', 'unavailable.max<5s', 'elections.count==0', "
+    "Examples: 'write.p(99)<50ms', 'read.rps>1000', 'failures.rate<1%', 'downtime.max<5s', 'elections.count==0', "
     "'lost.count==0', 'write-10u: write.p(99)[10s]<80ms abort'",
     "Without a metric it is about all requests, and p(99) may be written p99: 'p99<50ms' is 'requests.p(99)<50ms'.",
     "With -f, one request name is selected as in 'requests{name:login}.p(99)<50ms' or 'failures{name:login}.rate<1%'.",

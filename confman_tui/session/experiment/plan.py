@@ -30,7 +30,7 @@ _START_AND_STOP_S, _VERIFY_S, _DRILL_ROUND_S = 6.0, 1.5, 15.0
 """Rough times for the first estimate; later ones use the samples' own."""
 _SESSION_FLAGS = ("config", "output-dir", "label", "theme")
 _CLUSTER_FLAGS = ("system", "etcd", "launch-env", "api-key", *CLUSTER_FLAGS)
-_USAGE = f"{PROGRAM} {AB} takes two SPECs, or one SPEC or --demo with --vary NAME=V1,V2"
+_USAGE = f"{PROGRAM} {AB} takes two builds or launch files, or one of them or --demo with --vary NAME=V1,V2"
 
 
 @dataclass(frozen=True, slots=True)
@@ -108,12 +108,12 @@ def plan_experiment(resolved: ResolvedSettings, flags: Flags, environ: Mapping[s
 
 
 def command_line_of_form(texts: Mapping[str, str], dashboard_flags: Flags) -> tuple[Flags, tuple[str, ...]]:
-    """Return the flags and SPECs of ``ab`` for the form's fields: ``A``, ``B`` and flags by name. An empty A is the
+    """Return the flags and builds of ``ab`` for the form's fields: ``A``, ``B`` and flags by name. An empty A is the
     demo cluster. The flags that describe the dashboard's own cluster carry over if A is that one. Raises UsageError."""
     typed = {name: text.strip() for name, text in texts.items() if text.strip()}
     a, b = typed.pop("A", ""), typed.pop("B", "")
     if (b and not a) or bool(b) == ("vary" in typed):
-        raise UsageError("give either two SPECs as A and B, or a variable to vary on A")
+        raise UsageError("give either two builds or launch files as A and B, or a variable to vary on A")
     is_own_cluster = a == dashboard_flags.get("launch", "") and bool(a or dashboard_flags.get("demo"))
     kept = {*_SESSION_FLAGS, *(_CLUSTER_FLAGS if is_own_cluster else ())} - {typed.get("vary", "").partition("=")[0]}
     flags = {name: value for name, value in dashboard_flags.items() if name in kept} | typed
@@ -154,7 +154,9 @@ def _variants(settings: Settings, flags: Flags) -> list[tuple[str, Flags]]:
     if name not in VARIABLE_FLAGS and (name.replace("_", "-") in BY_NAME or name.startswith(ENV_PREFIX)):
         raise UsageError(f"--vary: {name} is a setting that can't be varied; these can: {', '.join(VARIABLE_FLAGS)}")
     if is_demo and name not in VARIABLE_FLAGS:
-        raise UsageError(f"--vary: variables need a SPEC; with --demo, vary one of {', '.join(VARIABLE_FLAGS)}")
+        raise UsageError(
+            f"--vary: variables need a build or a launch file; with --demo, vary one of {', '.join(VARIABLE_FLAGS)}"
+        )
     return [
         (
             f"{title} with {name}={value if name in VARIABLE_FLAGS else shown_variable(name, value)}",

@@ -205,7 +205,7 @@ def flags_of_form(texts: Mapping[str, str], dashboard_flags: Flags) -> Flags:
 def _refuse_unsuitable_settings(resolved: ResolvedSettings) -> None:
     settings = resolved.settings
     if not settings.demo:
-        raise UsageError(f"{PROGRAM} {HUNT} breaks the clusters that it tests, so it needs --launch SPEC or --demo")
+        raise UsageError(f"{PROGRAM} {HUNT} breaks the clusters that it tests, so it needs --launch or --demo")
     if settings.demo_nodes < MIN_NODES:
         raise UsageError(f"a hunt needs at least {MIN_NODES} nodes, so that one can fail; set --demo-nodes")
     if resolved.origins["wait"].rank is Rank.FLAG and settings.wait_s < MIN_RECOVERY_S:

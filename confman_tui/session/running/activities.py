@@ -233,7 +233,7 @@ class ActivityRunner:
 
     def _report_crash(self, error: BaseException) -> None:
         self.crash = self.crash or error
-        self._emit_notice(exit_reason_of(error).text, Level.ERROR)
+        self._emit_notice(exit_reason_of(error, self._session.settings.output_dir).text, Level.ERROR)
 
     def _emit_notice(self, text: str, level: Level = Level.INFO) -> None:
         self._sink(NoticeGiven(level, text, self._session.clock()))

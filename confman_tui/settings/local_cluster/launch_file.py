@@ -1,4 +1,4 @@
-"""Reads the SPEC of ``--launch``: a folder with a Confman build, an etcd program, or a launch file (TOML)."""
+"""Reads the value of ``--launch``: a folder with a Confman build, an etcd program, or a launch file (TOML)."""
 
 from __future__ import annotations
 

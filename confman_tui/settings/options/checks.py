@@ -23,7 +23,7 @@ class CheckOptions:
         "--threshold EXPR",
         LOAD_OR_WATCH,
         "pass/fail criterion, exit code 9 if it fails (repeatable): 'write.p(99)<50ms', 'write-10u: "
-        "failures.rate<1%', 'unavailable.max<5s abort'; off: none (--help-thresholds lists the metrics)",
+        "failures.rate<1%', 'downtime.max<5s abort'; off: none (--help-thresholds lists the metrics)",
         values.threshold,
         many=True,
         listed=True,

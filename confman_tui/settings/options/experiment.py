@@ -58,7 +58,7 @@ class ExperimentOptions:
     vary: Variation | None = _option(  # noqa: RUF009 (it makes a field)
         "--vary NAME=V1,V2",
         frozenset({AB}),
-        "compare two values of a variable on one SPEC, or of a flag such as users or demo-rtt",
+        "compare two values of a variable on one build, or of a flag such as users or demo-rtt",
         _parse_variation,
         flag_only=True,
     )

@@ -21,9 +21,9 @@ from textual.screen import Screen
 from textual.worker import WorkerFailed, get_current_worker
 
 from confman_tui.core.errors import EXIT_CRASH, Reason
+from confman_tui.core.traceback_file import report_bug
 from confman_tui.history.finding import Finding
 from confman_tui.tui.guards.input_queue import OrderedInputApp
-from confman_tui.tui.guards.traceback_file import save_traceback, traceback_text
 from confman_tui.tui.textual_hacks import broken_widgets, screen_of
 
 BUG_TOAST_S = 15.0
@@ -75,12 +75,7 @@ class GuardedApp(OrderedInputApp):
         if self.crash is not None:
             return
         self.record_crash(error)
-        path = save_traceback(error, self.traceback_folder)
-        if path is None:
-            where = f"the traceback could not be saved:\n{traceback_text(error)}"
-        else:
-            where = f"the traceback is in {path}"
-        self.bug_text = f"this is a bug in confman-tui; {where}"
+        self.bug_text = report_bug(error, self.traceback_folder)
 
     def _close_broken_dialogs(self, blamed: list[Screen[Any] | None]) -> None:
         self.drop_typed_ahead()

@@ -226,8 +226,8 @@ class ExperimentForm(FormDialog["ExperimentPlan"]):
         with Box("did my change help?", (("tab", ""), *ENTER_OR_ESCAPE)):
             about = "Cleans up, measures A and B in turn on new local clusters, and returns here."
             yield Static(about, id="about", markup=False)
-            yield from self.compose_field("A", self._launch, "a SPEC of --launch", "the demo cluster")
-            yield from self.compose_field("B", "", "another SPEC, or:")
+            yield from self.compose_field("A", self._launch, "a build or a launch file", "the demo cluster")
+            yield from self.compose_field("B", "", "another one, or:")
             yield from self.compose_field("vary", "" if self._launch else "demo-rtt=0,20ms", "NAME=V1,V2 on A")
             yield from self.compose_field("scenario", "", "", DEFAULT_SCENARIO)
             yield from self.compose_field("duration", "", "of each sample", "per scenario")
@@ -255,7 +255,7 @@ class HuntForm(FormDialog["HuntPlan"]):
         with Box("does it break a rule of Raft?", (("tab", ""), *ENTER_OR_ESCAPE)):
             about = "Cleans up, tries faults on new local clusters, and returns here."
             yield Static(about, id="about", markup=False)
-            yield from self.compose_field("launch", self._launch, "a SPEC of --launch", "the demo cluster")
+            yield from self.compose_field("launch", self._launch, "a build or a launch file", "the demo cluster")
             yield from self.compose_field("for", "", "limit of the search", "5m or more")
             yield from self.compose_field("pattern", "", "such as power-cuts", "all")
             yield from self.compose_field("seed", "", "of an earlier hunt", "random")

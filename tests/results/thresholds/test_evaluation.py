@@ -74,6 +74,8 @@ def mixed():
         ("failures.count<12", ThresholdState.FAILED, 12),
         ("unavailable.max<5s", ThresholdState.PASSED, 1.62),
         ("unavailable.max<1s", ThresholdState.FAILED, 1.62),
+        ("downtime.max<5s", ThresholdState.PASSED, 1.62),
+        ("downtime.total<1s", ThresholdState.FAILED, 1.62),
         ("unavailable.count==1", ThresholdState.PASSED, 1),
         ("elections.count==0", ThresholdState.FAILED, 1),
         ("elections.serving.max<2s", ThresholdState.PASSED, 1.43),

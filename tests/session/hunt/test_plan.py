@@ -32,7 +32,7 @@ def settings_of_trial(plan, setup):
 @pytest.mark.parametrize(
     ("line", "message"),
     [
-        ("", "needs --launch SPEC or --demo"),
+        ("", "needs --launch or --demo"),
         ("--nodes 127.0.0.1:6100", "--nodes can't be used with confman-tui hunt"),
         ("--demo --demo-data kept", "--demo-data can't be used"),
         ("--demo --demo-nodes 2", "at least 3 nodes"),
@@ -54,7 +54,7 @@ def test_wrong_input_is_refused(line, message):
 
 
 def test_a_cluster_from_the_environment_is_never_hunted_on():
-    with pytest.raises(UsageError, match="needs --launch SPEC or --demo"):
+    with pytest.raises(UsageError, match="needs --launch or --demo"):
         plan_of("", CONFMAN_BENCH_NODES="127.0.0.1:6100", CONFMAN_BENCH_ALLOW_FAULTS="1")
 
 

@@ -6,10 +6,10 @@ from contextlib import asynccontextmanager
 import pytest
 
 from confman_tui.core.errors import EXIT_CRASH
+from confman_tui.core.traceback_file import save_traceback
 from confman_tui.session.events import ConfirmationNeeded, Phase, PhaseChanged
 from confman_tui.settings.volume import SeedVolume
 from confman_tui.tui.actions.dialogs import CommandPaletteProvider
-from confman_tui.tui.guards.traceback_file import save_traceback
 from confman_tui.tui.nodes.screen import NodeScreen
 from confman_tui.tui.saved_runs import reading
 from confman_tui.tui.screens.choice import TierDialog
@@ -133,4 +133,4 @@ def test_only_the_first_traceback_is_saved_and_elsewhere_if_need_be(tmp_path, mo
     first.__cause__ = OSError(VALUE)
     (saved,) = {save_traceback(error, tmp_path / "file" / "results") for error in (first, ValueError())}
     assert saved.is_relative_to(tmp_path / "state")
-    assert [line for line in saved.read_text().splitlines() if "Error" in line] == ["OSError", "KeyError"]
+    assert [line for line in saved.read_text().splitlines() if "Error" in line] == ["OSError", "KeyError", "ValueError"]

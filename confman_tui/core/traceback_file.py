@@ -1,4 +1,4 @@
-"""Saves the traceback of a bug in the TUI, without values: variables and an exception's message may hold a secret."""
+"""Saves the traceback of our own bug, without values: variables and an exception's message may hold a secret."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from confman_tui.core.paths import state_dir
 from confman_tui.core.secret import hide_in_output
 
 _FILE_NAME = f"traceback-{time.strftime('%Y%m%d-%H%M%S')}-{os.getpid()}.txt"
-"""The same for all apps of a process, which so saves only its first traceback."""
+"""A process has one file, with each of its different tracebacks."""
 
 
 def traceback_text(error: BaseException) -> str:
@@ -37,7 +37,16 @@ def save_traceback(error: BaseException, folder: Path | None) -> Path | None:
         path = candidate.absolute() / _FILE_NAME
         with suppress(OSError):
             candidate.mkdir(parents=True, exist_ok=True)
-            if not path.exists():
-                path.write_text(traceback_text(error), encoding="utf-8", errors="replace")
+            with path.open("a+", encoding="utf-8", errors="replace") as file:
+                file.seek(0)
+                if (text := traceback_text(error)) not in file.read():
+                    file.write(text)
             return path
     return None
+
+
+def report_bug(error: BaseException, folder: Path | None) -> str:
+    """Save the traceback, and return the sentence that says so. If it can't be saved, the sentence contains it."""
+    path = save_traceback(error, folder)
+    where = f"could not be saved:\n{traceback_text(error)}" if path is None else f"is in {path}"
+    return f"this is a bug in confman-tui; the traceback {where}"
