@@ -218,3 +218,17 @@ async def test_the_event_list_scrolls_to_its_end_and_copies_what_is_out_of_sight
         assert "notice 00" in board.text()
         await board.press("escape")
         assert board.at_home()
+
+
+@pytest.mark.heavy
+@pytest.mark.parametrize("size", [(60, 20), (80, 24), (120, 40), (200, 50)])
+async def test_nothing_of_the_dashboard_shows_beside_a_dialog(tmp_path, size):
+    async with open_screen(tmp_path, size) as board:
+        await board.play(screen_story.election_run(START))
+        for key in ("question_mark", "enter", "u", "z", "e", "n"):
+            await board.press(key)
+            await board.drawn()
+            box = board.app.screen.query_one(Box).region
+            beside = [line[: box.x] + line[box.right :] for line in board.lines()[box.y : box.bottom]]
+            assert not "".join(beside).strip(), key
+            await board.press("escape")

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from typing import ClassVar, Protocol, TypeVar, cast
 
+from rich.style import Style
 from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
 from textual.content import Content
 from textual.screen import ModalScreen
+from textual.strip import Strip
 from textual.widgets import Static
 
 from confman_tui.tui.colours import ThemeStyles
@@ -40,6 +42,9 @@ class Box(VerticalScroll):
         self.border_title = Content(clean(title, 70))
         self.border_subtitle = border_line(keys)
 
+    def on_resize(self) -> None:
+        self.screen.refresh()  # its blank rows have changed
+
 
 class Dialog(ModalScreen[Result], ScreenUnderDialogs[Result]):
     """Base of all dialogs: a modal screen with keys to close, copy and take a screenshot."""
@@ -50,6 +55,12 @@ class Dialog(ModalScreen[Result], ScreenUnderDialogs[Result]):
         Binding("c", "copy_text", "Copy", show=False, id="copy"),
         Binding("question_mark", "app.help", "Help", show=False, id="help"),
     ]
+
+    def render_line(self, y: int) -> Strip:
+        """Leave the rows beside the box blank: what is behind it would show there in pieces."""
+        if any(isinstance(child, Box) and y in child.region.line_range for child in self.children):
+            return Strip.blank(self.size.width, Style(bgcolor=self.styles.background.with_alpha(1.0).rich_color))
+        return super().render_line(y)
 
     def action_dismiss_dialog(self) -> None:
         self.dismiss(None)
