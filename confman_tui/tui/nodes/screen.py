@@ -84,8 +84,8 @@ class NodeScreen(Dialog[None]):
     def compose(self) -> ComposeResult:
         yield self._header
         with self._box:
-            yield self.timeline
             yield self._facts
+            yield self.timeline
             yield self._log
 
     def on_mount(self) -> None:
@@ -109,7 +109,10 @@ class NodeScreen(Dialog[None]):
         width, height = self.app.size - _MARGINS
         page = NodePage(frame, self.node, width, self.look)
         facts = page.facts()
-        timeline_rows = max(_MIN_TIMELINE_ROWS, round(height * _TIMELINE_SHARE))
+        if height - len(facts) > _MIN_TIMELINE_ROWS + _MIN_LOG_ROWS:
+            facts.append(Content())
+        free_rows = height - len(facts) - _MIN_LOG_ROWS
+        timeline_rows = max(_MIN_TIMELINE_ROWS, min(free_rows, round(height * _TIMELINE_SHARE)))
         self.timeline.styles.height = timeline_rows
         self._facts.show(facts)
         self._log.show(page.log(max(_MIN_LOG_ROWS, height - timeline_rows - len(facts))))
@@ -146,5 +149,5 @@ class NodeScreen(Dialog[None]):
             await self.app.run_action(action)
 
     def action_copy_text(self) -> None:
-        lines = [self.node, *(line.plain for line in (*self._facts.lines, *self._log.lines))]
+        lines = [self.node, *(line.plain.rstrip() for line in (*self._facts.lines, *self._log.lines))]
         cast(NodeHost, self.app).copy("\n".join(lines), f"{len(lines)} lines")

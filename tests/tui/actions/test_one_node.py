@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.node_logs import NodeLogLine
 from confman_tui.cluster.node_usage import NodeUsage
@@ -12,6 +13,7 @@ from confman_tui.load.run_model import Cause, NodeSample, ServerReply
 from confman_tui.session.events import (
     ClusterChanged,
     FaultCaused,
+    MetricsScraped,
     NodesSampled,
     Phase,
     PhaseChanged,
@@ -58,6 +60,10 @@ async def click_on(board, text):
     await board.drawn()
 
 
+def words_of(board):
+    return " ".join(board.text().split())
+
+
 async def injected(board):
     await board.app.workers.wait_for_complete()
     await board.drawn()
@@ -93,15 +99,42 @@ async def test_enter_shows_all_of_one_node_and_nothing_of_the_others(tmp_path, s
         await board.press("tab", "right", "enter")
         reply = ServerReply(Cause.ERROR_STATUS, B, 500, "[red]disk full", 3, now, now)
         await run_a_second(board, by_node={A: FAST, B: SLOW}, failed={reply.cause: 3}, server_replies=(reply,))
-        own = ("6: follower", "7 req/s", "p99 419 ms", "500 [red]disk full", "mem 40 MB", "hello 6200")
-        assert [text for text in own if text not in board.text()] == []
+        own = ("6: follower", "req/s 7 ", "p99 419 ms", "500 [red]disk full", "memory 40 MB", "hello 6200")
+        assert [text for text in own if text not in words_of(board)] == []
+        assert board.text().index("req/s") < board.text().index("throughput · ")
         await board.press("left")
-        assert [text for text in own if text in board.text()] == []
+        assert [text for text in own if text in words_of(board)] == []
         await board.press("L")
         assert "log of :6100" in board.text()
         await board.press("escape", "escape")
         assert board.at_home()
         assert board.app.selected_node == A
+
+
+@pytest.mark.parametrize("size", [(60, 20), (80, 24), (200, 50)])
+async def test_the_grid_has_what_a_card_may_leave_out(tmp_path, size):
+    async with open_screen(tmp_path, size) as board:
+        now = board.clock.now
+        heartbeats = Durations(50, 75.0, 10.0, 25.0)
+        flushes = Durations(9, 108.0, 500.0, 750.0)
+        activity = NodeActivity(now - 2, now, heartbeats=heartbeats, flushes=flushes, to_candidate=1, pre_votes=3)
+        await board.emit(
+            MetricsScraped(NodeScrape(A, now, activity=activity)),
+            NodesSampled(at=now, usage=(NodeUsage(A, 40 << 20, 20 << 20),), lines=()),
+            FaultCaused(Fault(FaultKind.RESUME, A, now, "you")),
+        )
+        await run_a_second(board, by_node={A: replace(FAST, failed=90, waiting_s=3.0)})
+        await board.press("tab", "enter")
+        wanted = (
+            *("role leader", "term 6", "ping ", "req/s 800", "p99 2.50 ms", "failed ▲ 90", "waiting ▲ 3.00 s"),
+            *("heartbeat 1.5 ms", "heartbeat max ≤ 25 ms", "fsync 12 ms", "fsync max ▲ ≤ 750 ms"),
+            *("campaigns 1 in 1 min", "pre-votes 3 in 1 min", "memory 40 MB", "disk 20 MB", "resume :6100 (you)"),
+        )
+        copied = []
+        board.app.copy_to_clipboard = copied.append
+        await board.press("c")
+        assert [text for text in wanted if text not in " ".join(copied[0].split())] == []
+        assert max(map(len, copied[0].splitlines())) <= size[0] - 4
 
 
 async def test_what_an_outside_cluster_or_an_old_recording_lacks_is_not_zero(tmp_path):
