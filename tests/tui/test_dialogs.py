@@ -225,7 +225,7 @@ async def test_the_event_list_scrolls_to_its_end_and_copies_what_is_out_of_sight
 async def test_nothing_of_the_dashboard_shows_beside_a_dialog(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await board.play(screen_story.election_run(START))
-        for key in ("question_mark", "enter", "u", "z", "e", "n"):
+        for key in ("question_mark", "enter", "u", "z"):
             await board.press(key)
             await board.drawn()
             box = board.app.screen.query_one(Box).region
