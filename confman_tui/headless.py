@@ -302,6 +302,8 @@ def run_hunt(plan: HuntPlan, make_demo: MakeDemo, printer: Printer | None = None
         for trial in progress.result.hunt.trials[printed_trials:]:
             printed_trials += 1
             output.print_line(trial_line(trial))
+        if progress.warning:
+            output.print_line(f"▲ {progress.warning}")
 
     def print_long_wait(event: Event) -> None:
         if isinstance(event, NoticeGiven) and event.statement and event.statement.kind == ProgressAwaited.kind:

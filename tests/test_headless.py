@@ -98,6 +98,6 @@ def test_lines_about_events_have_a_word_for_their_topic_and_whole_addresses():
         "cluster: 127.0.0.1:6100 is no longer the leader, term 6 (refused)",
         "fault: kill 127.0.0.1:6100 (drill)",
         "info: hello",
-        "warning: read-1u: generator-bound, not the cluster's limit: no core was free",
+        "warning: read-1u: limited by this machine: no core was free",
         "leftovers of an earlier run: 2 namespaces; `confman-tui clean` removes them",
     ]

@@ -27,6 +27,6 @@ def unobserved_finding(intervals: Sequence[Unobserved], duration_s: float) -> Fi
         return None
     seconds = sum(gap.seconds for gap in gaps)
     total_s = duration_s + sum(gap.asleep_s for gap in gaps)
-    causes = "; ".join(dict.fromkeys(gap.cause.text for gap in gaps))
+    causes = "; ".join(dict.fromkeys(gap.cause_text for gap in gaps))
     statement = ClusterNotObserved(seconds=seconds, total_s=max(seconds, total_s), why=causes)
     return Finding.of_check(CHECK, FindingStatus.WARNING, statement, metrics={"unobserved_s": seconds})

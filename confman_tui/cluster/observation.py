@@ -6,13 +6,14 @@ from here may have failed, and nothing is known of the cluster.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import REFUSAL_STATES, ClusterView, Fact, FactKind, Poll, PollKind
 from confman_tui.cluster.unobserved import Blindness, Unobserved, UnobservedTime
+from confman_tui.core.errors import Bottleneck
 
 MIN_UNOBSERVED_S = 1.0
 """A shorter time without evidence, beyond the poll interval, is a hiccup of a busy machine and is not reported."""
@@ -24,7 +25,13 @@ _OF_ENDPOINTS = (FactKind.NODE_DOWN, FactKind.NOT_ANSWERING, FactKind.NODE_WRONG
 class Observation:
     """Follows the polls, and finds the intervals without evidence."""
 
-    def __init__(self, intervals: MonitoringIntervals) -> None:
+    def __init__(
+        self,
+        intervals: MonitoringIntervals,
+        explain_stall: Callable[[float], Bottleneck] = lambda seconds: Bottleneck.NOT_RECORDED,
+    ) -> None:
+        """``explain_stall`` returns the `Unobserved.stalled_by` of so many seconds without polls, which end now."""
+        self._explain_stall = explain_stall
         self.unobserved = UnobservedTime()
         self._poll_s, self._timeout_s = intervals.poll_s, intervals.poll_timeout_s
         self._polled_until: float | None = None
@@ -79,7 +86,7 @@ class Observation:
             self._polled_until = at
             if "" not in self._lasting:
                 self._missed_since = None
-                yield Unobserved(since, at, Blindness.NOT_POLLED)
+                yield Unobserved(since, at, Blindness.NOT_POLLED, stalled_by=self._explain_stall(at - since))
 
     def _slept(self, at: float, suspended_s: float) -> Iterator[Unobserved]:
         before, self._suspended_s = self._suspended_s, suspended_s

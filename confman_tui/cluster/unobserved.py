@@ -9,6 +9,9 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from math import inf
 
+from confman_tui.core.errors import Bottleneck
+from confman_tui.core.machine.core_wait import stall_text
+
 _MAX_INTERVALS = 5_000
 
 
@@ -41,6 +44,14 @@ class Unobserved:
     """Empty for the whole cluster, which includes every node."""
     asleep_s: float = 0.0
     """How long the machine slept. The program's clock stands still meanwhile, so this adds to end minus start."""
+    stalled_by: Bottleneck = Bottleneck.NOT_RECORDED
+    """Set if no poll was made because the polling process waited for a core."""
+
+    @property
+    def cause_text(self) -> str:
+        if self.asleep_s:
+            return "this machine slept"
+        return stall_text(self.stalled_by) if self.stalled_by else self.cause.text
 
     @property
     def seconds(self) -> float:

@@ -36,7 +36,7 @@ EXIT_CODES = {
     EXIT_NO_CLUSTER: "no cluster, no leader, or rejected credentials; worker: no master",
     EXIT_UNAVAILABLE: "a node crashed, a node or writes did not come back, or --max-unavailable failed",
     EXIT_DATA_LOSS: "lost, diverged or phantom data; two leaders; a CAS, watch or lease violation",
-    EXIT_GENERATOR_BOUND: "--strict: the generator, not the cluster, was the limit of a run",
+    EXIT_GENERATOR_BOUND: "--strict: the load generator or this machine, not the cluster, limited a run",
     EXIT_WORKER_FAILED: "a worker did not start, did not join or was lost: the results are invalid",
     EXIT_REGRESSION: "compare or ab with --fail-on worse: a metric is worse",
     EXIT_THRESHOLD: "a threshold (--threshold) failed, or there was no data to check it against",
@@ -65,6 +65,33 @@ EXIT_ORDER = (
 """If several exit codes apply, the first in this order is used."""
 FAILURES_OF_NODES = (EXIT_DATA_LOSS, EXIT_NOT_LINEARIZABLE, EXIT_UNAVAILABLE)
 """The exit codes for data that was lost or read wrongly, and for nodes that crashed or did not recover."""
+
+
+class Bottleneck(StrEnum):
+    """What limited a run instead of the cluster. Files have `Reason.GENERATOR_BOUND` for all of them."""
+
+    NOT_RECORDED = ""
+    GENERATOR = "generator"
+    """This program used up its core or the machine, or ran out of ports, files or the like."""
+    NODES = "nodes"
+    OTHER_PROGRAMS = "other_programs"
+    CPU_QUOTA = "cpu_quota"
+    UNKNOWN = "unknown"
+
+    @property
+    def label(self) -> str:
+        return {
+            Bottleneck.GENERATOR: "load generator at its limit",
+            Bottleneck.NODES: "the nodes fill this machine",
+            Bottleneck.OTHER_PROGRAMS: "this machine is busy",
+            Bottleneck.CPU_QUOTA: "CPU quota used up",
+        }.get(self, "limited by this machine")
+
+
+def common_bottleneck(found: Iterable[Bottleneck]) -> Bottleneck:
+    """Return the bottleneck of several runs: `Bottleneck.UNKNOWN` if they differ."""
+    first, *others = {*found} - {Bottleneck.NOT_RECORDED} or {Bottleneck.NOT_RECORDED}
+    return Bottleneck.UNKNOWN if others else first
 
 
 class Reason(StrEnum):
@@ -141,6 +168,7 @@ class ExitReason:
     text: str
     word: Reason = Reason.NONE
     """A short form of `text`, a few words for a headline or a list."""
+    bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
 
 
 def exit_code_of(reasons: Iterable[ExitReason]) -> int:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ipaddress
 import socket
 import sys
 from collections.abc import Iterable, Mapping, Sequence
@@ -22,6 +23,8 @@ _FORWARDERS = frozenset(
     }
 )
 """Proxies that may listen in place of a node: their CPU is not the node's."""
+_BRIDGE_PREFIXES = ("docker", "br-", "veth", "virbr", "cni", "podman", "lxc", "lxd", "incus")
+"""The names of the interfaces to this machine's containers and virtual machines."""
 _MIN_RETRY_S = 0.5
 _MAX_RETRY_S = 60.0
 
@@ -46,6 +49,23 @@ def local_nodes(nodes: Iterable[str]) -> tuple[str, ...]:
             if address.family in (socket.AF_INET, socket.AF_INET6)
         }
     return tuple(node for node in nodes if is_loopback(node) or _resolve_host(node) & own)
+
+
+def bridged_nodes(nodes: Iterable[str]) -> tuple[str, ...]:
+    """Return the nodes in this machine's containers or virtual machines, by their subnet. Blocks on DNS lookups."""
+    subnets = []
+    with suppress(*PROCESS_ERRORS, ValueError):
+        subnets = [
+            ipaddress.ip_network(f"{address.address}/{address.netmask}", strict=False)
+            for name, addresses in psutil.net_if_addrs().items()
+            for address in addresses
+            if name.startswith(_BRIDGE_PREFIXES) and address.family == socket.AF_INET
+        ]
+    return tuple(
+        node
+        for node in nodes
+        if any(ipaddress.ip_address(host) in subnet for subnet in subnets for host in _resolve_host(node))
+    )
 
 
 def processes_of(nodes: Sequence[str]) -> dict[str, psutil.Process]:

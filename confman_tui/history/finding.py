@@ -7,7 +7,15 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Literal
 
-from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_INCONCLUSIVE, EXIT_INTERRUPTED, EXIT_OK, ExitReason, Reason
+from confman_tui.core.errors import (
+    EXIT_DATA_LOSS,
+    EXIT_INCONCLUSIVE,
+    EXIT_INTERRUPTED,
+    EXIT_OK,
+    Bottleneck,
+    ExitReason,
+    Reason,
+)
 from confman_tui.history.example import Example
 from confman_tui.history.statement import SavedStatement, Statement, Value
 
@@ -113,7 +121,7 @@ class Finding:
 
     @classmethod
     def of_saved_reason(cls, reason: ExitReason) -> Finding:
-        return cls.of_reason(reason.code, reason.word or Reason.ABORTED, reason.text)
+        return cls.of_reason(reason.code, reason.word or Reason.ABORTED, reason.text).with_bottleneck(reason.bottleneck)
 
     def __post_init__(self) -> None:
         implied = {FindingStatus.FAILED: EXIT_DATA_LOSS, FindingStatus.INCONCLUSIVE: EXIT_INCONCLUSIVE}
@@ -124,6 +132,14 @@ class Finding:
         if self.evidence.origin is not None or not self.evidence.bars:
             return self
         return replace(self, evidence=replace(self.evidence, origin=origin))
+
+    def with_bottleneck(self, bottleneck: Bottleneck) -> Finding:
+        return replace(self, metrics={**self.metrics, "bottleneck": str(bottleneck)}) if bottleneck else self
+
+    @property
+    def bottleneck(self) -> Bottleneck:
+        """The case, if the finding is that this machine was the limit."""
+        return next((case for case in Bottleneck if case == self.metrics.get("bottleneck")), Bottleneck.NOT_RECORDED)
 
     @property
     def examples(self) -> tuple[Example, ...]:

@@ -112,7 +112,7 @@ class Remark:
     """A warning, a note or a passed check."""
 
     kind: str
-    """Its word in the manual's glossary, such as ``generator-bound``."""
+    """Its word in the manual's glossary, such as ``not steady``."""
     status: Status
     cause: str
     advice: str = ""

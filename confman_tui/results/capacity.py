@@ -6,10 +6,16 @@ from dataclasses import dataclass
 from enum import StrEnum
 from math import ceil, inf, log, log2
 
+from confman_tui.core.errors import Bottleneck
+
 RESOLUTION = 1.05
 """The search ends when the lowest failing rate is at most this many times the highest passing rate."""
 MAX_TRIALS, MAX_TRIALS_WITH_ELECTION = 40, 3
 """The search ends after this many trials in total, or after this many trials that an election disturbed."""
+MAX_FAILURES_ON_BUSY_MACHINE = 3
+"""An unreliable search ends after this many trials that failed while other programs filled the machine."""
+_FAR_BELOW = 0.8
+"""A failure at this share of a sustained rate contradicts it; nearer ones are usual at the cluster's limit."""
 MAX_SHARE_OF_ELECTION_RATE = 0.8
 """Once a rate has caused an election, only rates up to this share of it are tried or counted."""
 
@@ -21,7 +27,7 @@ class TrialOutcome(StrEnum):
     OVERLOADED = "overloaded"
     """A threshold failed, requests failed, or a backlog of requests built up."""
     GENERATOR = "generator"
-    """The trial failed while the load generator was saturated, so the cluster may not be the bottleneck."""
+    """It failed while the load generator or its machine was saturated, so the cluster may not be the limit."""
     ELECTION = "election"
     VOID = "void"
     """The trial was stopped or a fault was injected, so it says nothing about the rate."""
@@ -34,6 +40,14 @@ class Trial:
     rate: int
     outcome: TrialOutcome
     reason: str = ""
+    bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
+    """The case, if the outcome is ``GENERATOR``."""
+    on_busy_machine: bool = False
+    """Whether other programs took CPU that the load generator or local nodes needed."""
+
+    @property
+    def failed_on_busy_machine(self) -> bool:
+        return self.on_busy_machine and self.outcome not in (TrialOutcome.SUSTAINED, TrialOutcome.VOID)
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,6 +115,43 @@ class Capacity:
         return (failing := self.lowest_failed_trial) is not None and failing.outcome is TrialOutcome.GENERATOR
 
     @property
+    def _highest_passed_rate(self) -> int:
+        return max((trial.rate for trial in self.trials if trial.outcome is TrialOutcome.SUSTAINED), default=0)
+
+    @property
+    def noisy_trial(self) -> Trial | None:
+        """The lowest trial that failed on a busy machine, either far below a sustained rate or at the limit found."""
+        sustained = self._highest_passed_rate
+        limit = self.lowest_failed_trial
+        noisy = (
+            trial
+            for trial in self.trials
+            if trial.failed_on_busy_machine
+            and (trial.rate <= _FAR_BELOW * sustained or (limit is not None and trial.rate == limit.rate))
+        )
+        return min(noisy, key=lambda trial: trial.rate, default=None)
+
+    @property
+    def is_unreliable(self) -> bool:
+        return self.noisy_trial is not None
+
+    @property
+    def is_bisecting_noise(self) -> bool:
+        """Whether further trials would measure the other programs. Until a rate is sustained, the search goes on."""
+        failures = sum(trial.failed_on_busy_machine for trial in self.trials)
+        return self.is_unreliable and self.rps is not None and failures >= MAX_FAILURES_ON_BUSY_MACHINE
+
+    @property
+    def bottleneck(self) -> Bottleneck:
+        """What the result may show instead of the cluster's limit; empty if nothing."""
+        if self.is_unreliable:
+            return Bottleneck.OTHER_PROGRAMS
+        failing = self.lowest_failed_trial
+        if failing is None or not self.generator_bound:
+            return Bottleneck.NOT_RECORDED
+        return failing.bottleneck or Bottleneck.UNKNOWN
+
+    @property
     def is_lower_bound(self) -> bool:
         """Whether the cluster may sustain more than `rps`, because the search did not reach its limit."""
         return self.rps is not None and (
@@ -116,24 +167,31 @@ class Capacity:
     @property
     def short_result_text(self) -> str:
         """The sustainable rate as text, without the rate that failed."""
+        doubt = "unreliable: " if self.is_unreliable else ""
         if (rps := self.rps) is None:
-            return f"no rate was sustained at {self.objective}"
-        return f"sustains {'at least ' if self.is_lower_bound else ''}{rps:,} {self.unit} at {self.objective}"
+            return f"{doubt}no rate was sustained at {self.objective}"
+        return f"{doubt}sustains {'at least ' if self.is_lower_bound else ''}{rps:,} {self.unit} at {self.objective}"
+
+    @property
+    def limit_text(self) -> str:
+        """What happened at the rate that failed; empty if none did."""
+        if (noisy := self.noisy_trial) is not None:
+            sustained = self._highest_passed_rate
+            although = f", although {sustained:,} was sustained" if sustained > noisy.rate else ""
+            return f"{self.bottleneck.label}: {noisy.rate:,} {self.unit} failed{although}"
+        if (failing := self.lowest_failed_trial) is None:
+            return ""
+        if failing.outcome is TrialOutcome.ELECTION:
+            return f"{failing.rate:,} caused an election"
+        if failing.outcome is TrialOutcome.OVERLOADED and self.rps:
+            return f"{failing.rate:,} does not"
+        return f"at {failing.rate:,} {self.unit}, {failing.reason}"
 
     @property
     def result_text(self) -> str:
         """The result as text: ``sustains 1,240 writes/s at p99 < 50 ms; 1,360 does not``."""
-        rps, failing = self.rps, self.lowest_failed_trial
-        parts = [self.short_result_text + (" (not confirmed)" if rps is not None and not self.confirmed else "")]
-        if failing is None:
-            pass
-        elif failing.outcome is TrialOutcome.GENERATOR:
-            parts.append(f"at {failing.rate:,} {failing.reason}")
-        elif failing.outcome is TrialOutcome.ELECTION:
-            parts.append(f"{failing.rate:,} caused an election")
-        else:
-            parts.append(f"{failing.rate:,} does not" if rps else f"at {failing.rate:,} {self.unit}, {failing.reason}")
-        return "; ".join(filter(None, (*parts, self.cut_short)))
+        doubt = " (not confirmed)" if self.rps is not None and not self.confirmed else ""
+        return "; ".join(filter(None, (self.short_result_text + doubt, self.limit_text, self.cut_short)))
 
 
 def expected_trial_count(capacity: Capacity) -> int | None:

@@ -6,11 +6,11 @@ from typing import Any, Literal
 
 import msgspec
 
-from confman_tui.core.errors import ExitReason, Reason
+from confman_tui.core.errors import Bottleneck, ExitReason, Reason
 from confman_tui.history.finding import Finding
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
-from confman_tui.results.verdict import Verdict, verdict_of
+from confman_tui.results.verdict import Verdict, label_of, verdict_of
 from confman_tui.settings.scenarios import shown_run_name
 
 SCHEMA_VERSION = 7
@@ -104,6 +104,12 @@ class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
     exit_code: int | None = None
     reasons: tuple[str, ...] = ()
     """The short forms of all reasons, most severe first."""
+    bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
+    """The case, if ``generator-bound`` is among the reasons."""
+
+    def label(self, value: str) -> str:
+        """Return the display label of this verdict's state or of one of its reasons."""
+        return label_of(value, self.bottleneck)
 
 
 class CommandInfo(msgspec.Struct, frozen=True, kw_only=True):
@@ -113,6 +119,7 @@ class CommandInfo(msgspec.Struct, frozen=True, kw_only=True):
     verdict: str = ""
     state: str = ""
     exit_code: int | None = None
+    bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
     reasons: tuple[str, ...] = ()
     """The verdict on that run together with these findings, as in `ManifestMetrics`."""
 
@@ -200,7 +207,9 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
         """The metrics with the verdict that lists show, which counts the command's findings."""
         if self.command is None or self.command.reasons == self.metrics.reasons:
             return self.metrics
-        fields = {name: getattr(self.command, name) for name in ("verdict", "state", "exit_code", "reasons")}
+        fields = {
+            name: getattr(self.command, name) for name in ("verdict", "state", "exit_code", "reasons", "bottleneck")
+        }
         return msgspec.structs.replace(self.metrics, **fields)
 
     @property
@@ -248,6 +257,7 @@ def verdict_fields(verdict: Verdict) -> dict[str, Any]:
         "state": str(verdict.state),
         "exit_code": verdict.exit_code,
         "reasons": tuple(dict.fromkeys(str(reason.word) for reason in verdict.reasons)),
+        "bottleneck": verdict.bottleneck,
     }
 
 

@@ -19,6 +19,7 @@ from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import Fact
 from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.errors import ExitReason
+from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.percentiles import ShownPercentiles
 from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
@@ -294,6 +295,11 @@ class ScenarioResult(UsedParameters):
     parts: tuple[ScenarioResult, ...] = ()
     """Each repeat's own result, from which the verdict follows; the other fields only give their totals. Empty for one
     run, and for the repeats that releases up to 0.6.0 saved."""
+
+    @property
+    def machine(self) -> CpuUse | None:
+        """Who used this machine's CPU; None if that was not measured."""
+        return None if self.generator is None else self.generator.machine
 
     @property
     def stall(self) -> ClientStall | None:

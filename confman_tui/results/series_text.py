@@ -5,6 +5,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 
+from confman_tui.core.errors import common_bottleneck
 from confman_tui.core.text.plural import plural_s
 from confman_tui.results.formatting import milliseconds, rate
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
@@ -52,8 +53,8 @@ def _knee_summary(series: RunSeries) -> HeadlineMetric:
     knee = knee_of(series)
     if len(points) < MIN_KNEE_POINTS:
         whole = f"{len(points) or 'no'} whole step{plural_s(len(points))}"
-        bound = sum(any(result.generator_bound is not None for result in point.results) for point in series.points)
-        whole += f", since the generator was the limit of {bound}" if bound else ""
+        if bounds := [result.generator_bound for result in series.results if result.generator_bound is not None]:
+            whole += f" ({common_bottleneck(bound.bottleneck for bound in bounds).label} in {len(bounds)})"
         return HeadlineMetric(HeadlineTopic.OTHER, f"no knee: {whole}, and a bend shows with {MIN_KNEE_POINTS} or more")
     if knee is None:
         if series.kind is SeriesKind.USERS:

@@ -13,8 +13,10 @@ from confman_tui.core.errors import (
     EXIT_INTERRUPTED,
     EXIT_OK,
     EXIT_ORDER,
+    Bottleneck,
     ExitReason,
     Reason,
+    common_bottleneck,
 )
 from confman_tui.faults.report import FAULTS_CHECK_NAME
 from confman_tui.history.finding import Finding
@@ -53,14 +55,18 @@ _DISPLAY_LABELS: dict[str, str] = {
 }
 
 
-def label_of(value: str) -> str:
+def label_of(value: str, bottleneck: Bottleneck = Bottleneck.NOT_RECORDED) -> str:
     """Return the display label of a state or short reason. Files store the raw value, which scripts compare."""
+    if value == Reason.GENERATOR_BOUND:
+        return bottleneck.label
     return _DISPLAY_LABELS.get(value) or counted_label(value)
 
 
 def finding_label(finding: Finding) -> str:
     """Return the label of the finding's reason, for a failure with the nodes that were wrong."""
-    return label_of(finding.word) + (wrong_nodes_suffix(finding.example) if finding.exit_code else "")
+    return label_of(finding.word, finding.bottleneck) + (
+        wrong_nodes_suffix(finding.example) if finding.exit_code else ""
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,7 +131,12 @@ class Verdict:
         alike = [reason.finding for reason in (*self.failures, *self.reasons) if reason.word == self.main_reason]
         if not alike:
             return ""
-        return finding_label(alike[0].with_examples(finding.example for finding in alike if finding.example))
+        merged = alike[0].with_examples(finding.example for finding in alike if finding.example)
+        return finding_label(merged.with_bottleneck(self.bottleneck))
+
+    @property
+    def bottleneck(self) -> Bottleneck:
+        return common_bottleneck(reason.finding.bottleneck for reason in self.reasons)
 
     def __str__(self) -> str:
         return ": ".join(filter(None, (label_of(self.state.value), self.main_label)))

@@ -42,6 +42,7 @@ from confman_tui.results.timeline.incident_text import (
     downtime_diagnosis_text,
     election_text,
     fault_text,
+    generator_bound_text,
     recovery_impact_text,
     recovery_steps_text,
     stalled_writes_text,
@@ -233,8 +234,8 @@ def _run_event_line(event: Event, node_name: NodeNamer, now: float) -> EventLine
         case ScenarioEnded(result):
             return _scenario_ended_line(result)
         case GeneratorLimitReached(scenario, at, bound):
-            text = f"{scenario}: generator-bound, not the cluster's limit: {bound.reason}"
-            tip = f"; try {bound.advice}" if bound.advice else ""
+            text = f"{scenario}: {generator_bound_text(bound)}"
+            tip = f"; try {bound.fitting_advice}" if bound.fitting_advice else ""
             return EventLine(bound.since or at, "▲", text + tip, Topic.PROBLEMS, Level.WARNING)
         case ThresholdsChanged(scenario, at, broken=broken) if broken:
             text = f"{scenario}: {'; '.join(map(threshold_failure_text, broken))}"

@@ -74,7 +74,7 @@ def _general_advice(finding: Finding) -> Advice | None:
     by_label = _general_advice_by_label()
     if finding.exit_code == EXIT_CRASH:
         return by_label[Reason.OWN_BUG]
-    return by_label.get(label_of(finding.brief)) or by_label.get(finding.check)
+    return by_label.get(label_of(finding.brief, finding.bottleneck)) or by_label.get(finding.check)
 
 
 @cache

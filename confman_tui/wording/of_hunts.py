@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from confman_tui.core.errors import Bottleneck
 from confman_tui.results.formatting import counted, name_list
 from confman_tui.results.hunt.coverage import dropped_bytes_in
 from confman_tui.results.hunt.model import SKIPPED, Hunt, HuntTrial, ShrinkingEnd, TrialSetup, ViolationKind
@@ -175,6 +176,16 @@ def outcome_text(trial: HuntTrial) -> str:
 
 def explained_outcome_text(trial: HuntTrial) -> str:
     return ": ".join(filter(None, (outcome_text(trial), trial.why_not_counted)))
+
+
+def busy_machine_text(hunt: Hunt) -> str:
+    """Count the trials in which other programs filled this machine; empty without any."""
+    busy = [trial for trial in hunt.trials if trial.on_busy_machine]
+    if not busy:
+        return ""
+    uncounted = sum(bool(trial.why_not_counted) for trial in busy)
+    lost = f", of which {uncounted} did not count" if uncounted else ""
+    return f"{Bottleneck.OTHER_PROGRAMS.label}: other programs filled it in {counted(len(busy), 'trial')}{lost}"
 
 
 def trial_line(trial: HuntTrial) -> str:

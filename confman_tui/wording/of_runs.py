@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from confman_tui.core.errors import Reason
-from confman_tui.load.metrics.full_machine import MORE_CPU_FOR_NODES
-from confman_tui.load.run_model import LOCAL_CAUSES
+from confman_tui.core.errors import Bottleneck, Reason
+from confman_tui.core.machine.cpu_use import CpuUse
+from confman_tui.load.metrics.bottleneck import REMEDIES
 from confman_tui.results.model import ThresholdState
 from confman_tui.results.reasons.statements import (
     GeneratorWasLimit,
@@ -32,6 +32,16 @@ SEARCH_AGAIN = "remove what ended the search, and search again"
 _STOPPED_EARLY = Advice(Reason.STOPPED_EARLY, RUN_AGAIN)
 
 
+def busy_machine_warning(machine: CpuUse | None, consequence: str = "trials may not count") -> str:
+    """Return what a search, a hunt or an experiment says as soon as other programs have filled the machine."""
+    users = "" if machine is None else f" ({machine.users_text})"
+    return f"{Bottleneck.OTHER_PROGRAMS.label}, so {consequence}{users}"
+
+
+def _advice_on_bottleneck(bottleneck: Bottleneck) -> Advice:
+    return Advice(bottleneck.label, f"try {REMEDIES[bottleneck]}, or less load")
+
+
 class ThresholdNotMetWording(Wording[ThresholdNotMet]):
     advice = Advice(label_of(Reason.THRESHOLD_FAILED), "look at the graphs of the run's report")
     without_data = Advice(
@@ -51,28 +61,24 @@ class ThresholdNotMetWording(Wording[ThresholdNotMet]):
 
 
 class GeneratorWasLimitWording(Wording[GeneratorWasLimit]):
-    advice = Advice(Reason.GENERATOR_BOUND, "add --workers, or use an idle machine")
-    with_workers = advice.unless("with --workers", "use more workers, or an idle machine")
-    full_machine = advice.unless("the nodes filled the machine", f"try {MORE_CPU_FOR_NODES}, or less load")
+    advice = _advice_on_bottleneck(Bottleneck.UNKNOWN)
+    of_generator = Advice(Bottleneck.GENERATOR.label, "try what the run's summary advises, or less load")
+    of_nodes = _advice_on_bottleneck(Bottleneck.NODES)
+    of_other_programs = _advice_on_bottleneck(Bottleneck.OTHER_PROGRAMS)
+    of_quota = _advice_on_bottleneck(Bottleneck.CPU_QUOTA)
 
     def sentence(self, found: GeneratorWasLimit, names: NodeNames) -> str:
-        return f"the generator was the limit: {found.why}"
+        return f"{found.bottleneck.label if found.bottleneck else 'the generator was the limit'}: {found.why}"
 
     def advice_on(self, found: GeneratorWasLimit, context: AdviceContext) -> Advice:
-        is_full = any(run.generator is not None and run.generator.full_machine for run in context.runs)
-        lacks_resource = any(cause in LOCAL_CAUSES for run in context.runs for cause in run.outcome.failures_by_cause)
-        if is_full and not lacks_resource:
-            return self.full_machine
-        if found.advice:
-            return replace(self.advice, text=f"try {found.advice}")
-        has_workers = any(run.generator is not None and run.generator.worker_cpu for run in context.runs)
-        return self.with_workers if has_workers else self.advice
+        general = next(advice for advice in self.all_advice() if advice.label == found.bottleneck.label)
+        return replace(general, text=f"try {found.advice}") if found.advice else general
 
 
 class NotSteadyWording(Wording[NotSteady]):
     advice = Advice(Reason.NOT_STEADY, "look at the graphs of the run's report for when it changed")
     climbed = advice.unless("throughput climbed", "leave the climb out with --warmup")
-    generator_bound = advice.unless("it fell in a generator-bound run", "remove the generator's limit first")
+    generator_bound = advice.unless("it fell while this machine was the limit", "remove that limit first")
     keys_piled_up = advice.unless("it fell as the run's keys piled up", "measure with a workload that adds no keys")
 
     def sentence(self, found: NotSteady, names: NodeNames) -> str:
@@ -134,11 +140,14 @@ class ResultsInvalidWording(Wording[ResultsInvalid]):
 class NoRateSustainedWording(Wording[NoRateSustained]):
     advice = Advice(Reason.NO_RATE_SUSTAINED, "start lower with --rate, or relax --threshold")
     not_measured = advice.unless("the search ended early", SEARCH_AGAIN)
+    on_busy_machine = advice.unless(Bottleneck.OTHER_PROGRAMS.label, "search again on an idle machine")
 
     def sentence(self, found: NoRateSustained, names: NodeNames) -> str:
         return found.text
 
     def advice_on(self, found: NoRateSustained, context: AdviceContext) -> Advice:
+        if found.is_unreliable:
+            return self.on_busy_machine
         return self.advice if found.is_measured else self.not_measured
 
 

@@ -33,11 +33,14 @@ def reason_text(reason: VerdictReason, names: NodeNames = NO_NAMES) -> str:
 
 
 def saved_reasons(verdict: Verdict) -> tuple[ExitReason, ...]:
-    return tuple(ExitReason(reason.code, reason_text(reason), reason.word) for reason in verdict.reasons)
+    return tuple(
+        ExitReason(reason.code, reason_text(reason), reason.word, reason.finding.bottleneck)
+        for reason in verdict.reasons
+    )
 
 
 def saved_reason_of(finding: Finding, names: NodeNames = NO_NAMES) -> ExitReason:
-    return ExitReason(finding.exit_code, finding_text(finding, names), finding.word)
+    return ExitReason(finding.exit_code, finding_text(finding, names), finding.word, finding.bottleneck)
 
 
 def exit_code_lines(verdict: Verdict, names: NodeNames = NO_NAMES) -> list[str]:

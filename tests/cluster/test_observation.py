@@ -12,6 +12,7 @@ from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import FactKind, PollKind
 from confman_tui.cluster.unobserved import Blindness, Unobserved, UnobservedTime
 from confman_tui.cluster.view import ViewMachine
+from confman_tui.core.errors import Bottleneck
 from confman_tui.results.monitoring_text import monitoring_headline_text
 from confman_tui.results.verdict import State
 from confman_tui.wording.verdicts import reason_text
@@ -182,3 +183,20 @@ def test_removing_observations_makes_no_pass_and_no_incident(name, blind, one, o
             # Until the leader's poll has timed out, a follower's own "no leader" is a finding about that follower.
             assert seen.finding.kind == "member_not_ready"
             assert said_not_ready(remaining, seen.finding.subject, seen.first_at - EPOCH)
+
+
+@pytest.mark.parametrize(
+    ("stalled_by", "text"),
+    [
+        (Bottleneck.OTHER_PROGRAMS, "this machine is busy"),
+        (Bottleneck.UNKNOWN, "this program was stalled"),
+        (Bottleneck.NOT_RECORDED, "this program was suspended or stalled"),
+    ],
+)
+def test_a_gap_in_the_polls_has_the_cause_that_was_measured(stalled_by, text):
+    observation = Observation(MonitoringIntervals(), lambda seconds: stalled_by)
+    views = ViewMachine(NODES)
+    for poll in (*steady(0.0, 1.0), *steady(6.0, 7.0)):
+        views.apply(poll)
+        observation.record_poll(poll, views.view(poll.answered))
+    assert [gap.cause_text for gap in observation.unobserved.between()] == [text]

@@ -94,7 +94,7 @@ def test_each_heading_and_reason_in_the_source_is_explained(collect):
         ("NOSPACE alarm", "health: Findings"),
         ("B is worse than A", "runs: The statistical test"),
         ("follows a lost leader", "health: A node's state"),
-        ("event-loop lag, load, ms", "metrics: Generator-bound"),
+        ("event-loop lag, load, ms", "metrics: Limited by this machine"),
         ("not judged", "runs: Verdict"),
     ],
 )

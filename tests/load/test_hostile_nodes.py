@@ -326,7 +326,7 @@ def test_running_out_of_file_descriptors_fails_requests_and_warns(engine):
     assert outcome.failures_by_cause[Cause.OUT_OF_FILES] > 0
     assert outcome.error_texts["out of file descriptors"] == outcome.failures_by_cause[Cause.OUT_OF_FILES]
     assert Counter(end[-1] for end in book.ends)[WriteOutcome.NOT_SENT] == outcome.failures_by_cause[Cause.OUT_OF_FILES]
-    rule = GeneratorBoundDetector(the_plan, 2)
+    rule = GeneratorBoundDetector(the_plan)
     for sample in samples:
         rule.add(sample)
     assert rule.verdict is not None

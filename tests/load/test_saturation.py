@@ -7,19 +7,24 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from confman_tui.core.errors import Bottleneck
+from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.machine.local_limits import LocalLimit
+from confman_tui.load.metrics.bottleneck import CPU_LIMIT
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import (
-    CPU_LIMIT,
     LAG_LIMIT_S,
+    GeneratorBound,
     GeneratorBoundDetector,
     GeneratorLimit,
     GeneratorSample,
+    bottleneck_of_second,
     exceeded_limit,
 )
 from confman_tui.load.run_model import Cause, RunPlan, SecondSample
 from confman_tui.settings.scenarios import Target
 from confman_tui.settings.workload import Workload
+from tests.support.machines import CORES_FREE, NODES_FILL, NODES_HIDDEN, OTHERS_FILL, PROGRAM_FILLS, QUOTA_USED_UP
 
 PLAN = RunPlan(
     scenario="read-10u",
@@ -52,7 +57,7 @@ IDLE = SecondSample(
 BUSY = replace(IDLE, engine_cpu=0.97)
 LATE = replace(IDLE, hub_lag_s=0.045)
 WATCHED = GeneratorSample(1.0, 1.0, 0.6, 1.2, 0.001, None)
-FULL = replace(WATCHED, machine_cpu=0.99)
+FULL = replace(WATCHED, usable_cpu=PROGRAM_FILLS)
 ON_SCREEN = replace(WATCHED, screen_lag_s=0.004)
 
 Second = tuple[SecondSample, GeneratorSample | None]
@@ -75,9 +80,9 @@ def run_of(*samples, watched=WATCHED):
     return seconds_of
 
 
-def bound_of(seconds, plan, cores):
+def bound_of(seconds, plan, **options):
     """Whether the generator was the limit in a run of these seconds."""
-    rule = GeneratorBoundDetector(plan, cores)
+    rule = GeneratorBoundDetector(plan, **options)
     for sample, watched in seconds:
         rule.add(sample, watched)
     return rule.verdict
@@ -105,10 +110,10 @@ def test_a_worker_that_waits_for_a_core_is_over_its_limit_too():
     starved = replace(IDLE, worker_cpu={"a": 0.6, "b": 0.95}, worker_wait={"a": 0.35})
     assert exceeded_limit(starved) is GeneratorLimit.WORKER
     alone = replace(IDLE, worker_cpu={"a": 0.6, "b": 0.2}, worker_wait={"a": 0.35, "b": 0.1})
-    verdict = bound_of(run_of(*[alone] * 3, watched=FULL), replace(PLAN, workers=2), 4)
+    verdict = bound_of(run_of(*[alone] * 3, watched=FULL), replace(PLAN, workers=2))
     assert verdict is not None
-    assert verdict.reason == "a used up to 60 % of a core and waited for one 35 % of the time, all cores 99 % busy"
-    assert verdict.advice == "a dedicated machine for the generator, or fewer users", "more workers would wait too"
+    assert verdict.reason.startswith("a used up to 60 % of a core and waited for one 35 % of the time, while this")
+    assert verdict.advice == "a machine with a free core, or fewer users", "more workers would wait too"
 
 
 def test_waiting_for_a_core_counts_as_using_it():
@@ -135,7 +140,7 @@ def test_waiting_for_a_core_counts_as_using_it():
     ],
 )
 def test_only_stretches_of_three_seconds_count(samples, seconds):
-    verdict = bound_of(run_of(*samples), PLAN, 4)
+    verdict = bound_of(run_of(*samples), PLAN)
     assert (verdict.seconds if verdict is not None else None) == seconds
 
 
@@ -158,8 +163,8 @@ def enumerate_names(shares):
     return [(f"worker-{number}", share) for number, share in enumerate(shares, start=1)]
 
 
-@given(seconds_of_a_run, st.integers(0, 5), st.integers(1, 8))
-def test_the_rule_is_what_its_definition_says(samples, warm_up, cores):
+@given(seconds_of_a_run, st.integers(0, 5))
+def test_the_rule_is_what_its_definition_says(samples, warm_up):
     """Against the definition, written down a second time: group by "over", sum, leave the short ones out."""
     samples = [replace(s, warmup=number < warm_up) for number, s in enumerate(samples)]
     seconds = run_of(*samples)
@@ -171,10 +176,10 @@ def test_the_rule_is_what_its_definition_says(samples, warm_up, cores):
     stretches = [list(group) for is_over, group in groupby(seconds[warm_up:], key=over) if is_over]
     lengths = [sum(s.end - s.start for s, _ in stretch) for stretch in stretches]
     expected = sum(length for length in lengths if length > 2.9)
-    rule = GeneratorBoundDetector(PLAN, cores)
+    rule = GeneratorBoundDetector(PLAN)
     reached = [rule.add(*second) for second in seconds]
     verdict = rule.verdict
-    assert verdict == bound_of(seconds, PLAN, cores)
+    assert verdict == bound_of(seconds, PLAN)
     assert (verdict.seconds if verdict else 0) == round(expected)
     assert sum(reached) == sum(length > 2.9 for length in lengths), "once per stretch"
     last = seconds[warm_up:][-1:]
@@ -188,7 +193,7 @@ def test_the_rule_is_what_its_definition_says(samples, warm_up, cores):
 @given(seconds_of_a_run)
 def test_less_load_never_makes_it_worse(samples):
     def bound_s(of):
-        verdict = bound_of(run_of(*of), PLAN, 4)
+        verdict = bound_of(run_of(*of), PLAN)
         return verdict.seconds if verdict is not None else 0
 
     halved = [replace(s, engine_cpu=s.engine_cpu / 2, hub_lag_s=s.hub_lag_s / 2, worker_cpu={}) for s in samples]
@@ -196,68 +201,96 @@ def test_less_load_never_makes_it_worse(samples):
     assert bound_s(samples) <= round(sum(s.end - s.start for s in samples))
 
 
+STARVED = replace(IDLE, engine_cpu=0.4)
+GENERATOR = Bottleneck.GENERATOR
+UNKNOWN = Bottleneck.UNKNOWN
+
+
+def on(machine, watched=WATCHED, **changes):
+    return replace(watched, usable_cpu=machine, **changes)
+
+
 @pytest.mark.parametrize(
-    ("sample", "watched", "plan", "cores", "reason", "advice"),
+    ("sample", "watched", "bottleneck", "remedy"),
     [
-        (BUSY, WATCHED, PLAN, 4, "the load thread used 97 % of a core", "--workers 1 or more, or fewer users"),
-        (BUSY, WATCHED, replace(PLAN, users=1), 4, "the load thread used 97 % of a core", "--workers 1 or more"),
-        (BUSY, None, replace(PLAN, rate=500.0), 4, "the load thread used 97 % of a core",
-         "--workers 1 or more, or a lower --rate"),
-        (BUSY, replace(WATCHED, machine_cpu=0.99), PLAN, 4,
-         "the load thread used 97 % of a core, all cores 99 % busy",
-         "a dedicated machine for the generator, or fewer users"),
-        (BUSY, WATCHED, PLAN, 1, "the load thread used 97 % of a core",
-         "a dedicated machine for the generator, or fewer users"),
-        (replace(BUSY, engine_cpu=0.7), replace(FULL, engine_wait=0.28, node_cpu={"a": 0.8}, others_cpu=0.1), PLAN, 2,
-         "the load thread used 70 % of a core and waited for one 28 % of the time, all cores 99 % busy",
-         "a dedicated machine for the generator, or fewer users"),
-        (replace(BUSY, engine_cpu=0.4), replace(FULL, engine_wait=0.58, others_cpu=1.3), PLAN, 2,
-         "other programs used 1.3 cores: the load thread used 40 % of a core and waited for one 58 % of the time",
-         "an idle machine, or fewer users"),
-        (LATE, replace(FULL, others_cpu=1.3), PLAN, 2,
-         "other programs used 1.3 cores: event-loop lag up to 45 ms",
-         "an idle machine, or fewer users"),
-        (replace(BUSY, engine_cpu=0.4), replace(WATCHED, machine_cpu=0.3, engine_wait=0.58), PLAN, 2,
-         "cores were free, but not for this program: the load thread used 40 % of a core and waited for one 58 % of "
-"the time", "a higher CPU limit, if its container has one, or fewer users"),
-        (lacking(LocalLimit.FILES), None, PLAN, 2,
-         "out of file descriptors: 12 requests could not open a connection",
-         "a higher limit of open files (ulimit -n), or fewer users"),
-        (lacking(LocalLimit.PORTS), None, PLAN, 2,
-         "no free local port: 12 requests could not open a connection",
-         "nodes that keep connections open, or more local ports (net.ipv4.ip_local_port_range), or fewer users"),
-        (LATE, WATCHED, PLAN, 4, "event-loop lag up to 45 ms", "--workers 1 or more, or fewer users"),
-        (LATE, ON_SCREEN, PLAN, 4, "event-loop lag up to 45 ms",
-         "--workers 1 (a process separate from the dashboard), or fewer users"),
-        (LATE, replace(ON_SCREEN, machine_cpu=0.99), PLAN, 4,
-         "event-loop lag up to 45 ms, all cores 99 % busy",
-         "--workers 1 (a process separate from the dashboard), or fewer users"),
-        (LATE, ON_SCREEN, PLAN, 1, "event-loop lag up to 45 ms",
-         "a dedicated machine for the generator, or fewer users"),
-        (BUSY, ON_SCREEN, replace(PLAN, users=1), 4, "the load thread used 97 % of a core",
-         "--workers 1 (a process separate from the dashboard)"),
-        (BUSY, replace(ON_SCREEN, machine_cpu=0.99), PLAN, 4,
-         "the load thread used 97 % of a core, all cores 99 % busy",
-         "a dedicated machine for the generator, or fewer users"),
-        (replace(LATE, worker_cpu={"worker-1": 0.5}), ON_SCREEN, replace(PLAN, workers=1), 4,
-         "event-loop lag up to 45 ms", "fewer users"),
-        (replace(IDLE, worker_cpu={"worker-1": 0.99}), WATCHED, replace(PLAN, workers=1), 4,
-         "worker-1 used up to 99 % of a core", "--workers 2, or fewer users"),
-        (replace(IDLE, worker_cpu={"worker-1": 0.99, "worker-2": 0.95}), WATCHED, replace(PLAN, workers=2), 2,
-         "2 of 2 workers used up to 99 % of a core",
-         "workers on other machines (confman-tui worker), or fewer users"),
-        (replace(BUSY, worker_cpu={"worker-1": 0.5}), WATCHED, replace(PLAN, workers=1), 4,
-         "the master thread used 97 % of a core", "fewer users"),
+        (BUSY, on(CORES_FREE), GENERATOR, "--workers 2"),
+        (BUSY, on(PROGRAM_FILLS), GENERATOR, "a machine with a free core"),
+        (BUSY, on(OTHERS_FILL), GENERATOR, "a machine with a free core"),
+        (BUSY, None, GENERATOR, "a machine with a free core"),
+        (STARVED, on(OTHERS_FILL, engine_wait=0.58), Bottleneck.OTHER_PROGRAMS, "an idle machine"),
+        (STARVED, on(NODES_FILL, engine_wait=0.58), Bottleneck.NODES, "more cores or other machines for the nodes"),
+        (STARVED, on(QUOTA_USED_UP, engine_wait=0.58), Bottleneck.CPU_QUOTA, "a higher CPU limit"),
+        (STARVED, on(NODES_HIDDEN, engine_wait=0.58), UNKNOWN, "a dedicated machine"),
+        (STARVED, on(CORES_FREE, engine_wait=0.58), UNKNOWN, "a dedicated machine"),
+        (STARVED, on(PROGRAM_FILLS, engine_wait=0.58), GENERATOR, "a machine with a free core"),
+        (LATE, on(OTHERS_FILL), Bottleneck.OTHER_PROGRAMS, "an idle machine"),
+        (LATE, on(OTHERS_FILL, ON_SCREEN), Bottleneck.OTHER_PROGRAMS, "an idle machine"),
+        (LATE, on(CpuUse(2.0, 0.3, 0.2, 5.5)), UNKNOWN, "a dedicated machine"),
+        (LATE, on(CORES_FREE), UNKNOWN, "a dedicated machine"),
+        (LATE, None, UNKNOWN, "a dedicated machine"),
+        (LATE, on(CORES_FREE, ON_SCREEN), GENERATOR, "--workers 1 (a process separate from the dashboard)"),
+        (replace(IDLE, end=9.0, hub_lag_s=8.9), on(CpuUse(3.8, 0.1, 0.1, 0.0), ON_SCREEN), UNKNOWN, "a dedicated"),
+        (replace(LATE, engine_cpu=0.7), on(CORES_FREE), GENERATOR, "--workers 2"),
+        (replace(IDLE, worker_cpu={"a": 0.99, "b": 0.95}), on(CORES_FREE), GENERATOR, "--workers 3"),
+        (replace(IDLE, worker_cpu={"a": 0.3}, worker_wait={"a": 0.7}), on(OTHERS_FILL),
+         Bottleneck.OTHER_PROGRAMS, "an idle"),
+        (replace(BUSY, worker_cpu={"a": 0.5}), on(CORES_FREE), GENERATOR, "fewer users"),
+        (lacking(LocalLimit.FILES), on(OTHERS_FILL), GENERATOR, "a higher limit of open files (ulimit -n)"),
+        (lacking(LocalLimit.PORTS), None, GENERATOR, "nodes that keep connections open, or more local ports"),
     ],
 )  # fmt: skip
-def test_reason_and_advice_match_the_limit(sample, watched, plan, cores, reason, advice):
-    verdict = bound_of(run_of(*[sample] * 4, watched=watched), plan, cores)
-    assert verdict is not None
-    assert (verdict.reason, verdict.advice) == (reason, advice)
+def test_the_bottleneck_and_its_advice_follow_from_the_measurements(sample, watched, bottleneck, remedy):
+    verdict = bound_of(run_of(*[sample] * 4, watched=watched), PLAN)
+    assert verdict.bottleneck is bottleneck_of_second(sample, watched) is bottleneck
+    assert verdict.advice.startswith(remedy)
+    assert verdict.advice.endswith("fewer users")
+
+
+@pytest.mark.parametrize(
+    ("sample", "watched", "reason"),
+    [
+        (BUSY, on(CORES_FREE), "the load thread used 97 % of a core"),
+        (replace(BUSY, worker_cpu={"a": 0.5}), None, "the master thread used 97 % of a core"),
+        (replace(IDLE, worker_cpu={"a": 0.99, "b": 0.95}), None, "2 of 2 workers used up to 99 % of a core"),
+        (lacking(LocalLimit.PORTS), None, "no free local port: 12 requests could not open a connection"),
+        (LATE, on(OTHERS_FILL),
+         "event-loop lag up to 45 ms, while other programs used 1.4 of 2 cores, the nodes 0.3, this program 0.3"),
+        (LATE, on(NODES_HIDDEN),
+         "event-loop lag up to 45 ms, while the nodes or other programs used 1.6 of 2 cores, this program 0.4"),
+    ],
+)  # fmt: skip
+def test_the_reason_has_the_measurements(sample, watched, reason):
+    assert bound_of(run_of(*[sample] * 4, watched=watched), PLAN).reason == reason
+
+
+def test_this_machine_says_nothing_about_remote_workers():
+    starved = replace(IDLE, worker_cpu={"far": 0.3}, worker_wait={"far": 0.7})
+    verdict = bound_of(run_of(*[starved] * 4, watched=on(OTHERS_FILL)), PLAN, has_remote_workers=True)
+    assert (verdict.bottleneck, "other programs" in verdict.reason) == (GENERATOR, False)
+
+
+def test_a_locustfile_that_sets_its_users_is_not_advised_to_use_workers():
+    seconds = run_of(*[replace(IDLE, worker_cpu={"a": 0.99})] * 4, watched=on(CORES_FREE))
+    assert "--workers" not in bound_of(seconds, replace(PLAN, workers=1, file_sets_users=True)).advice
+
+
+@pytest.mark.parametrize(
+    ("reason", "bottleneck", "keeps_advice"),
+    [
+        ("the load thread used 97 % of a core", GENERATOR, True),
+        ("the load thread used 97 % of a core, all cores 99 % busy", GENERATOR, False),
+        ("other programs used 1.5 cores: the load's loop was up to 57 ms late", Bottleneck.OTHER_PROGRAMS, False),
+        ("the nodes filled the machine with 1.5 cores: event-loop lag up to 45 ms", Bottleneck.NODES, False),
+        ("the load thread used 40 % of a core and waited for one 58 % of the time", UNKNOWN, False),
+    ],
+)
+def test_a_finding_of_an_earlier_release_gets_its_bottleneck(reason, bottleneck, keeps_advice):
+    bound = GeneratorBound(3, reason, "--workers 1")
+    assert (bound.bottleneck, bool(bound.fitting_advice)) == (bottleneck, keeps_advice)
 
 
 def test_the_reason_is_what_lasted_longest():
-    verdict = bound_of(run_of(BUSY, *[LATE] * 3), PLAN, 4)
+    verdict = bound_of(run_of(BUSY, *[LATE] * 3), PLAN)
     assert verdict is not None
     assert "event-loop lag" in verdict.reason
 

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Severity
+from confman_tui.core.errors import Bottleneck
 from confman_tui.elections.diagnosis.causes import DiagnosedCause, ElectionDiagnosis
 from confman_tui.elections.election import ElectionCause
 from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
@@ -49,17 +50,28 @@ def page_with(busy=0.99, nodes=1.6, program=0.3, others=0.1, bound=None):
 
 def test_a_full_machine_is_a_note_that_names_its_users():
     page = page_with()
-    (note,) = (note for note in page.notes if note.kind == "machine full")
-    assert "the nodes used 1.6 cores, this program 0.3, other programs 0.1" in note.cause
+    (note,) = (note for note in page.notes if note.kind == "the nodes fill this machine")
+    assert "the nodes used 1.6 of 2 cores, this program 0.3, other programs 0.1" in note.cause
     assert not page.warnings
 
 
 @pytest.mark.parametrize("use", [{"busy": 0.7}, {"nodes": 0.8, "program": 1.1}, {"others": 6.0}, {"others": None}])
 def test_the_nodes_are_not_blamed_without_evidence(use):
-    assert "machine full" not in [note.kind for note in page_with(**use).notes]
+    assert "the nodes fill this machine" not in [note.kind for note in page_with(**use).notes]
 
 
-def test_on_a_full_machine_the_generator_is_not_the_only_limit():
-    (warning,) = page_with(bound=GeneratorBound(4, "lag", "a dedicated machine for the generator")).warnings
-    assert warning.cause.startswith("the machine was full")
+def test_other_programs_on_a_full_machine_are_a_note():
+    page = page_with(nodes=0.3, others=1.4)
+    (note,) = (note for note in page.notes if note.kind == "this machine is busy")
+    assert note.cause.endswith(
+        "other programs used 1.4 of 2 cores, the nodes 0.3, this program 0.3; try an idle machine"
+    )
+    assert not page.warnings
+
+
+def test_a_warning_on_a_full_machine_replaces_the_note():
+    page = page_with(bound=GeneratorBound(4, "lag", "other machines for the nodes", bottleneck=Bottleneck.NODES))
+    (warning,) = page.warnings
+    assert warning.cause == "the nodes fill this machine for 4 s: lag"
+    assert warning.kind not in [note.kind for note in page.notes]
     assert "for the nodes" in warning.advice

@@ -76,7 +76,7 @@ def test_a_session_of_any_length_keeps_its_violations_and_ends_with_the_verdict(
 
 def test_runs_share_the_line_of_a_common_warning():
     bound = [result(generator_bound=GeneratorBound(seconds, "a busy core", "fewer users")) for seconds in (3, 4)]
-    assert "\n▲ #1, #2: generator-bound\n" in summary(*bound)
+    assert "\n▲ #1, #2: limited by this machine\n" in summary(*bound)
     assert "a busy core" in unwrapped(summary(bound[0], result()))
 
 

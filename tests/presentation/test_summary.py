@@ -86,7 +86,7 @@ def test_the_overview_fits_and_keeps_every_tile(width):
         ({"outcome": outcome(stopped_early=True), "note": "stopped early"}, "stopped early, after"),
         ({"outcome": outcome(invalid="a worker left")}, "a worker left"),
         ({"troubles": (ExitReason(EXIT_SAVE_FAILED, "the disk is full"),)}, "the disk is full"),
-        ({"generator_bound": GeneratorBound(5, "no core was free", "--workers 2")}, "try --workers 2"),
+        ({"generator_bound": GeneratorBound(5, "it used 97 % of a core", "--workers 2")}, "try --workers 2"),
         ({"verification": replace(result().verification, lost=3)}, "3 acknowledged writes lost"),
         ({"verification": None}, "writes not verified"),
         ({"findings": (Finding("memory", FindingStatus.WARNING, "grew by 2 GB"),)}, "grew by 2 GB"),
@@ -302,8 +302,10 @@ def test_a_healthy_run_has_verdict_table_checks_and_files():
 
 def test_it_stays_within_16_lines_if_the_generator_limits_every_scenario():
     text = in_pipe(*(replace(one, generator_bound=BOUND) for one in suite()), verbose=False)
-    assert text.startswith("passed with warnings (generator-bound): 5 scenarios")
-    assert "mixed-10u: generator-bound, not the cluster's limit → try --workers 1" in " ".join(text.split())
+    assert text.startswith("passed with warnings (load generator at its limit): 5 scenarios")
+    assert "mixed-10u: load generator at its limit, so this is not the cluster's limit → try --workers 1" in " ".join(
+        text.split()
+    )
     assert len(text.splitlines()) <= 16
 
 

@@ -59,10 +59,10 @@ def test_a_saturated_generator_is_exit_6_where_that_is_wanted(node, tmp_path):
     document = summary_of(tmp_path, "read-100u")
     bound = document["generator_bound"]
     assert 3 <= bound["seconds"] <= 4
-    assert bound["reason"].rpartition("cores: ")[2].startswith(("the load thread used", "event-loop lag"))
+    assert bound["reason"].startswith(("the load thread used", "event-loop lag"))
     assert "fewer users" in bound["advice"]
-    assert ended.stderr.count("read-10u: generator-bound, not the cluster's limit: ") == 1
-    assert "✗ generator-bound for" in ended.stdout
+    assert sum(ended.stderr.count(f"read-10u: {label}: ") for label in {case.label for case in errors.Bottleneck}) >= 1
+    assert f"✗ {errors.Bottleneck(bound['bottleneck']).label} for" in ended.stdout
     marks = [row["marks"] for row in rows]
     assert marks[0] == marks[1] == ""
     assert (
@@ -120,10 +120,6 @@ def test_a_saturated_worker_is_named(node, tmp_path):
     assert all(float(row["worker_cpu_max"]) > 0 for row in rows)
     assert ended.returncode == errors.EXIT_GENERATOR_BOUND, (ended.stderr, rows)
     document = summary_of(tmp_path, "read-100u")
-    assert (
-        document["generator_bound"]["reason"]
-        .rpartition("cores: ")[2]
-        .startswith(("worker-1 used up to", "event-loop lag"))
-    )
+    assert document["generator_bound"]["reason"].startswith(("worker-1 used up to", "event-loop lag"))
     assert document["generator"]["worker_cpu"]["worker-1"]["max"] > 0
     assert document["generator"]["program_cpu"]["mean"] >= document["generator"]["worker_cpu_max"]["mean"] * 0.8

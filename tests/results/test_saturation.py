@@ -10,7 +10,6 @@ from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
 from confman_tui.presentation.commands.results_only import results_only
 from confman_tui.presentation.tables.table import MAX_TABLE_WIDTH
-from confman_tui.results.timeline.incident_text import generator_bound_text
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document
 from confman_tui.storage.files.summary import read_summary, save_result
@@ -43,7 +42,7 @@ WATCHED = GeneratorSample(
 def test_the_timeline_has_a_row_a_second_of_it(tmp_path):
     writer = TimelineWriter(tmp_path / "a.csv", result_samples.NODES)
     busy = result_samples.sample(0, worker_cpu={"worker-1": 0.5, "worker-2": 0.75}, worker_wait={"worker-1": 0.25})
-    writer.append_row(busy, result_samples.view(), [generator_bound_text(BOUND)], generator=WATCHED)
+    writer.append_row(busy, result_samples.view(), [f"generator-bound: {BOUND.reason}"], generator=WATCHED)
     writer.append_row(
         result_samples.sample(1), generator=replace(WATCHED, machine_cpu=None, screen_lag_s=None, engine_wait=None)
     )
@@ -67,15 +66,21 @@ def test_the_timeline_has_a_row_a_second_of_it(tmp_path):
 def test_the_table_says_whose_limit_it_was_and_what_to_do():
     lines = in_pipe(*[result_samples.result(generator_bound=BOUND), result_samples.result("write-1u")]).splitlines()
     note = " ".join(line.strip() for line in lines)
-    assert "▲ write-10u: generator-bound, not the cluster's limit → try --workers 1 or more, or fewer users" in note
-    assert "write-10u: the generator was at its limit for 12 s: the load thread used 97 % of a core" in note
-    assert "write-1u: generator-bound" not in note
+    assert "▲ write-10u: load generator at its limit, so this is not the cluster's limit → try --workers 1" in note
+    assert "write-10u: load generator at its limit for 12 s: the load thread used 97 % of a core" in note
+    assert "write-1u: load generator at its limit" not in note
     assert max(map(len, lines)) <= MAX_TABLE_WIDTH
 
 
 def test_the_json_holds_the_verdict_and_the_means():
     document = scenario_document(result_samples.result(generator=USE, generator_bound=BOUND))
-    assert document["generator_bound"] == {"seconds": 12, "reason": BOUND.reason, "advice": BOUND.advice, "since": None}
+    assert document["generator_bound"] == {
+        "seconds": 12,
+        "reason": BOUND.reason,
+        "advice": BOUND.advice,
+        "since": None,
+        "bottleneck": "generator",
+    }
     generator = document["generator"]
     assert generator["engine_cpu"] == {"mean": 0.9512, "max": 0.97}
     assert generator["screen_lag_ms"] is None
@@ -93,7 +98,7 @@ def test_it_is_read_back_from_the_file(tmp_path):
     back = read_summary(path)[0]
     assert (back.generator, back.generator_bound) == (USE, BOUND)
     assert saved.generator_bound == BOUND
-    assert "▲ generator-bound for 12 s" in results_only(tmp_path)
+    assert "▲ load generator at its limit for 12 s" in results_only(tmp_path)
 
 
 @pytest.mark.parametrize(

@@ -60,7 +60,7 @@ def test_steps_that_the_generator_limited_make_no_knee():
     limited = replace(series, points=tuple(points))
     assert knee_of(limited) is None
     assert series_headline_texts(limited) == [
-        "no knee: 2 whole steps, since the generator was the limit of 2, and a bend shows with 3 or more"
+        "no knee: 2 whole steps (load generator at its limit in 2), and a bend shows with 3 or more"
     ]
 
 

@@ -79,7 +79,7 @@ def line(event, *known):
         (RateChanged("read-1u", 100.0, 550.0, 500.0), "rate 550/s, was 500/s"),
         (
             GeneratorLimitReached("read-1u", 100.0, GeneratorBound(3, "no core was free", "fewer users")),
-            "read-1u: generator-bound, not the cluster's limit: no core was free; try fewer users",
+            "read-1u: limited by this machine: no core was free; try fewer users",
         ),
         (LeftoversFound(("bench-small-000",)), "leftovers of an earlier run: 1 namespace"),
         (
@@ -114,7 +114,7 @@ def test_a_result_states_the_reasons_against_its_metrics():
     outcome = result_samples.outcome(requests=100, failures=4, not_started=45)
     bound = GeneratorBound(5, "no core was free", "fewer users")
     ended = line(ScenarioEnded(result_samples.result(outcome=outcome, generator_bound=bound, note="INVALID: lost")))
-    assert ended.text.startswith("write-10u passed with warnings (generator-bound): 88.0 req/s, p99 110 ms, ")
+    assert ended.text.startswith("write-10u passed with warnings (limited by this machine): 88.0 req/s, p99 110 ms, ")
     assert "4 of 100 requests failed" in ended.text
     assert ended.text.endswith(" · 45 never sent · INVALID: lost")
     assert ended.level is Level.WARNING

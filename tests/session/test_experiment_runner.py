@@ -9,11 +9,14 @@ from types import SimpleNamespace
 import pytest
 
 from confman_tui.core.errors import ClusterError, ExitReason
+from confman_tui.core.machine.core_wait import StarvationWatch
 from confman_tui.results.comparison.experiment_model import Disturbance, Measurement
+from confman_tui.results.comparison.experiment_text import pause_text
 from confman_tui.session.experiment import runner
 from confman_tui.session.experiment.pause_watch import Clocks, Pause, PauseWatch
 from tests.support.experiments import plan_of
 from tests.support.launches import write_program
+from tests.support.machines import NODES_FILL, OTHERS_FILL
 
 SUSPENDED = Pause(Disturbance.SUSPENDED, 8.0)
 LOST = ExitReason(5, "1 write lost", "writes lost")
@@ -30,6 +33,8 @@ def experiment(tmp_path, monkeypatch):
         taken = []
 
         class Taker:
+            machine = None
+            is_on_busy_machine = False
             repeat_arguments = ("confman-tui", "--headless")
             finished, is_measured, error, crashes, file_system, pause, found = True, True, None, (), "ext4", None, ()
 
@@ -143,3 +148,24 @@ def test_what_counts_as_a_pause(after, continued, cause):
             signal.raise_signal(signal.SIGCONT)
     assert (watch.pause and watch.pause.cause) == cause
     assert signal.getsignal(signal.SIGCONT) == handler
+
+
+@pytest.mark.parametrize(
+    ("waited_s", "continued", "machine", "text"),
+    [
+        (7.5, False, OTHERS_FILL, "this machine is busy (the program got no CPU for 8.0 s)"),
+        (7.5, False, NODES_FILL, "the nodes fill this machine (the program got no CPU for 8.0 s)"),
+        (7.5, False, None, "the program was stalled for 8.0 s"),
+        (0.2, False, OTHERS_FILL, "the program was stalled for 8.0 s"),
+        (None, False, OTHERS_FILL, "the program was stalled for 8.0 s"),
+        (0.2, True, OTHERS_FILL, "the program was suspended for 8.0 s"),
+    ],
+)
+def test_a_standstill_gets_only_the_cause_that_was_measured(waited_s, continued, machine, text):
+    readings = iter([Clocks(0.0, 0.0, 0.0)])
+    waits = iter([0.0])
+    starvation = StarvationWatch(lambda: {1: next(waits, waited_s)})
+    with PauseWatch(lambda: next(readings, Clocks(8.1, 8.1, 0.0)), starvation) as watch:
+        if continued:
+            signal.raise_signal(signal.SIGCONT)
+    assert pause_text(*watch.pause_on(machine)) == text

@@ -28,11 +28,11 @@ UNEXPLAINED = ReadsVerdict(reads=711, registers=3, linearizable=False, enough=Tr
 UNWRITTEN = ExitReason(EXIT_SAVE_FAILED, "the disk is full", "files not written")
 ENDS: dict[str, tuple[int, ScenarioResult]] = {
     "passed": (0, GOOD),
-    "passed with warnings: generator-bound": (0, replace(GOOD, generator_bound=BOUND)),
+    "passed with warnings: load generator at its limit": (0, replace(GOOD, generator_bound=BOUND)),
     "passed with warnings: stopped early": (0, replace(GOOD, outcome=replace(GOOD.outcome, stopped_early=True))),
     "failed: no request succeeded": (1, replace(GOOD, outcome=replace(GOOD.outcome, requests=4, failures=4))),
     "failed: 2 writes lost": (5, replace(GOOD, verification=replace(KEPT, lost=2))),
-    "failed: generator-bound": (6, replace(GOOD, generator_bound=BOUND, strict=True)),
+    "failed: load generator at its limit": (6, replace(GOOD, generator_bound=BOUND, strict=True)),
     "failed: results invalid": (7, replace(GOOD, outcome=replace(GOOD.outcome, invalid="worker-1 ended by signal 9"))),
     "failed: threshold failed": (9, replace(GOOD, thresholds=(BROKEN,))),
     "failed: not linearizable": (10, replace(GOOD, reads_verdict=UNEXPLAINED, strict_reads=True)),

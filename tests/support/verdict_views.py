@@ -9,6 +9,7 @@ from pathlib import Path
 from unittest.mock import patch
 from xml.etree import ElementTree
 
+from confman_tui.core.errors import Bottleneck
 from confman_tui.presentation.commands.report_files import HTML, JUNIT, MARKDOWN, report_text
 from confman_tui.presentation.commands.saved_runs import run_runs
 from confman_tui.results.verdict import label_of
@@ -36,7 +37,7 @@ def said_by_all(output_dir: Path, run: str = LATEST, wrong_nodes: str = "") -> t
     badge = re.search(r'class="verdict \w+">(?:. )?([^<]*)<', report_text(store, [held], HTML))
     suite = next(ElementTree.fromstring(report_text(store, [held], JUNIT)).iter("testsuite"))
     junit = {one.get("name"): one.get("value") for one in suite.iter("property")}
-    labels = [label_of(word) for word in whole.split(": ", 1)]
+    labels = [label_of(word, Bottleneck(figures["bottleneck"])) for word in whole.split(": ", 1)]
     shown, headline = ": ".join(labels), labels[0] if reason is None else "{} ({})".format(*labels)
     if wrong_nodes:
         headline = f"{labels[0]} ({labels[1]} on {wrong_nodes})"

@@ -74,9 +74,9 @@ async def test_a_generator_bottleneck_is_shown_at_once(tmp_path, size):
             assert ADVICE in header
         assert board.toasts() == []
         assert board.app.state.log.newest_first(None)[0].text == (
-            f"read-10u: generator-bound, not the cluster's limit: {REASON}; try {ADVICE}"
+            f"read-10u: load generator at its limit: {REASON}; try {ADVICE}"
         )
-        assert not any("generator-bound" in line for line in board.lines() if "read-10u  " in line)
+        assert not any("load generator at its limit" in line for line in board.lines() if "read-10u  " in line)
 
 
 async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
@@ -99,16 +99,16 @@ async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
 async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path):
     async with open_screen(tmp_path, verbose=True) as board:
         await saturated(board)
-        assert "▲ generator-bound" not in board.text(), "the header's badge says it"
+        assert "▲ load generator at its limit" not in board.text(), "the header's badge says it"
         now = board.clock.now
         result = replace(screen_story.result("read-10u", 10, now, now + 15), generator=USE, generator_bound=BOUND)
         await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, now))
         assert "generator ● ok" in board.lines()[0], "nothing runs, so nothing is at its limit"
         assert "▲ 15.0 s" in board.text()
-        assert "▲ generator-bound: enter for details" in board.text()
-        assert "passed with warnings (generator-bound)" in board.app.state.log.newest_first(None)[0].text
+        assert "▲ load generator at its limit: enter for details" in board.text()
+        assert "passed with warnings (load generator at its limit)" in board.app.state.log.newest_first(None)[0].text
         await board.emit(*started(now + 20))
-        assert "▲ generator-bound" not in board.text(), "a new run has no mark"
+        assert "▲ load generator at its limit" not in board.text(), "a new run has no mark"
 
 
 @pytest.mark.heavy
@@ -122,7 +122,7 @@ async def test_the_details_say_why_and_the_means(tmp_path):
         await board.pilot.pause()
         words = " ".join(board.text().split())
         for part in (
-            "generator-bound for 5 s, not the cluster's limit", "cpu load thread, % 95 97",
+            "load generator at its limit for 5 s", "cpu load thread, % 95 97",
             "event-loop lag, dashboard, ms 1.50 12.2",
             "longest in flight, s 0.50 1.25", "cpu worker-1, % 50 75", "cpu :6100, % 25 50", "--workers 1 or more",
         ):  # fmt: skip

@@ -31,5 +31,5 @@ def without_unobserved_steps(
     election = replace(election, **seen)  # type: ignore[arg-type]
     if election.cause is None or election.fault is not None:
         return election
-    found = first_failure or CauseDiagnosis(ElectionCause.UNKNOWN, gaps[-1].cause.text)
+    found = first_failure or CauseDiagnosis(ElectionCause.UNKNOWN, gaps[-1].cause_text)
     return replace(election, cause=found.cause, evidence=found.evidence, transfer=False)

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from confman_tui.load.metrics.full_machine import FullMachine, filled_by_nodes
+from confman_tui.core.machine.cpu_use import CpuUse, MeanCpuUse
+from confman_tui.load.metrics.bottleneck import GeneratorStrain
 from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.load.run_model import SecondSample
 
@@ -30,11 +31,21 @@ class GeneratorUse:
     node_cpu: Mapping[str, MeanAndMax] = field(default_factory=dict)
     others_cpu: float | None = None
     """The mean CPU use of all other programs on this machine; None if it is not known."""
+    usable_cpu: CpuUse | None = None
+    """None where it is not known, and in the results of earlier releases."""
 
     @property
-    def full_machine(self) -> FullMachine | None:
+    def machine(self) -> CpuUse | None:
         nodes = sum(cpu.mean for cpu in self.node_cpu.values())
-        return filled_by_nodes(self._mean("machine_cpu"), nodes, self._mean("program_cpu"), self.others_cpu)
+        return self.usable_cpu or CpuUse.of_all_cores(
+            self._mean("machine_cpu"), self._mean("program_cpu"), nodes, self.others_cpu
+        )
+
+    @property
+    def strains(self) -> list[GeneratorStrain]:
+        """Of the load's thread, and of the busiest worker."""
+        threads = (("engine_cpu", "engine_wait"), ("worker_cpu_max", "worker_wait_max"))
+        return [GeneratorStrain(self._mean(cpu) or 0.0, self._mean(wait) or 0.0, self.machine) for cpu, wait in threads]
 
     def _mean(self, gauge: str) -> float | None:
         return self.gauges[gauge].mean if gauge in self.gauges else None
@@ -93,6 +104,7 @@ class _WeightedMeans:
 class GeneratorUseTotals:
     def __init__(self) -> None:
         self._gauges, self._workers, self._nodes = _WeightedMeans(), _WeightedMeans(), _WeightedMeans()
+        self._machine = MeanCpuUse()
         self._empty = True
 
     def add(self, sample: SecondSample, generator: GeneratorSample | None) -> None:
@@ -104,6 +116,7 @@ class GeneratorUseTotals:
         self._workers.add(sample.worker_cpu, seconds)
         if generator is not None:
             self._nodes.add(generator.node_cpu, seconds)
+            self._machine.add(generator.usable_cpu, seconds)
             self._gauges.add({"others_cpu": generator.others_cpu}, seconds)
 
     def summary(self) -> GeneratorUse | None:
@@ -113,5 +126,9 @@ class GeneratorUseTotals:
         gauges = self._gauges.summaries()
         others = gauges.pop("others_cpu", None)
         return GeneratorUse(
-            gauges, self._workers.summaries(), self._nodes.summaries(), None if others is None else others.mean
+            gauges,
+            self._workers.summaries(),
+            self._nodes.summaries(),
+            None if others is None else others.mean,
+            self._machine.mean,
         )

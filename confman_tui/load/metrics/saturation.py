@@ -1,41 +1,36 @@
-"""Decides whether a run was generator-bound: limited by the load generator rather than by the cluster.
+"""Decides whether a run was limited by the load generator or its machine rather than by the cluster.
 
 A second is over the limit when the load's thread, a worker or the master used more than 90 % of a core, or when the
 load's event loop lagged by more than 20 ms. Time spent waiting for a core counts as CPU time, since on a busy machine a
 saturated thread does not get 90 %. After 3 s of such seconds in a row, the run's metrics describe this program and not
-the cluster. A closed loop without think time against a server that responds at once is generator-bound by design, and
+the cluster. A closed loop without think time against a server that responds at once is at its limit by design, and
 is reported as such all the same.
 
 One second is enough if a request could not be sent because this machine ran out of file descriptors, ports or the like:
 that request says nothing about the cluster.
 
-If the generator waited for a core, `GeneratorBound.reason` says whether nodes, other programs or a quota caused that.
+`bottleneck.py` decides whether the generator itself, the nodes or other programs were the cause.
 """
 
 from __future__ import annotations
 
+import re
 from collections import Counter, defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from enum import StrEnum
 from functools import partial
 
+from confman_tui.core.errors import Bottleneck
+from confman_tui.core.machine.cpu_use import FULL_SHARE, CpuUse, MeanCpuUse
 from confman_tui.core.machine.local_limits import LocalLimit
-from confman_tui.load.metrics.full_machine import MORE_CPU_FOR_NODES, FullMachine, filled_by_nodes
+from confman_tui.load.metrics.bottleneck import CPU_LIMIT, LOWER_RATE, WORKERS_ELSEWHERE, GeneratorStrain
 from confman_tui.load.run_model import LOCAL_CAUSES, RunPlan, SecondSample
 
-CPU_LIMIT = 0.90
-"""The share of one core above which a thread or a worker, rather than the cluster, limits the load."""
 LAG_LIMIT_S = 0.020
 """Delay of the load's event loop above which latencies describe this program rather than the cluster."""
 MIN_DURATION_S = 3.0
 """How long a limit must be exceeded without a break."""
-FULL_MACHINE_CPU = 0.95
-"""Share of busy cores at which another process would find no free core."""
-HALF_IDLE_MACHINE_CPU = 0.60
-"""Share of busy cores below which a thread that waits for a core is probably throttled by a CPU quota."""
-HIGH_CPU_WAIT = 0.10
-"""Share of time spent waiting for a core at which further processes would only wait as well."""
 _DURATION_TOLERANCE_S = 0.05
 """The tolerance for `MIN_DURATION_S`: three one-second samples may cover slightly less than 3 s."""
 
@@ -61,24 +56,52 @@ class GeneratorSample:
     """CPU of each node's process (by base URL), in cores, where it runs on this machine and is known."""
     others_cpu: float | None = None
     """CPU of all other programs on this machine, in cores; None where it is not known."""
+    usable_cpu: CpuUse | None = None
+    """None where it is not known, and in the events of earlier releases."""
 
     @property
-    def full_machine(self) -> FullMachine | None:
-        return filled_by_nodes(self.machine_cpu, sum(self.node_cpu.values()), self.program_cpu, self.others_cpu)
+    def full_machine(self) -> CpuUse | None:
+        return self.machine if self.machine is not None and self.machine.filled_by is Bottleneck.NODES else None
+
+    @property
+    def machine(self) -> CpuUse | None:
+        nodes = sum(self.node_cpu.values())
+        return self.usable_cpu or CpuUse.of_all_cores(self.machine_cpu, self.program_cpu, nodes, self.others_cpu)
+
+
+_BOTTLENECK_BY_EARLY_REASON = {
+    "^other programs used": Bottleneck.OTHER_PROGRAMS,
+    "^the nodes filled": Bottleneck.NODES,
+    "waited for one|lag up to|ms late": Bottleneck.UNKNOWN,
+    "of a core|could not open a connection": Bottleneck.GENERATOR,
+}
+"""Releases up to 0.8.0 saved only the sentence. The first pattern that matches counts."""
 
 
 @dataclass(frozen=True, slots=True)
 class GeneratorBound:
-    """The finding that the load generator, and not the cluster, limited a run."""
+    """The finding that the load generator or its machine, and not the cluster, limited a run."""
 
     seconds: int
-    """How long the generator was at its limit, not counting periods under 3 s."""
+    """How long that lasted, not counting periods under 3 s."""
     reason: str
-    """What was at its limit, without a full stop."""
+    """What was measured, without a full stop."""
     advice: str
-    """How to relieve the generator, without a full stop."""
+    """What to try, without a full stop."""
     since: float | None = field(default=None, compare=False)
-    """When the generator reached its limit, in seconds since the epoch; None in results of early versions."""
+    """When it began, in seconds since the epoch; None in results of early versions."""
+    bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
+
+    def __post_init__(self) -> None:
+        if not self.bottleneck:
+            found = (cause for text, cause in _BOTTLENECK_BY_EARLY_REASON.items() if re.search(text, self.reason))
+            object.__setattr__(self, "bottleneck", next(found, Bottleneck.UNKNOWN))
+
+    @property
+    def fitting_advice(self) -> str:
+        """`advice`, unless an earlier release advised workers without evidence that they help."""
+        would_help = self.bottleneck is Bottleneck.GENERATOR and "all cores" not in self.reason
+        return self.advice if would_help or "--workers" not in self.advice else ""
 
 
 class GeneratorLimit(StrEnum):
@@ -105,10 +128,10 @@ class _SaturatedPeriod:
     """Accumulates the seconds in which the generator was over a limit, of one period or of several."""
 
     sums: defaultdict[str, float] = field(default_factory=partial(defaultdict, float))
-    """Running sums by name. Each `GeneratorLimit` maps to the seconds spent over it, and ``known`` to the seconds in
-    which the machine's CPU use was known. The others are weighted by time: ``cpu`` is the load thread's CPU use,
-    ``wait`` the wait for a core, and ``machine``, ``program``, ``others`` and ``nodes`` are the CPU use of the machine,
-    this program, other programs and local nodes."""
+    """Running sums by name. Each `GeneratorLimit` maps to the seconds spent over it. The others are weighted by time:
+    ``LIMIT cpu`` and ``LIMIT wait`` are the CPU use and the wait for a core of the busiest thread or worker in those
+    seconds. ``total lag`` adds up each second's longest event-loop lag."""
+    machine: MeanCpuUse = field(default_factory=MeanCpuUse)
     worst_worker: tuple[float, float] = (0.0, 0.0)
     """The busiest worker's CPU use in cores, and the share of time that it waited for a core."""
     busy_workers: set[str] = field(default_factory=set)
@@ -120,20 +143,17 @@ class _SaturatedPeriod:
     def add(self, sample: SecondSample, generator: GeneratorSample | None) -> None:
         limit = exceeded_limit(sample, generator)
         assert limit is not None
-        used: dict[str, float] = {limit: 1.0, "wait": engine_cpu_wait(generator)}
-        if limit in (GeneratorLimit.THREAD, GeneratorLimit.MASTER):
-            used["cpu"] = sample.engine_cpu
-        if limit is GeneratorLimit.WORKER:
-            workers = {name: (cpu, sample.worker_wait.get(name, 0.0)) for name, cpu in sample.worker_cpu.items()}
+        seconds = sample.end - sample.start
+        cpu = sample.engine_cpu
+        wait = engine_cpu_wait(generator)
+        if sample.worker_cpu and limit is not GeneratorLimit.MASTER:
+            workers = {name: (used, sample.worker_wait.get(name, 0.0)) for name, used in sample.worker_cpu.items()}
             self.busy_workers |= {name for name, each in workers.items() if sum(each) > CPU_LIMIT}
-            worst = max(workers.values(), key=sum)
-            self.worst_worker = max(self.worst_worker, worst, key=sum)
-            used["wait"] = worst[1]
-        if generator is not None and generator.machine_cpu is not None:
-            used |= {"known": 1.0, "machine": generator.machine_cpu, "others": generator.others_cpu or 0.0}
-            used["nodes"] = sum(generator.node_cpu.values())
-            used["program"] = generator.program_cpu or 0.0
-        self._add_weighted(used, sample.end - sample.start)
+            cpu, wait = max(workers.values(), key=sum)
+            self.worst_worker = max(self.worst_worker, (cpu, wait), key=sum)
+        self._add_weighted({limit: 1.0, f"{limit} cpu": cpu, f"{limit} wait": wait}, seconds)
+        self.sums["total lag"] += sample.hub_lag_s
+        self.machine.add(None if generator is None else generator.machine, seconds)
         self.unsent_requests.update(sample.unsent)
         self.worst_lag_s = max(self.worst_lag_s, sample.hub_lag_s)
         self.workers = max(self.workers, len(sample.worker_cpu))
@@ -143,6 +163,7 @@ class _SaturatedPeriod:
 
     def merge(self, other: _SaturatedPeriod) -> None:
         self._add_weighted(other.sums, 1.0)
+        self.machine.add(other.machine.mean, other.machine.seconds)
         self.worst_worker = max(self.worst_worker, other.worst_worker, key=sum)
         self.busy_workers |= other.busy_workers
         self.workers = max(self.workers, other.workers)
@@ -163,60 +184,45 @@ class _SaturatedPeriod:
         """Whether the period lasted long enough, or a request could not be sent in it."""
         return bool(self.unsent_requests) or self.seconds >= MIN_DURATION_S - _DURATION_TOLERANCE_S
 
-    def to_generator_bound(self, plan: RunPlan, cores: int) -> GeneratorBound:
-        limit = (
-            GeneratorLimit.LOCAL_RESOURCE
-            if self.unsent_requests
-            else max(GeneratorLimit, key=lambda one: self.sums[one])
-        )
-        reason = self._format_reason(limit)
-        by, instead = self._explain_cpu_wait(limit)
-        machine = self._mean_cpu_use_of("machine")
-        if by:
-            reason = f"{by}: {reason}"
-        elif machine >= FULL_MACHINE_CPU:
-            reason += f", all cores {_format_percent(machine)} busy"
-        machine_is_full = machine >= FULL_MACHINE_CPU or self._often_waited_for_core
-        if self._most_often_exhausted_resource is not None:
-            instead = _LOCAL_LIMIT_ADVICE.get(self._most_often_exhausted_resource, "")
-        advice = _format_advice(
-            limit, plan, max(self.workers, plan.workers), cores, machine_is_full, self.shares_process_with_tui, instead
-        )
-        return GeneratorBound(max(round(self.seconds), 1), reason, advice)
-
-    def _mean_cpu_use_of(self, name: str) -> float:
-        return self.sums[name] / self.sums["known"] if self.sums["known"] else 0.0
-
-    @property
-    def _often_waited_for_core(self) -> bool:
-        return self.sums["wait"] > HIGH_CPU_WAIT * self.seconds
-
-    def _explain_cpu_wait(self, limit: GeneratorLimit) -> tuple[str, str]:
-        """Return (why the generator got too little CPU, advice); both empty if there is no known shortage."""
-        if (
-            limit is GeneratorLimit.LOCAL_RESOURCE
-            or not self.sums["known"]
-            or not (limit is GeneratorLimit.LAG or self._often_waited_for_core)
-        ):
-            return "", ""
-        machine, others = self._mean_cpu_use_of("machine"), self._mean_cpu_use_of("others")
-        if full := filled_by_nodes(machine, self._mean_cpu_use_of("nodes"), self._mean_cpu_use_of("program"), others):
-            return f"the nodes filled the machine with {full.nodes:.1f} cores", MORE_CPU_FOR_NODES
-        if others > max(self._mean_cpu_use_of("nodes"), HIGH_CPU_WAIT) and machine > HALF_IDLE_MACHINE_CPU:
-            return f"other programs used {others:.1f} cores", "an idle machine"
-        if self._often_waited_for_core and machine <= HALF_IDLE_MACHINE_CPU:
-            return "cores were free, but not for this program", "a higher CPU limit, if its container has one"
-        return "", ""
-
-    @property
-    def _most_often_exhausted_resource(self) -> LocalLimit | None:
-        return max(self.unsent_requests, key=lambda local: self.unsent_requests[local], default=None)
-
-    def _format_reason(self, limit: GeneratorLimit) -> str:
-        if limit is GeneratorLimit.LOCAL_RESOURCE:
+    def to_generator_bound(self, plan: RunPlan, *, has_remote_workers: bool) -> GeneratorBound:
+        if self.unsent_requests:
+            ((resource, _),) = self.unsent_requests.most_common(1)
             count = self.unsent_requests.total()
-            some = "1 request" if count == 1 else f"{count:,} requests"
-            return f"{self._most_often_exhausted_resource}: {some} could not open a connection"
+            reason = f"{resource}: {count:,} request{'' if count == 1 else 's'} could not open a connection"
+            return self._finding(plan, Bottleneck.GENERATOR, reason, _LOCAL_LIMIT_ADVICE.get(resource, ""))
+        limit = max(GeneratorLimit, key=lambda limit: self.sums[limit])
+        strain = self.strain(limit)
+        reason = self._format_reason(limit, strain)
+        if has_remote_workers and limit is not GeneratorLimit.MASTER:  # this machine says nothing about theirs
+            return self._finding(plan, Bottleneck.GENERATOR, reason, f"more {WORKERS_ELSEWHERE}")
+        bottleneck = strain.bottleneck
+        machine = strain.machine
+        if machine is not None and (bottleneck is not Bottleneck.GENERATOR or machine.busy_share >= FULL_SHARE):
+            reason += f", while {machine.users_text}"
+        # more workers don't relieve a master, and a load shape runs in one worker
+        can_add_workers = limit is not GeneratorLimit.MASTER and not (plan.file_sets_users and plan.workers <= 1)
+        is_helped = can_add_workers or bottleneck is not Bottleneck.GENERATOR
+        return self._finding(
+            plan, bottleneck, reason, strain.remedy(max(self.workers, plan.workers)) if is_helped else ""
+        )
+
+    def _finding(self, plan: RunPlan, bottleneck: Bottleneck, reason: str, remedy: str) -> GeneratorBound:
+        less_load = LOWER_RATE if plan.rate is not None else "fewer users" if plan.users > 1 else ""
+        advice = ", or ".join(filter(None, (remedy, less_load))) or "less load"
+        return GeneratorBound(max(round(self.seconds), 1), reason, advice, bottleneck=bottleneck)
+
+    def strain(self, limit: GeneratorLimit) -> GeneratorStrain:
+        seconds = self.sums[limit] or 1.0
+        machine = self.machine.mean
+        has_computed = machine is not None and machine.program * self.seconds >= self.sums["total lag"]
+        return GeneratorStrain(
+            self.sums[f"{limit} cpu"] / seconds,
+            self.sums[f"{limit} wait"] / seconds,
+            machine,
+            lags_behind_dashboard=self.shares_process_with_tui and not self.workers and has_computed,
+        )
+
+    def _format_reason(self, limit: GeneratorLimit, strain: GeneratorStrain) -> str:
         if limit is GeneratorLimit.LAG:
             return f"event-loop lag up to {self.worst_lag_s * 1000:.0f} ms"
         if limit is GeneratorLimit.WORKER:
@@ -224,7 +230,7 @@ class _SaturatedPeriod:
             who = busy[0] if len(busy) == 1 else f"{len(busy)} of {self.workers} workers"
             return _format_cpu_use(f"{who} used up to", *self.worst_worker)
         who = "the load thread" if limit is GeneratorLimit.THREAD else "the master thread"
-        return _format_cpu_use(f"{who} used", self.sums["cpu"] / self.sums[limit], self.sums["wait"] / self.seconds)
+        return _format_cpu_use(f"{who} used", strain.cpu, strain.wait)
 
 
 def _format_cpu_use(prefix: str, cpu: float, wait_share: float) -> str:
@@ -252,35 +258,23 @@ def _format_percent(share: float) -> str:
     return f"{share * 100:.0f} %"
 
 
-def _format_advice(
-    limit: GeneratorLimit, plan: RunPlan, workers: int, cores: int, machine_is_full: bool, has_tui: bool, remedy: str
-) -> str:
-    """Return advice on relieving the generator. A non-empty ``remedy`` replaces the advice about workers."""
-    less_load = "a lower --rate" if plan.rate is not None else "fewer users" if plan.users > 1 else ""
-    elsewhere = "workers on other machines (confman-tui worker)"
-    if remedy:
-        pass
-    elif has_tui and not workers and cores >= 2 and (limit is GeneratorLimit.LAG or not machine_is_full):
-        # one interpreter for both: while the TUI is drawn no request moves, however many cores are free
-        remedy = "--workers 1 (a process separate from the dashboard)"
-    elif machine_is_full or cores < 2:
-        remedy = "a dedicated machine for the generator"
-    elif not workers:
-        remedy = "--workers 1 or more"
-    elif limit is GeneratorLimit.WORKER:
-        remedy = f"--workers {workers + 1}" if workers < cores else elsewhere
-    else:
-        remedy = "" if less_load else elsewhere
-    return ", or ".join(part for part in (remedy, less_load) if part)
+def bottleneck_of_second(sample: SecondSample, generator: GeneratorSample | None) -> Bottleneck | None:
+    """Return what limited the load in this second alone; None if nothing did."""
+    limit = exceeded_limit(sample, generator)
+    if limit is None or limit is GeneratorLimit.LOCAL_RESOURCE:
+        return None if limit is None else Bottleneck.GENERATOR
+    period = _SaturatedPeriod()
+    period.add(sample, generator)
+    return period.strain(limit).bottleneck
 
 
 class GeneratorBoundDetector:
-    """Decides from a run's samples, in order and without the warm-up, whether the run is generator-bound. Its advice
-    depends on the plan's users, rate and workers, and on the ``cores`` that this program may use."""
+    """Decides from a run's samples, in order and without the warm-up, whether the generator or its machine limited the
+    run. Its advice depends on the plan's users, rate and workers."""
 
-    def __init__(self, plan: RunPlan, cores: int) -> None:
+    def __init__(self, plan: RunPlan, *, has_remote_workers: bool = False) -> None:
         self._plan = plan
-        self._cores = cores
+        self._has_remote_workers = has_remote_workers
         self._current_period = _SaturatedPeriod()
         self._past_periods = _SaturatedPeriod()
 
@@ -305,7 +299,7 @@ class GeneratorBoundDetector:
     def ongoing(self) -> GeneratorBound | None:
         """The finding for the current saturated period; None until that is long enough."""
         return (
-            self._current_period.to_generator_bound(self._plan, self._cores)
+            self._current_period.to_generator_bound(self._plan, has_remote_workers=self._has_remote_workers)
             if self._current_period.is_significant
             else None
         )
@@ -317,4 +311,6 @@ class GeneratorBoundDetector:
         whole.merge(self._past_periods)
         if self._current_period.is_significant:
             whole.merge(self._current_period)
-        return whole.to_generator_bound(self._plan, self._cores) if whole.seconds else None
+        return (
+            whole.to_generator_bound(self._plan, has_remote_workers=self._has_remote_workers) if whole.seconds else None
+        )

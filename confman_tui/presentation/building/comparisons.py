@@ -158,7 +158,7 @@ def _runs_table(comparisons: Sequence[RunComparison]) -> Table:
     sides = [pair for comparison in comparisons for pair in (("old", comparison.old), ("new", comparison.new))]
     runs = {run.id: (word, run.metrics) for word, side in sides for run in side.manifests}
     rows = [
-        (id, word, label_of(metrics.state), ", ".join(map(label_of, metrics.reasons)))
+        (id, word, label_of(metrics.state), ", ".join(map(metrics.label, metrics.reasons)))
         for id, (word, metrics) in runs.items()
     ]
     by_state = {state.value: tone for state, tone in TONE_BY_STATE.items() if tone != "good"}

@@ -85,7 +85,7 @@ def scenarios_headline(
 def subject_of(verdict: Verdict, answer: str) -> str:
     """Return the answer, after the failures that are neither the badge's reason nor follow from another."""
     words = dict.fromkeys(reason.word for reason in verdict.failures if reason.cause is None)
-    others = [label_of(word) for word in words if word != verdict.main_reason]
+    others = [label_of(word, verdict.bottleneck) for word in words if word != verdict.main_reason]
     return "; ".join(filter(None, (f"also {name_list(others)}" if others else "", answer)))
 
 

@@ -125,6 +125,8 @@ def _notes(result: HuntResult) -> Iterator[str]:
     hunt = result.hunt
     if hunt.skipped:
         yield words.skipped_text(hunt)
+    if busy := words.busy_machine_text(hunt):
+        yield busy
     if result.main is not None:
         yield from _notes_on(result.main)
         if not hunt.keep_going:

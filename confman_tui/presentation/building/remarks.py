@@ -130,7 +130,9 @@ def _reason_remark(
     return replace(
         remark,
         where=", ".join(filter(None, (reason.part if with_part else "", repeats))),
-        consequences=tuple(dict.fromkeys(label_of(consequence.word) for consequence in consequences)),
+        consequences=tuple(
+            dict.fromkeys(label_of(consequence.word, consequence.finding.bottleneck) for consequence in consequences)
+        ),
         short_cause=expected_reads_text(reason.finding) if status == "warning" else "",
     )
 

@@ -7,10 +7,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from confman_tui.core.errors import EXIT_INTERRUPTED, Reason
+from confman_tui.core.errors import EXIT_INTERRUPTED
 from confman_tui.core.text.shell_line import shell_line
 from confman_tui.history.finding import FindingStatus
-from confman_tui.load.metrics.full_machine import MORE_CPU_FOR_NODES
+from confman_tui.load.metrics.bottleneck import REMEDIES
 from confman_tui.presentation.building.election_sections import elections_as_events, elections_section, rounds_section
 from confman_tui.presentation.building.headline import headline_of, scenarios_headline, series_headline
 from confman_tui.presentation.building.remarks import RemarkContext, of_run, remark_fields, remarks_of, run_notes
@@ -135,12 +135,17 @@ def series_page(series: RunSeries) -> ResultPage:
     capacity = series.capacity
     own = [reason for reason in verdict_of(series).reasons if not reason.part]
     remarks = remarks_of(own, (), RemarkContext(names))
-    if capacity is not None and capacity.generator_bound and (failed := capacity.lowest_failed_trial):
+    if capacity is not None and capacity.bottleneck:
         # the reason's own text starts with the rate that was sustained, which the tile has
-        cause = f"at {failed.rate:,} {capacity.unit}, {failed.reason}"
-        advice = "remove that limit, and search again"
+        advice = (
+            f"search again on {REMEDIES[capacity.bottleneck]}"
+            if capacity.is_unreliable
+            else "remove that limit, and search again"
+        )
         remarks = [
-            replace(remark, cause=cause, advice=advice) if remark.kind == Reason.GENERATOR_BOUND else remark
+            replace(remark, cause=capacity.limit_text, advice=advice)
+            if remark.kind == capacity.bottleneck.label
+            else remark
             for remark in remarks
         ]
     thresholds: list[tuple[str, ThresholdOutcome]] = []
@@ -202,18 +207,15 @@ def _incidents_with_violations(result: ScenarioResult, names: NodeNames) -> list
 def _scenario_remarks(result: ScenarioResult, names: NodeNames, *, several: bool) -> list[Remark]:
     context = RemarkContext(names, runs_in(result), [result])
     remarks = [*remarks_of(verdict_of(result).reasons, findings_of(result), context), *run_notes(result, names)]
-    bound = result.generator_bound
-    full = result_notes.full_machine_note(result)
     # several runs share one remark, and have their own numbers among the caveats
-    if full and several:
-        full = "the machine was full, mostly with the nodes' work"
-    if bound is None:
-        return [*remarks, Remark("machine full", "note", f"{full}; try {MORE_CPU_FOR_NODES}")] if full else remarks
-    how_long = Reason.GENERATOR_BOUND if several else f"{Reason.GENERATOR_BOUND} for {bound.seconds} s"
-    cause = f"{full}; {how_long}" if full else f"{how_long}, not the cluster's limit"
-    if not several:
-        cause += f": {bound.reason}"
-    return [replace(remark, cause=cause) if remark.kind == Reason.GENERATOR_BOUND else remark for remark in remarks]
+    if (bound := result.generator_bound) is not None:
+        label = bound.bottleneck.label
+        cause = f"{label}, so this is not the cluster's limit" if several else result_notes.generator_limit_note(result)
+        return [replace(remark, cause=cause) if remark.kind == label else remark for remark in remarks]
+    if result.machine is not None and (filled_by := result.machine.filled_by) is not None:
+        cause = filled_by.label if several else result_notes.full_machine_note(result)
+        remarks.append(Remark(filled_by.label, "note", f"{cause}; try {REMEDIES[filled_by]}"))
+    return remarks
 
 
 def _verification_table(results: Sequence[ScenarioResult], names: NodeNames) -> Table:

@@ -137,7 +137,7 @@ def _causes_text(runs: Sequence[ScenarioResult]) -> str:
 
 
 def _with_common_warnings_alike(remarks: Sequence[Remark]) -> Iterator[Remark]:
-    """Reduce a warning that several runs have, such as generator-bound, to its kind, so that they share one line. What
+    """Reduce a warning that several runs have, such as a busy machine, to its kind, so that they share one line. What
     a check has found keeps its text."""
     of_measuring = [remark for remark in remarks if remark.status == "warning" and not remark.check]
     count_by_kind = Counter(remark.kind for remark in of_measuring)

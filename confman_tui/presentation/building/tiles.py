@@ -70,6 +70,8 @@ def capacity_tile(found: Capacity) -> Tile:
         return Tile("Capacity", "capacity", NOT_MEASURED, "bad", ("no rate sustained", f"at {found.objective}"), phrase)
     certainty = Certainty.AT_LEAST if found.is_lower_bound else Certainty.EXACT
     number = Number(found.rps, found.unit, certainty, counts=f"at {found.objective}")
+    if found.is_unreliable:
+        return Tile("Capacity", "capacity", number, "warn", ("unreliable", found.bottleneck.label), phrase)
     return Tile("Capacity", "capacity", number, "plain", () if found.confirmed else ("not confirmed",), phrase)
 
 

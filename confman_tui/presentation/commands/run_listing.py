@@ -153,9 +153,13 @@ def run_state_text(run: Manifest) -> str:
     if metrics.state == State.OVER_LIMIT:
         return metrics.state
     if run.complete and run.kind in (EXPERIMENT, HUNT) and metrics.state != State.FAILED:
-        return "; ".join(map(label_of, dict.fromkeys((metrics.verdict, *metrics.reasons))))
+        return "; ".join(map(metrics.label, dict.fromkeys((metrics.verdict, *metrics.reasons))))
     if run.complete:
-        return ": ".join(map(label_of, [metrics.state, *metrics.reasons[:1]])) or label_of(metrics.verdict) or "-"
+        return (
+            ": ".join(map(metrics.label, [metrics.state, *metrics.reasons[:1]]))
+            or metrics.label(metrics.verdict)
+            or "-"
+        )
     return "in progress" if is_in_progress(run) else "aborted"
 
 

@@ -131,7 +131,7 @@ def _stall_mark(span: Span) -> Mark:
 
 def _unobserved_lane(events: RunTimeline, origin: float, end: float) -> Lane:
     spans = (
-        Span(one.start - origin, (one.end or end) - origin, "not-observed", "not observed", one.cause.text)
+        Span(one.start - origin, (one.end or end) - origin, "not-observed", "not observed", one.cause_text)
         for one in events.unobserved(origin, end)
         if not one.node
     )

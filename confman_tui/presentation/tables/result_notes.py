@@ -182,15 +182,17 @@ def redirect_notes(result: ScenarioResult) -> list[str]:
 
 
 def full_machine_note(result: ScenarioResult) -> str:
-    """Say who used the CPU if the nodes filled this machine."""
-    full = None if result.generator is None else result.generator.full_machine
-    return "" if full is None else f"the machine was full ({100 * full.busy:.0f} % busy): {full.users_text}"
+    """Say who filled this machine's CPU in a run that the load generator kept up with."""
+    machine = result.machine
+    if machine is None or machine.filled_by is None or result.generator_bound is not None:
+        return ""
+    return f"{machine.filled_by.label}: {machine.users_text}"
 
 
 def generator_limit_note(result: ScenarioResult) -> str:
-    """Say what limited the load generator, for a view whose warning is only that it was the limit."""
+    """Give the measurements behind a warning that only names the bottleneck."""
     bound = result.generator_bound
-    return "" if bound is None else f"the generator was at its limit for {bound.seconds} s: {bound.reason}"
+    return "" if bound is None else f"{bound.bottleneck.label} for {bound.seconds} s: {bound.reason}"
 
 
 def first_seconds_line(result: ScenarioResult) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from confman_tui.core.errors import Bottleneck
 from confman_tui.presentation.tables.run_tables import confidence_margin_text
 from confman_tui.presentation.tables.table import Table
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
@@ -15,7 +16,6 @@ from confman_tui.results.statistics.repeats import median_of, repetitions_of
 
 _BAR_WIDTH = 14
 _PARTIAL_BLOCK_CHARS = " ▏▎▍▌▋▊▉█"
-_OUTCOMES = {TrialOutcome.SUSTAINED: "✔ sustained", TrialOutcome.GENERATOR: "▲ generator limit"}
 
 
 def text_bar(filled_fraction: float, width: int = _BAR_WIDTH) -> str:
@@ -58,7 +58,12 @@ def metrics_by_step_table(series: RunSeries, scenario: str) -> Table:
 
 
 def trial_outcome_text(trial: Trial) -> str:
-    return _OUTCOMES.get(trial.outcome) or f"{'-' if trial.outcome is TrialOutcome.VOID else '✖'} {trial.reason}"
+    if trial.outcome is TrialOutcome.SUSTAINED:
+        return "✔ sustained"
+    if trial.outcome is TrialOutcome.GENERATOR:
+        return f"▲ {trial.bottleneck.label}"
+    busy = f" ({Bottleneck.OTHER_PROGRAMS.label})" if trial.failed_on_busy_machine else ""
+    return f"{'-' if trial.outcome is TrialOutcome.VOID else '✖'} {trial.reason}{busy}"
 
 
 def capacity_trials_table(series: RunSeries, capacity: Capacity) -> Table:

@@ -8,7 +8,7 @@ from pathlib import Path
 from statistics import median
 from typing import Protocol
 
-from confman_tui.core.errors import SkippedFileError, UsageError
+from confman_tui.core.errors import Bottleneck, SkippedFileError, UsageError
 from confman_tui.core.text.plural import plural_s
 from confman_tui.load.run_model import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES
 from confman_tui.results.comparison.comparability import (
@@ -47,6 +47,7 @@ from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, Scenari
 from confman_tui.results.related_runs import EXPERIMENT, HUNT, SERIES_KINDS
 from confman_tui.results.statistics.joint_test import has_enough_runs
 from confman_tui.results.statistics.trend import not_steady_text
+from confman_tui.results.timeline.incident_text import generator_bound_text
 from confman_tui.results.verdict import State, label_of
 from confman_tui.settings.setting import PROGRAM
 
@@ -250,7 +251,7 @@ def _pool_capacity(pooled: _PooledSamples, run: SavedRun) -> None:
     pooled.add(
         run.manifest, [Sample(values, run.manifest.started, results[0].entries_before, not series.stopped_early)]
     )
-    if found.is_lower_bound or not found.confirmed:
+    if found.is_lower_bound or found.is_unreliable or not found.confirmed:
         pooled.notes.append(f"{run.id}: {found.result_text}")
     pooled.lost += sum(check.lost + check.diverged for result in results if (check := result.verification))
 
@@ -271,7 +272,9 @@ def _pool_drill(pooled: _PooledSamples, run: SavedRun) -> None:
 def _unreliable_result_notes(run_id: str, result: ScenarioResult) -> list[str]:
     notes = []
     if result.generator_bound is not None:
-        notes.append(f"{run_id}: the generator, not the cluster, was the limit: {result.generator_bound.reason}")
+        notes.append(f"{run_id}: {generator_bound_text(result.generator_bound)}")
+    elif (machine := result.machine) is not None and machine.filled_by is Bottleneck.OTHER_PROGRAMS:
+        notes.append(f"{run_id}: {machine.filled_by.label}: {machine.users_text}")
     for cause in sorted(NOT_THE_CLUSTERS_CAUSES):
         if count := result.outcome.failures_by_cause.get(cause):
             failed = f"{count:,} of {result.outcome.requests:,} requests failed ({CAUSE_TEXT[cause]})"

@@ -70,7 +70,9 @@ class ExperimentResult:
     def sample_reasons(self) -> tuple[ExitReason, ...]:
         """One reason for each kind of failure or warning among the samples, with their number on each side."""
         counted = answers.sample_reasons_of(self.experiment)
-        return tuple(ExitReason(one.code, words.sample_reason_text(one), one.word) for one in counted)
+        return tuple(
+            ExitReason(kind.code, words.sample_reason_text(kind), kind.word, kind.bottleneck) for kind in counted
+        )
 
     @cached_property
     def verdict(self) -> Verdict:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from confman_tui.core import errors
-from confman_tui.core.errors import ExitReason, Reason
+from confman_tui.core.errors import Bottleneck, ExitReason, Reason, common_bottleneck
 from confman_tui.history.finding import Finding
 from confman_tui.results.comparison.experiment_model import SIDES, Experiment, ExperimentSample, MeasuredLoad, SideName
 from confman_tui.results.comparison.model import ComparedMetric, ComparisonVerdict, MetricComparison, RunComparison
@@ -57,6 +57,7 @@ class SampleReason:
     """``hits`` of each side's ``totals`` samples have it."""
     first_sample: ExperimentSample
     first_text: str
+    bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,6 +96,12 @@ def sample_reasons_of(experiment: Experiment) -> tuple[SampleReason, ...]:
             {side: sum(sample.side == side for sample, _ in by_kind[kind]) for side in SIDES},
             totals,
             *by_kind[kind][0],
+            common_bottleneck(
+                reason.bottleneck
+                for sample, _ in by_kind[kind]
+                for reason in sample.reasons
+                if reason.word == kind.word
+            ),
         )
         for kind in (ExitReason(reason.code, "", reason.word) for reason in verdict_from_reasons(by_kind).reasons)
     )

@@ -7,7 +7,7 @@ from typing import Literal
 
 import msgspec
 
-from confman_tui.core.errors import ExitReason
+from confman_tui.core.errors import Bottleneck, ExitReason
 from confman_tui.history.finding import Finding
 
 FORMAT_VERSION = 1
@@ -73,6 +73,8 @@ class RetakenPair(msgspec.Struct, frozen=True):
     side: SideName
     cause: Disturbance
     seconds: float
+    stalled_by: Bottleneck = Bottleneck.NOT_RECORDED
+    """Set if nothing shows that a ``suspended`` program was stopped by a signal."""
 
 
 class ExperimentSample(msgspec.Struct, frozen=True, kw_only=True):

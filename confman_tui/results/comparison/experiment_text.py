@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from confman_tui.core.errors import ExitReason
+from confman_tui.core.errors import Bottleneck, ExitReason
 from confman_tui.core.text.plural import plural_s
 from confman_tui.results.comparison.experiment_answer import Answer, AnswerKind, MetricOfLoad, SampleReason
 from confman_tui.results.comparison.experiment_model import (
@@ -150,8 +150,15 @@ def unread_variable_text(experiment: Experiment, variable: str) -> str:
 
 
 def disturbance_text(retaken: RetakenPair) -> str:
-    what = "the program was suspended for" if retaken.cause is Disturbance.SUSPENDED else "the clock jumped by"
-    return f"{what} {retaken.seconds:,.1f} s"
+    return pause_text(retaken.cause, retaken.seconds, retaken.stalled_by)
+
+
+def pause_text(cause: Disturbance, seconds: float, stalled_by: Bottleneck) -> str:
+    if cause is Disturbance.CLOCK_JUMPED:
+        return f"the clock jumped by {seconds:,.1f} s"
+    if stalled_by in (Bottleneck.NOT_RECORDED, Bottleneck.UNKNOWN):
+        return f"the program was {'stalled' if stalled_by else 'suspended'} for {seconds:,.1f} s"
+    return f"{stalled_by.label} (the program got no CPU for {seconds:,.1f} s)"
 
 
 def retaken_text(experiment: Experiment) -> str:
@@ -170,7 +177,7 @@ def changed_side_text(side: SideName, file: Path, pair: int) -> str:
 
 def not_measured_text(side: SideName, reasons: Sequence[ExitReason]) -> str:
     verdict = verdict_from_reasons(reasons)
-    why = f": {label_of(verdict.main_reason)}" if reasons else ""
+    why = f": {label_of(verdict.main_reason, verdict.bottleneck)}" if reasons else ""
     return f"the first sample of {side} could not be measured, so the experiment ended{why}"
 
 
@@ -184,7 +191,7 @@ def sample_reason_text(reason: SampleReason) -> str:
 def _counts_text(reason: SampleReason) -> str:
     counts = [f"{reason.hits[side]} of {total} samples of {side}" for side, total in reason.totals.items() if total]
     not_run = [f" ({side} was not run)" for side, total in reason.totals.items() if not total]
-    label = label_of(reason.word)
+    label = label_of(reason.word, reason.bottleneck)
     if sum(reason.hits.values()) == 1:  # each sample has nodes of its own
         label = next(
             (finding_label(found) for found in reason.first_sample.findings if found.word == reason.word), label

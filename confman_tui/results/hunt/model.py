@@ -81,6 +81,8 @@ class HuntTrial(msgspec.Struct, frozen=True, kw_only=True):
     """The worst first."""
     why_not_counted: str = ""
     """Why the trial shows nothing; empty if it counts."""
+    on_busy_machine: bool = False
+    """Whether other programs filled this machine's CPU."""
     notes: tuple[str, ...] = ()
     """With a violation, what happened to the nodes' files; else what its checks could not look at."""
     happenings: tuple[Happening, ...] = ()

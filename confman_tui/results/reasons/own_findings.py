@@ -69,8 +69,12 @@ def run_findings(run: ScenarioResult) -> Iterator[Finding]:
         yield Finding.of_statement(EXIT_NO_SUCCESS, NoSuccess(runs=fruitless, of=len(repeats)))
     yield from _threshold_findings(run, has_unmeasured_run=unmeasured > 0)
     if (bound := run.generator_bound) is not None:
-        statement = GeneratorWasLimit(why=bound.reason, seconds=bound.seconds, advice=bound.advice)
-        yield Finding.of_statement(EXIT_GENERATOR_BOUND if run.strict else EXIT_OK, statement)
+        statement = GeneratorWasLimit(
+            why=bound.reason, seconds=bound.seconds, advice=bound.fitting_advice, bottleneck=bound.bottleneck
+        )
+        yield Finding.of_statement(EXIT_GENERATOR_BOUND if run.strict else EXIT_OK, statement).with_bottleneck(
+            bound.bottleneck
+        )
     if outcome.stopped_early and not run.aborted and not troubles and unmeasured < len(repeats):
         yield Finding.of_statement(EXIT_OK, StoppedEarly(seconds=run.duration_s))
     if run.trend is not None:
@@ -105,10 +109,12 @@ def _capacity_findings(series: RunSeries, capacity: Capacity) -> Iterator[Findin
     if capacity.rps is None:
         measured = capacity.lowest_failed_trial is not None and not (capacity.generator_bound or series.stopped_early)
         code = EXIT_THRESHOLD if measured else EXIT_INCONCLUSIVE
-        yield Finding.of_statement(code, NoRateSustained(capacity.result_text, is_measured=measured))
-    elif capacity.generator_bound:
-        code = EXIT_GENERATOR_BOUND if series.points[0].results[0].strict else EXIT_OK
-        yield Finding.of_reason(code, Reason.GENERATOR_BOUND, capacity.result_text)
+        yield Finding.of_statement(
+            code, NoRateSustained(capacity.result_text, is_measured=measured, is_unreliable=capacity.is_unreliable)
+        )
+    elif capacity.bottleneck:
+        code = EXIT_GENERATOR_BOUND if capacity.generator_bound and series.points[0].results[0].strict else EXIT_OK
+        yield Finding.of_reason(code, Reason.GENERATOR_BOUND, capacity.result_text).with_bottleneck(capacity.bottleneck)
     elif capacity.cut_short:
         word = Reason.STOPPED_EARLY if series.stopped_early else Reason.LIMIT_NOT_FOUND
         yield Finding.of_reason(EXIT_OK, word, capacity.cut_short)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec import field
 
-from confman_tui.core.errors import Reason
+from confman_tui.core.errors import Bottleneck, Reason
 from confman_tui.history.statement import Note, Quote, Statement
 from confman_tui.history.write_verdict import StopCause
 from confman_tui.results.model import ThresholdOutcome, ThresholdState, Trend
@@ -56,6 +56,7 @@ class GeneratorWasLimit(Statement, frozen=True):
     why: str
     seconds: int
     advice: str
+    bottleneck: Bottleneck = Bottleneck.NOT_RECORDED
 
 
 class NotSteady(Statement, frozen=True):
@@ -170,6 +171,7 @@ class NoRateSustained(Statement, frozen=True):
     text: str
     is_measured: bool
     """Whether the cluster failed at the lowest rate. If not, something else ended the search."""
+    is_unreliable: bool = False
 
 
 class NoTrialCounted(Statement, frozen=True):

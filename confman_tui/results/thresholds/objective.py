@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
-from confman_tui.core.errors import UsageError
-from confman_tui.load.metrics.saturation import CPU_LIMIT, HIGH_CPU_WAIT
+from confman_tui.core.errors import Bottleneck, UsageError
+from confman_tui.load.metrics.bottleneck import CPU_LIMIT, HIGH_CPU_WAIT, LOWER_RATE, REMEDIES, GeneratorStrain
 from confman_tui.results.capacity import Trial, TrialOutcome
 from confman_tui.results.model import ScenarioResult, Unit
 from confman_tui.results.thresholds.evaluation import check_against_result
@@ -72,10 +72,10 @@ class CapacityObjective:
         if result.faults or result.rate_changes:
             return Trial(rate, TrialOutcome.VOID, "a fault was injected" if result.faults else "its rate was changed")
         if new_term or any(not one.stalled for one in result.elections):
-            return Trial(rate, TrialOutcome.ELECTION, "election")
+            return with_machine_of(result, Trial(rate, TrialOutcome.ELECTION, "election"))
         if result.outcome.invalid or (result.outcome.stopped_early and not result.aborted):
             return Trial(rate, TrialOutcome.VOID, result.note)
-        return self._classify_valid_trial(result, rate, step_s, idle_s)
+        return with_machine_of(result, self._classify_valid_trial(result, rate, step_s, idle_s))
 
     def _classify_valid_trial(self, result: ScenarioResult, rate: int, step_s: float, idle_s: float) -> Trial:
         behind = fell_behind(result, step_s, idle_s)
@@ -87,9 +87,14 @@ class CapacityObjective:
         if not (failed or behind):
             return Trial(rate, TrialOutcome.SUSTAINED)
         if rate * idle_s > _MAX_BUSY_CONNECTIONS_SHARE * result.users and idle_s < self.latency_limit_s:
-            return Trial(rate, TrialOutcome.GENERATOR, f"{result.users} connections were too few: try more --users")
+            return Trial(
+                rate,
+                TrialOutcome.GENERATOR,
+                f"{result.users} connections were too few: try more --users",
+                Bottleneck.GENERATOR,
+            )
         if _generator_was_busy(result) or (not behind and self._event_loop_lag_explains_latency(result)):
-            return Trial(rate, TrialOutcome.GENERATOR, f"the generator was the limit: try {_workers_advice(result)}")
+            return Trial(rate, TrialOutcome.GENERATOR)
         return Trial(rate, TrialOutcome.OVERLOADED, failed[0] if failed else "requests piled up")
 
     def _event_loop_lag_explains_latency(self, result: ScenarioResult) -> bool:
@@ -123,19 +128,28 @@ def fell_behind(result: ScenarioResult, step_s: float, idle_s: float) -> bool:
 
 def _generator_was_busy(result: ScenarioResult) -> bool:
     """Detect a saturated generator, even in trials too short for `ScenarioResult.generator_bound`."""
-    gauges = result.generator.gauges if result.generator is not None else {}
-    threads = (("engine_cpu", "engine_wait"), ("worker_cpu_max", "worker_wait_max"))
-    for cpu, wait in ([gauges[name].mean if name in gauges else 0.0 for name in names] for names in threads):
-        starved = wait > max(HIGH_CPU_WAIT, 2 * cpu)
-        if starved or cpu + wait > CPU_LIMIT:
-            return True
-    return result.generator_bound is not None
+    strains = result.generator.strains if result.generator is not None else []
+    return result.generator_bound is not None or any(
+        strain.wait > max(HIGH_CPU_WAIT, 2 * strain.cpu) or strain.cpu + strain.wait > CPU_LIMIT for strain in strains
+    )
 
 
-def _workers_advice(result: ScenarioResult) -> str:
-    """Advise more load workers, for a trial that the load generator limited."""
-    workers = len(result.generator.worker_cpu) if result.generator is not None else 0
-    return f"--workers {max(2, 2 * workers)}, or workers on other machines"
+def with_machine_of(result: ScenarioResult, trial: Trial) -> Trial:
+    """Return the trial with what its run measured of this machine: the bottleneck, and whether it was busy."""
+    use = result.generator
+    if trial.outcome is TrialOutcome.GENERATOR and not trial.bottleneck:
+        strains = [GeneratorStrain(0.0, 0.0, None)] if use is None else use.strains
+        strain = max(strains, key=lambda strain: strain.cpu + strain.wait)
+        bound = result.generator_bound
+        bottleneck = strain.bottleneck if bound is None else bound.bottleneck
+        workers = 0 if use is None else len(use.worker_cpu)
+        remedy = strain.remedy(workers) if bottleneck is strain.bottleneck else REMEDIES[bottleneck]
+        if bound is not None and bound.fitting_advice:  # which knows the workers' machines, and what ran out
+            remedy = bound.fitting_advice.removesuffix(f", or {LOWER_RATE}")
+        trial = replace(trial, reason=f"{bottleneck.label}: try {remedy}", bottleneck=bottleneck)
+    machine = result.machine
+    starves_nodes = machine is not None and machine.filled_by is Bottleneck.OTHER_PROGRAMS and machine.nodes > 0
+    return replace(trial, on_busy_machine=starves_nodes or trial.bottleneck is Bottleneck.OTHER_PROGRAMS)
 
 
 def _is_latency(threshold: Threshold) -> bool:

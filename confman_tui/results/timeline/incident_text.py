@@ -50,7 +50,7 @@ class Incident:
 def unobserved_text(interval: Unobserved, name_of: NodeNamer = node_display_name) -> str:
     what = f"{name_of(interval.node)} not observed" if interval.node else "not observed"
     how_long = "from now on" if interval.end is None else f"for {interval.seconds:.1f} s"
-    return f"{what} {how_long}: {interval.cause.text}"
+    return f"{what} {how_long}: {interval.cause_text}"
 
 
 def rate_change_text(rate: float) -> str:
@@ -62,8 +62,8 @@ def user_change_text(users: int) -> str:
 
 
 def generator_bound_text(bound: GeneratorBound) -> str:
-    """Say why the load generator, not the cluster, limited the run."""
-    return f"generator-bound: {bound.reason}"
+    """Say what limited the run instead of the cluster."""
+    return f"{bound.bottleneck.label}: {bound.reason}"
 
 
 def fault_text(fault: Fault, name_of: NodeNamer = node_display_name) -> str:

@@ -91,6 +91,7 @@ class ClusterConnection(MonitoredCluster):
         self.generator_monitor = GeneratorMonitor(
             self.make_cpu_meter(), self.monitor.pop_max_loop_lag_s, report, clock=clock
         )
+        self.monitor.machine = self.generator_monitor.machine
         self.generator_monitor.on_node_starts = self.incidents.restarts.detector.record_processes
         self.incidents.restarts.is_measuring = settings.traits.only_monitors
         if demo is not None:  # nobody else can start its nodes

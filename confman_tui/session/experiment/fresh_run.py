@@ -10,11 +10,13 @@ from typing import Generic, TypeVar
 
 from confman_tui.clients.leader_requests import StoppedError
 from confman_tui.cluster.node_logs import BoundedLog
-from confman_tui.core.errors import ConfmanTuiError
+from confman_tui.core.errors import Bottleneck, ConfmanTuiError
 from confman_tui.core.event_loop import threadsafe
+from confman_tui.core.machine.cpu_use import CpuUse, MeanCpuUse
 from confman_tui.faults.control import CrashPhase, DemoControl, EndedNode, FullDisk
+from confman_tui.load.metrics.saturation import MIN_DURATION_S
 from confman_tui.session.cluster_access.demo_start import MakeDemo, chosen_node_names
-from confman_tui.session.events import Event, NodesSampled, Sink
+from confman_tui.session.events import Event, GeneratorWatched, NodesSampled, Sink
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
@@ -87,10 +89,24 @@ class FreshRun:
         """A crash in a shutdown is among them only in a trial; any other run warns of it."""
         self.node_log = BoundedLog(_MAX_LOG_CHARS)
         """Only errors and marked lines."""
+        self._machine = MeanCpuUse()
         self._emit = emit
         self._make_demo = make_demo
         self._folder = folder
         self._nodes: DemoControl | None = None
+
+    @property
+    def machine(self) -> CpuUse | None:
+        """Who has used this machine's CPU since the cluster started; None in the first seconds."""
+        return self._machine.mean if self._machine.seconds >= MIN_DURATION_S else None
+
+    @property
+    def is_on_busy_machine(self) -> bool:
+        is_limited = any(
+            run.generator_bound and run.generator_bound.bottleneck is Bottleneck.OTHER_PROGRAMS
+            for run in self.session.result.runs
+        )
+        return is_limited or (self.machine is not None and self.machine.filled_by is Bottleneck.OTHER_PROGRAMS)
 
     @property
     def full_disk(self) -> FullDisk | None:
@@ -137,6 +153,8 @@ class FreshRun:
     def _on_event(self, event: Event) -> None:
         if isinstance(event, NodesSampled):
             self.node_log.extend(line for line in event.lines if line.is_error_or_marked)
+        elif isinstance(event, GeneratorWatched):
+            self._machine.add(event.sample.machine, event.sample.seconds)
         if self._nodes is not None:  # no event comes while they start
             self._nodes.results_folder = self._folder
         self._note_crashes()

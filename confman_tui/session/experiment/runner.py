@@ -29,6 +29,7 @@ from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.session.experiment.sample import SampleTaker
 from confman_tui.session.experiment.saving import ExperimentFolder
 from confman_tui.storage.files.output_folder import ResultsError, check_writable
+from confman_tui.wording.of_runs import busy_machine_warning
 
 MAX_RETAKES = 3
 """How often one pair is taken again."""
@@ -65,6 +66,7 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         chance: Random | None = None,
     ) -> None:
         super().__init__()
+        self._was_busy = False
         self.result = ExperimentResult(plan.experiment)
         self._plan = plan
         self._make_demo = make_demo
@@ -132,7 +134,7 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
                 await taker.take()
         finally:
             self._session = None
-        pause = watch.pause
+        pause = watch.pause_on(taker.machine)
         was_stopped = self._is_over
         is_valid = not self._has_changed(self._side) and pause is None
         reasons = taker.reasons(is_valid=is_valid)
@@ -143,6 +145,9 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
             self._sample_times.append(now() - self._sample_began)
         self._sample_began = now()
         self._report_progress(ended_runs=taker.session.result)
+        if taker.is_on_busy_machine and not (self._was_busy or self._is_over):
+            self._was_busy = True
+            self._report_progress(busy_machine_warning(taker.machine, "a small difference may not show"))
         if pause is None or self._is_over:
             return True
         retaken = RetakenPair(self._pair, self._side, *pause)

@@ -28,6 +28,7 @@ from confman_tui.session.session import Session
 from confman_tui.settings.faults.patterns import RANDOM
 from confman_tui.settings.repeat_command import repeat_command
 from confman_tui.storage.files.output_folder import ResultsError, check_writable
+from confman_tui.wording.of_runs import busy_machine_warning
 
 MAX_ERRORS_IN_A_ROW = 3
 
@@ -41,6 +42,8 @@ class HuntProgress:
     trial: HuntTrial
     ended_runs: CommandResult | None = None
     """What the trial's session has found; None at its start."""
+    warning: str = ""
+    """Set at the end of the first trial on a busy machine."""
 
 
 class HuntRunner(StoppableRunner[HuntResult]):
@@ -173,16 +176,18 @@ class HuntRunner(StoppableRunner[HuntResult]):
         finally:
             self._session = None
         self._count_error(fresh)
-        ended = concluded_trial(trial, fresh, was_disturbed=watch.pause is not None)
+        ended = concluded_trial(trial, fresh, watch.pause_on(fresh.machine))
         if ended.has_crashed_at_start:
             setup = without_any_fault(setup)
             settings = self._plan.settings_of_trial(setup, folder.workload_file(setup))
         ended = replace(ended, setup=setup, seconds=self._clock() - trial.started, command=repeat_command(settings))
+        is_news = ended.on_busy_machine and not any(earlier.on_busy_machine for earlier in self._hunt.trials)
+        warning = busy_machine_warning(fresh.machine) if is_news else ""
         self._change(trials=(*self._hunt.trials, ended))
         if ended is self._hunt.finding_trial:
             self._change(smallest=setup)
         self._save(folder, has_ended=False)
-        self._report(HuntProgress(self.result, ended, fresh.session.result))
+        self._report(HuntProgress(self.result, ended, fresh.session.result, warning))
 
     def _shows_new_kind(self, run: ScenarioResult, fresh: FreshRun) -> bool:
         kinds = set(violations_in(run))

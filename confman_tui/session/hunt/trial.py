@@ -13,6 +13,7 @@ from confman_tui.faults.unsynced_report import POWER_CUT_KEPT_UNSYNCED, DemoWith
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.advice import advice_for_run
 from confman_tui.presentation.building.checks import shown_finding
+from confman_tui.results.comparison.experiment_text import pause_text
 from confman_tui.results.formatting import name_list
 from confman_tui.results.hunt.coverage import checked_operations_of, dropped_bytes_of, undecided_check_of
 from confman_tui.results.hunt.model import Happening, HuntTrial, Violation, ViolationKind
@@ -23,6 +24,7 @@ from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.timeline.run_timeline import elected_at
 from confman_tui.session.experiment.fresh_run import FreshRun
+from confman_tui.session.experiment.pause_watch import Pause
 from confman_tui.session.hunt.failed_nodes import advice_without_run, crashes_in, full_disk_in, taken_port_in
 from confman_tui.session.hunt.proof import logged_lines, narrowed_to
 from confman_tui.session.saving.node_data import CHECK as NODE_DATA
@@ -33,14 +35,14 @@ from confman_tui.wording.finding_text import finding_text
 _MAX_VIOLATION_TIMES = 2
 
 
-def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -> HuntTrial:
-    """Return the trial with what its run has shown. ``was_disturbed``: this program was suspended meanwhile."""
+def concluded_trial(trial: HuntTrial, fresh: FreshRun, pause: Pause | None = None) -> HuntTrial:
+    """Return the trial with what its run has shown. ``pause`` is set if this program stood still meanwhile."""
     command = fresh.session.result
     run = command.scenarios[0] if command.scenarios else None
     names = NodeNames({**fresh.node_names, **command.node_names, **(run.node_names if run else {})})
     found = {} if run is None else violations_in(run)
     taken_port = taken_port_in(fresh)
-    if was_disturbed or taken_port or not fresh.finished:
+    if pause is not None or taken_port or not fresh.finished:
         found.pop(ViolationKind.NO_RECOVERY, None)
         found.pop(ViolationKind.FAILING_OPERATION, None)
     found |= crashes_in(fresh)
@@ -49,9 +51,9 @@ def concluded_trial(trial: HuntTrial, fresh: FreshRun, *, was_disturbed: bool) -
     violations = tuple(_violation(kind, found[kind], fresh, run, names) for kind in ViolationKind if kind in found)
     if run is None:
         violations = tuple(structs.replace(crash, advice=advice_without_run(fresh)) for crash in violations)
-    trial = structs.replace(trial, violations=violations)
+    trial = structs.replace(trial, violations=violations, on_busy_machine=fresh.is_on_busy_machine)
     if not violations:
-        why = "this program was suspended" if was_disturbed else _why_not_counted(trial, fresh, run, names)
+        why = _why_not_counted(trial, fresh, run, names) if pause is None else pause_text(*pause)
         trial = structs.replace(trial, why_not_counted=full_disk or taken_port or why)
     if run is None:
         return trial

@@ -23,8 +23,10 @@ from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.core.child_process.start import StartChild, start
 from confman_tui.core.clock import Clock, now, suspended_s
-from confman_tui.core.errors import ClusterError
+from confman_tui.core.errors import Bottleneck, ClusterError
 from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set, threadsafe
+from confman_tui.core.machine.core_wait import StarvationWatch, cause_of_starvation, run_queue_wait_s
+from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Operation
@@ -46,6 +48,8 @@ DRAIN_INTERVAL_S = 0.2
 """How often finished writes are collected (drained) during fast polling and outside runs."""
 QUIET_RUN_DRAIN_INTERVAL_S = 0.5
 """The drain interval during an undisturbed run: longer, because each wake-up of the event loop delays a request."""
+_MAX_FRESH_POLL_AGE_S = 0.25
+"""An older poll does not show that the observer still runs."""
 UNCHANGED_VIEW_EMIT_INTERVAL_S = 1.0
 FAST_POLLING_WAIT_S = 0.3
 """The max time that a fault is delayed for fast polling to start and record the state just before the fault."""
@@ -114,7 +118,7 @@ class Monitor:
         self._clock = clock
         self.view_machine = ViewMachine(options.membership or options.nodes)
         """The state machine that derives the view of the cluster from the polls."""
-        self.observation = Observation(options.pace)
+        self.observation = Observation(options.pace, self._explain_stall)
         self._leader_loss_filter = LeaderLossFilter()
         write_times = SharedWriteTimes()
         self.recorder = HistoryRecorder(write_times, threadsafe(self._poll_faster))
@@ -126,6 +130,9 @@ class Monitor:
         self.health = HealthMonitor(self.facts.limits, emit, checks=signs_of(system) is not None, links=links)
         self.health.tracker.advice_on = self.facts.advice_on
         self.health.tracker.leader_contacts.is_offered = reports_contacts(system)
+        self._starvation = StarvationWatch(self._observer_wait_s)
+        self.machine: Callable[[], CpuUse | None] = lambda: None
+        """Returns who has used this machine's CPU lately."""
         self.observer = Observer(
             options,
             self.recorder,
@@ -356,6 +363,8 @@ class Monitor:
         # The engine's targets come first: writers must move before the change is shown.
         self._on_view(view)
         self._report_unobserved(self.observation.record_poll(poll, view, suspended_s()))
+        if self._clock() - poll.answered < _MAX_FRESH_POLL_AGE_S:
+            self._starvation.note_running(poll.answered)
         in_doubt = self.observation.is_in_doubt
         facts = self._leader_loss_filter.filter(facts, poll, view, in_doubt=in_doubt)
         self.recorder.downtime_explainer.record_view(view)
@@ -379,6 +388,13 @@ class Monitor:
         """Report the time since the last poll if it was not observed, as when this program has only just woken up."""
         self._report_unobserved(self.observation.conclude(self._clock(), suspended_s()))
         self.listener.on_conclusion()
+
+    def _observer_wait_s(self) -> dict[int, float | None]:
+        pid = self.observer.pid
+        return {} if pid is None else {pid: run_queue_wait_s(pid)}
+
+    def _explain_stall(self, seconds: float) -> Bottleneck:
+        return cause_of_starvation(self.machine()) if self._starvation.was_starved(seconds) else Bottleneck.NOT_RECORDED
 
     def _report_unobserved(self, intervals: list[Unobserved]) -> None:
         for interval in intervals:

@@ -7,6 +7,7 @@ import asyncio
 import math
 import os
 import time
+from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -16,9 +17,12 @@ import psutil
 
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
+from confman_tui.core.machine.core_load import CoreLoad, CoreMeter
+from confman_tui.core.machine.core_wait import run_queue_wait_s
+from confman_tui.core.machine.cores import affinity
+from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.machine.processes import PROCESS_ERRORS
-from confman_tui.faults.local_nodes import NodeIdentifier, local_nodes, processes_of
-from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
+from confman_tui.faults.local_nodes import NodeIdentifier, bridged_nodes, local_nodes, processes_of
 from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.session.events import GeneratorWatched, Sink
 
@@ -55,6 +59,7 @@ class CpuReading:
     """When each running process started that is known to be a node itself, in epoch seconds."""
     node_pids: Mapping[str, int] = field(default_factory=dict)
     """The IDs of those processes."""
+    usable: CpuUse | None = None
 
     @property
     def other_programs(self) -> float | None:
@@ -84,6 +89,7 @@ class CpuMeter:
         self._load_thread = load_thread
         self._monotonic = monotonic
         self._local_nodes: tuple[str, ...] | None = None
+        self._bridged_nodes: tuple[str, ...] = ()
         self._pid = os.getpid()
         self._children: dict[int, psutil.Process] = {}
         self._last_child_search_at = -math.inf
@@ -94,7 +100,7 @@ class CpuMeter:
         self._last_node_search_at = -math.inf
         self._node_search_interval_s = MIN_NODE_SEARCH_INTERVAL_S
         self._last_read_at: float | None = None
-        self._last_machine_total_and_busy_s: tuple[float, float] | None = None
+        self._cores = CoreMeter()
         self._last_wait: tuple[int, float] | None = None
         """The load's thread, and how long it had waited for a core at the last reading."""
         self._cpu_s_by_pid: dict[int, float] = {}
@@ -108,12 +114,15 @@ class CpuMeter:
             self._find_child_processes()
         seconds = at - self._last_read_at if self._last_read_at is not None else 0.0
         self._last_read_at = at
-        machine, wait = self._read_machine_cpu_share(), self._read_run_queue_share(seconds)
+        load = self._cores.read(seconds)
+        wait = self._read_run_queue_share(seconds)
         spent: dict[int, float] = {self._pid: time.process_time()}
         _collect_cpu_times(self._children, spent)
         _collect_cpu_times(self._node_processes, spent)
         _collect_cpu_times(self._children_of_nodes, spent)
         before, self._cpu_s_by_pid = self._cpu_s_by_pid, spent
+        if self._get_demo_pids is not None:  # a node that is new here has started since the last reading
+            before = {process.pid: 0.0 for process in self._node_processes.values()} | before
         used = {pid: max(0.0, cpu - before[pid]) for pid, cpu in spent.items() if pid in before}
         identified = self._identified_nodes(at)
         starts = _start_times(identified)
@@ -125,7 +134,16 @@ class CpuMeter:
             if node in of_nodes:
                 of_nodes[node] += used.get(pid, 0.0) / seconds
         ours = sum(used[pid] for pid in (self._pid, *self._children) if pid in used)
-        return CpuReading(seconds, machine, ours / seconds, of_nodes, wait, starts, pids)
+        machine = None if load is None else load.busy_share
+        usable = None if load is None else self._divide(load, ours / seconds, of_nodes)
+        return CpuReading(seconds, machine, ours / seconds, of_nodes, wait, starts, pids, usable)
+
+    def _divide(self, load: CoreLoad, program: float, of_nodes: Mapping[str, float]) -> CpuUse:
+        by_affinity: defaultdict[frozenset[int], float] = defaultdict(float)
+        for pid, cpu in {self._node_processes[node].pid: cpu for node, cpu in of_nodes.items()}.items():
+            by_affinity[affinity(pid)] += cpu
+        hidden = {*(self._local_nodes or ()), *self._bridged_nodes}.intersection(self._responding()) - of_nodes.keys()
+        return load.divided(program, by_affinity, hides_nodes=bool(hidden))
 
     def _identified_nodes(self, at: float) -> Mapping[str, psutil.Process]:
         if self._get_demo_pids is None:
@@ -141,19 +159,6 @@ class CpuMeter:
         if before is None or before[0] != thread or seconds <= 0:
             return None
         return min(1.0, max(0.0, (wait - before[1]) / seconds))
-
-    def _read_machine_cpu_share(self) -> float | None:
-        try:
-            times = psutil.cpu_times()
-        except PROCESS_ERRORS:
-            return None
-        # As in psutil's cpu_percent: a guest's time is also included in the user's.
-        whole = sum(times) - getattr(times, "guest", 0.0) - getattr(times, "guest_nice", 0.0)
-        busy = whole - times.idle - getattr(times, "iowait", 0.0)
-        before, self._last_machine_total_and_busy_s = self._last_machine_total_and_busy_s, (whole, busy)
-        if before is None or whole <= before[0]:
-            return None
-        return min(1.0, max(0.0, (busy - before[1]) / (whole - before[0])))
 
     def rescan_children(self) -> None:
         """Search for this program's child processes, and for missing nodes, at the next reading. Thread-safe."""
@@ -188,6 +193,7 @@ class CpuMeter:
             return
         if self._local_nodes is None:
             self._local_nodes = local_nodes(self._nodes)
+            self._bridged_nodes = bridged_nodes(self._nodes)
         responding = self._responding()
         missing = [node for node in self._local_nodes if node in responding and node not in self._node_processes]
         if not missing:
@@ -254,6 +260,9 @@ class GeneratorMonitor:
     async def stop(self) -> None:
         await cancel_and_wait([self._task])
 
+    def machine(self) -> CpuUse | None:
+        return None if self.latest is None else self.latest.machine
+
     def report_tui_lag(self, seconds: float) -> None:
         """Record the TUI's event-loop lag. Thread-safe; called about once a second."""
         self._last_tui_report = (self._clock(), seconds)
@@ -303,6 +312,7 @@ class GeneratorMonitor:
                 engine_wait=reading.load_wait,
                 node_cpu=reading.nodes,
                 others_cpu=reading.other_programs,
+                usable_cpu=reading.usable,
             )
             self._emit(GeneratorWatched(self.latest))
 

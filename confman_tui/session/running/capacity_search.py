@@ -21,7 +21,7 @@ from confman_tui.results.thresholds.selection import configured_thresholds
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.cluster_access.existing_data import refuse_writes
-from confman_tui.session.events import SeriesStepEnded
+from confman_tui.session.events import Level, NoticeGiven, SeriesStepEnded
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import SeriesStep, plan_for, planned_writes, run_scenario
 from confman_tui.session.running.series import SeriesSaver, step_file_stem
@@ -30,6 +30,7 @@ from confman_tui.session.session import Session
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.values import MAX_RATE
 from confman_tui.wording.finding_text import finding_text
+from confman_tui.wording.of_runs import busy_machine_warning
 from confman_tui.workloads.data.seeded_values import seeded_value
 from confman_tui.workloads.data.space import stored_bytes
 
@@ -146,6 +147,8 @@ class _CapacitySearch:
                 trials=(*found.trials, self._objective.classify_trial(result, self._step_s, idle_s, new_term=new_term)),
             )
             saver.series = replace(series, wanted=(*series.wanted, rate), points=points, capacity=found)
+            if found.trials[-1].on_busy_machine and not any(trial.on_busy_machine for trial in found.trials[:-1]):
+                session.emit(NoticeGiven(Level.WARNING, busy_machine_warning(result.machine), session.clock()))
             if session.stopping():
                 raise StoppedError
             if why := _reason_to_end_search(result, found):
@@ -160,6 +163,8 @@ class _CapacitySearch:
         rate = next_rate(capacity, self._start_rate, int(min(self._max_rate, ceiling)))
         if wanted is None:
             return None, "--max-rate allows no more" if capacity.lowest_failed_trial is None else ""
+        if capacity.is_bisecting_noise:
+            return None, "the search ended early"
         if rate is None or rate > affordable:
             return None, "more trials would use over half of the free quota"
         if len(capacity.trials) >= MAX_TRIALS:

@@ -15,8 +15,8 @@ from confman_tui.checks.reads.availability import Basis, NodeAvailability, ReadA
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.clock import Clock
+from confman_tui.core.errors import Reason
 from confman_tui.core.event_loop import threadsafe
-from confman_tui.core.machine.cores import usable_cores
 from confman_tui.elections.record.limits import with_run_limit
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding
@@ -34,7 +34,6 @@ from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.thresholds.grammar import Threshold
 from confman_tui.results.timeline.incident_text import (
     fault_text,
-    generator_bound_text,
     rate_change_text,
     user_change_text,
 )
@@ -136,7 +135,7 @@ class ScenarioRun:
         self._next_row = NextTimelineRow(cluster.monitor, clock())
         self._write_errors: list[str] = []
         self._report_finding = report_finding
-        self._generator_bound_rule = GeneratorBoundDetector(plan, usable_cores())
+        self._generator_bound_rule = GeneratorBoundDetector(plan, has_remote_workers=bool(settings.expect_workers))
         self._generator_use = GeneratorUseTotals()
         self._trend = TrendDetector()
         self._monitoring_overhead: MonitoringLoad | None = None
@@ -248,7 +247,7 @@ class ScenarioRun:
             return
         bound = self._generator_bound_rule.ongoing
         assert bound is not None
-        self._next_row.notes.append(generator_bound_text(bound))
+        self._next_row.notes.append(f"{Reason.GENERATOR_BOUND}: {bound.reason}")
         if first:
             self._emit(GeneratorLimitReached(self.plan.scenario, self._clock(), bound))
 

@@ -31,7 +31,7 @@ class CheckOptions:
     )
     """The thresholds as written, without duplicates; `confman_tui.results.thresholds` parses them."""
     strict: bool = _option(
-        "--strict", LOAD_COMMANDS, "exit with 6 if the load generator, not the cluster, was the bottleneck"
+        "--strict", LOAD_COMMANDS, "exit with 6 if the load generator or this machine, not the cluster, was the limit"
     )
     verify: VerifyMode = _option(
         "--verify all|sample:N|off",

@@ -64,6 +64,7 @@ def _capacity_document(capacity: Capacity) -> dict[str, Any]:
     details = {
         **copied_fields(capacity, "objective", "unit", "confirmed", "cut_short", "unmet"),
         "at_least": capacity.is_lower_bound,
+        "unreliable": capacity.is_unreliable,
         "failing_rps": capacity.lowest_failed_trial.rate if capacity.lowest_failed_trial is not None else None,
         "trials": [to_json(trial) for trial in capacity.trials],
     }

@@ -9,6 +9,7 @@ from itertools import pairwise
 from pathlib import Path
 
 from confman_tui.cluster.states import NodeState
+from confman_tui.core.errors import Reason
 from confman_tui.load.run_model import Cause
 from confman_tui.results.formatting import from_iso, one_line
 from confman_tui.results.seconds_bucket import SecondsBucket
@@ -123,7 +124,11 @@ def _parse_row(cells: Row) -> TimelineRow:
         for name, text in cells.items()
         if name.lower().startswith(_STATE_COLUMN_PREFIX) and text
     }
-    marks = tuple(one_line(mark) for mark in (cells.get("marks") or "").split("; ") if mark)
+    marks = tuple(
+        one_line(mark.removeprefix(f"{Reason.GENERATOR_BOUND}: "))
+        for mark in (cells.get("marks") or "").split("; ")
+        if mark
+    )
     rate = float(cells.get("rate") or 0.0)
     start, writes_ok = from_iso(cells["time"] or ""), number("writes_ok") or 0
     ok = (number("reads_ok") or 0) + writes_ok

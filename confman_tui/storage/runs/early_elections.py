@@ -23,6 +23,7 @@ from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import node_display_name
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
+from confman_tui.results.thresholds.objective import with_machine_of
 from confman_tui.results.timeline.cluster_events import ClusterChanged, FaultCaused, TimeNotObserved, WritesAcknowledged
 from confman_tui.results.timeline.run_timeline import with_diagnosis_of_cause
 from confman_tui.storage.files.event_lines import EventLines, LineDecoder
@@ -48,6 +49,18 @@ class _Recorded:
     elections: ElectionSources
     outages: EarlyOutages
     cpu: list[GeneratorSample]
+
+
+def _with_bottlenecks(series: RunSeries) -> RunSeries:
+    """Add to the trials of a search what their runs measured of this machine. Releases up to 0.8.0 blamed the generator
+    and advised workers, whoever used the CPU."""
+    if series.capacity is None or len(series.capacity.trials) != len(series.points):
+        return series
+    trials = (
+        with_machine_of(point.results[0], trial) if trial.reason.startswith("the generator was the limit") else trial
+        for point, trial in zip(series.points, series.capacity.trials, strict=True)
+    )
+    return replace(series, capacity=replace(series.capacity, trials=tuple(trials)))
 
 
 class EarlyElections:
@@ -84,7 +97,12 @@ class EarlyElections:
     def _with_others_cpu(self, result: ScenarioResult) -> ScenarioResult:
         """Add the CPU use of other programs, if it decides whether the nodes filled the machine."""
         use = result.generator
-        if use is None or use.others_cpu is not None or replace(use, others_cpu=0.0).full_machine is None:
+        if (
+            use is None
+            or use.others_cpu is not None
+            or (machine := replace(use, others_cpu=0.0).machine) is None
+            or not machine.filled_by
+        ):
             return result
         in_run = (sample for sample in self._recorded.cpu if result.outcome.started < sample.at <= result.outcome.ended)
         cores = [sample.others_cpu for sample in in_run if sample.others_cpu is not None]
@@ -102,7 +120,7 @@ class EarlyElections:
 
     def in_series(self, series: RunSeries) -> RunSeries:
         points = (replace(point, results=tuple(map(self._in_step, point.results))) for point in series.points)
-        return replace(series, points=tuple(points))
+        return _with_bottlenecks(replace(series, points=tuple(points)))
 
     def _in_step(self, result: ScenarioResult) -> ScenarioResult:
         """Use the step's own folder, which is beside that of its series."""

@@ -53,6 +53,8 @@ class HuntFollower(RunnerFollower):
             self.begin_step(words.stage_and_title(trial), words.aim_text(trial), {"pattern": words.trial_title(trial)})
         else:
             self._end_trial(trial, progress.ended_runs)
+            if progress.warning:
+                self.note(progress.warning, "warn")
             self.status = replace(self.status, answer=self._page.head)
         self.publish()
 

@@ -16,7 +16,7 @@ from confman_tui.presentation.commands.run_listing import METRIC_COLUMNS, metric
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import EXPERIMENT, HUNT, collapsed_steps, step_count_text, step_setting_text
 from confman_tui.results.suites import Suite
-from confman_tui.results.verdict import State, label_of
+from confman_tui.results.verdict import State
 from confman_tui.settings.tiers import DEFAULT_TIER
 from confman_tui.tui import numbers
 from confman_tui.tui.text import clean, fit
@@ -87,7 +87,8 @@ class RunRow:
         if pieces is None and self.manifest is not None:
             # the glyph says the state where the reason needs the room
             just_passed = self.marker is RunMarker.PASSED and self.manifest.kind not in (EXPERIMENT, HUNT)
-            pieces = "passed" if just_passed else clean(label_of(self.manifest.listed_metrics.verdict), 80)
+            metrics = self.manifest.listed_metrics
+            pieces = "passed" if just_passed else clean(metrics.label(metrics.verdict), 80)
         return pieces or ""
 
 

@@ -10,8 +10,8 @@ from contextlib import contextmanager
 import psutil
 import pytest
 
+from confman_tui.core.machine.core_wait import run_queue_wait_s
 from confman_tui.faults.local_nodes import local_nodes, processes_of
-from confman_tui.load.metrics.cpu_wait import run_queue_wait_s
 from confman_tui.session.events import Event, GeneratorWatched
 from confman_tui.session.monitors import cpu_monitor
 from confman_tui.session.monitors.cpu_monitor import MIN_NODE_SEARCH_INTERVAL_S, CpuMeter, GeneratorMonitor

@@ -27,4 +27,4 @@ def test_a_drill_says_it_in_its_verdict(code, strict, expected, state):
     load = result_samples.result(verification=None, generator_bound=bound, strict=strict)
     drill = DrillEnded((), load=load, own_findings=own)
     assert (verdict_of(drill).exit_code, verdict_of(drill).state) == (expected, state)
-    assert "; the generator was the limit: event-loop lag up to 45 ms" in drill_sentence(drill)
+    assert "; limited by this machine: event-loop lag up to 45 ms" in drill_sentence(drill)

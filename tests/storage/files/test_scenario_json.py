@@ -76,7 +76,7 @@ _KEYS = {
     "repeated.rps": "runs median min max mean stdev mad ci95_low ci95_high",
     "comparison": "kept_at runs_before runs_after entries_before changes comparable new_nodes",
     "comparison.changes": "measure before after change noise within_noise",
-    "generator_bound": "seconds reason advice since",
+    "generator_bound": "seconds reason advice since bottleneck",
     "outages": (
         "start seconds uncertainty_s start_uncertainty_s end_uncertainty_s fault cause lasting reason parts "
         "diagnosis had_election"
@@ -85,7 +85,7 @@ _KEYS = {
     "outages.fault": "kind node at by amount command peer power_cut",
     "generator": (
         "engine_cpu engine_wait worker_cpu_max worker_wait_max program_cpu machine_cpu hub_lag_ms "
-        "conductor_lag_ms screen_lag_ms in_flight oldest_in_flight_s worker_cpu node_cpu others_cpu"
+        "conductor_lag_ms screen_lag_ms in_flight oldest_in_flight_s worker_cpu node_cpu others_cpu usable_cpu"
     ),
     "generator.hub_lag_ms": "mean max",
     "watch": "poll_ms poll_alert_ms probe polls probe_writes alert_s scrapes",
@@ -102,7 +102,7 @@ _KEYS = {
     "faults": "kind node peer offset_s by amount step planned_s not_done command "
     "effect_s confirmed_by recovered_s returned_early_s",
     "reasons": "exit_code word text",
-    "troubles": "code text word",
+    "troubles": "code text word bottleneck",
     "thresholds": "expression state unit limit value why aborted",
     "cluster": "nodes leader term",
     "histograms": "all reads writes uncorrected",

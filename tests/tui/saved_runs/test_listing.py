@@ -5,6 +5,7 @@ from itertools import pairwise
 import pytest
 from rich.cells import cell_len
 
+from confman_tui.core.errors import Bottleneck
 from confman_tui.results.manifest import Manifest, ManifestMetrics
 from confman_tui.tui.saved_runs.listing import (
     COLUMNS,
@@ -36,7 +37,12 @@ DAMAGED = RunRow("2025-11-24T16.00.00-write-1u-small", None, "/x/run.json is bro
         (row(metrics=GOOD), RunMarker.PASSED, "passed"),
         (row(metrics=ManifestMetrics(lost=2, verdict="2 lost")), RunMarker.FAILED, "2 lost"),
         (row(metrics=ManifestMetrics(verdict="no success")), RunMarker.FAILED, "no success"),
-        (row(metrics=ManifestMetrics(verdict="generator-bound")), RunMarker.WARNING, "generator-bound"),
+        (row(metrics=ManifestMetrics(verdict="generator-bound")), RunMarker.WARNING, "limited by this machine"),
+        (
+            row(metrics=ManifestMetrics(verdict="generator-bound", bottleneck=Bottleneck.OTHER_PROGRAMS)),
+            RunMarker.WARNING,
+            "this machine is busy",
+        ),
         (row(metrics=ManifestMetrics(verdict="stopped early"), stopped_early=True), RunMarker.STOPPED, "stopped early"),
         (row(complete=False), RunMarker.INCOMPLETE, "aborted"),
         (RunRow("x", manifest(complete=False), in_progress=True), RunMarker.INCOMPLETE, "in progress"),
