@@ -12,7 +12,7 @@ RESOLUTION = 1.05
 """The search ends when the lowest failing rate is at most this many times the highest passing rate."""
 MAX_TRIALS, MAX_TRIALS_WITH_ELECTION = 40, 3
 """The search ends after this many trials in total, or after this many trials that an election disturbed."""
-MAX_FAILURES_ON_BUSY_MACHINE = 3
+MAX_FAILURES_ON_BUSY_MACHINE = 2
 """An unreliable search ends after this many trials that failed while other programs filled the machine."""
 _FAR_BELOW = 0.8
 """A failure at this share of a sustained rate contradicts it; nearer ones are usual at the cluster's limit."""
