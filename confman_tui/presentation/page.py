@@ -130,8 +130,8 @@ class Remark:
     """Whether a dialog shows it below the tiles even if it has passed, as the evidence that nothing was lost."""
     short_cause: str = ""
     """Set if the system is known to behave so, such as with stale reads: the cause in one line."""
-    is_below_tables: bool = False
-    """Whether it follows the tables, because it says less about the result than they do."""
+    is_one_line_if_brief: bool = False
+    """Whether a brief page has only the ``short_cause``, to leave room for its tables."""
     example: Table = NO_TABLE
     """What proves it, in rows of a time, a mark and a text."""
 
@@ -286,11 +286,11 @@ class ResultPage:
 
     @property
     def leading_warnings(self) -> tuple[Remark, ...]:
-        return tuple(warning for warning in self.warnings if not warning.is_below_tables)
+        return self.warnings
 
     @property
     def closing_warnings(self) -> tuple[Remark, ...]:
-        return tuple(warning for warning in self.warnings if warning.is_below_tables)
+        return ()
 
     def without_diagnostics(self) -> ResultPage:
         """Return the page as it is shown without ``--verbose``: with all details of the result, but without those that
@@ -338,7 +338,7 @@ class ResultPage:
 
 
 def _with_brief_evidence(remark: Remark, details_in: str) -> Remark:
-    if remark.is_below_tables:
+    if remark.is_one_line_if_brief:
         return remark.in_short()
     if remark.short_cause:
         remark = replace(remark, example=NO_TABLE)

@@ -132,11 +132,10 @@ def stored_pages(tmp_path_factory):
 
 
 def warnings_in(renderer, page):
-    """An expected warning follows the tables, and is one line on a brief page."""
+    """An expected warning of a drill is one line on a brief page."""
     if renderer in ("terminal", "pipe"):
         page = page.brief("")
-    ordered = page.warnings if renderer == "junit" else (*page.leading_warnings, *page.closing_warnings)
-    return [unwrapped(warning.text) for warning in ordered]
+    return [unwrapped(warning.text) for warning in page.warnings]
 
 
 def assert_all_agree(page):

@@ -115,20 +115,24 @@ def test_a_run_without_recorded_replies_keeps_its_error_texts():
     assert "12 × no such thing" in render_text([page_of(result(outcome=failed))])
 
 
-@pytest.mark.parametrize(
-    ("ended", "is_expected"),
-    [
-        (drill(), True),
-        (drill(strict_reads=True), False),
-        (drill(replace(STALE, promised=True)), False),
-        (drill(replace(STALE, promised=None)), False),
-        (drill(replace(STALE, wrong=1)), False),
-    ],
-)
-def test_only_expected_stale_reads_follow_the_rounds(ended, is_expected):
-    for text in in_full(page_of(ended)):
+@pytest.mark.parametrize("ended", [drill(), drill(strict_reads=True), drill(replace(STALE, promised=True))])
+def test_a_drills_warning_comes_before_its_rounds(ended):
+    page = page_of(ended)
+    for text in in_full(page):
         assert text.count("returned an overwritten value") == 1
-        assert (text.index("returned an overwritten value") > text.index("Rounds")) == is_expected
+        assert text.index("returned an overwritten value") < text.index("Rounds")
+    for terminal in (TERMINAL, None):
+        _, below_the_verdict = brief_text([page], "", terminal).split("\n\n", 1)
+        assert below_the_verdict.index("linearizable") < below_the_verdict.index("Rounds")
+
+
+def test_a_drill_lists_only_the_elections_that_are_in_no_round_a_second_time():
+    def rows_by_title(*elections):
+        tables = (section.table for section in page_of(drill(elections=elections)).sections)
+        return {table.title: len(table.rows) for table in tables if "lections" in table.title}
+
+    assert rows_by_title(election()) == {}
+    assert rows_by_title(election(), replace(election(), origin=election().origin + 30)) == {"Other elections": 1}
 
 
 @pytest.mark.parametrize("findings", [(), (INTERRUPTION,)])

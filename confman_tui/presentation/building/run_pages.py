@@ -68,6 +68,7 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
         sections += _reply_sections(zip(labels, results, strict=True), names)
         sections.append(Section(_verification_table(results, names)))
     else:
+        sections.append(elections_section(results[0].elections, names))
         sections += _run_sections(results[0], names, causes_below_tiles=not sections[0].below_tiles)
     return ResultPage(
         ", ".join(labels),
@@ -98,7 +99,7 @@ def drill_page(drill: DrillEnded) -> ResultPage:
     measured = drill.measured
     names = names_of(loads)
     remarks = remarks_of(verdict_of(drill).reasons, findings_of(drill), RemarkContext(names, loads, [drill]))
-    remarks = [replace(remark, is_below_tables=bool(remark.short_cause)) for remark in remarks]
+    remarks = [replace(remark, is_one_line_if_brief=bool(remark.short_cause)) for remark in remarks]
     remarks += run_notes(replace(load, availability=()), names) if load is not None else ()
     # a node that the drill shut down is expected to be out of service
     ended_by_us = {round_.fault.node for round_ in drill.rounds if round_.fault and round_.fault.kind.ends_process}
@@ -109,9 +110,12 @@ def drill_page(drill: DrillEnded) -> ResultPage:
     sections = [
         Section.main(*(drill_table.recovery_table(drill.rounds, names, only_notable=brief) for brief in (False, True))),
         _thresholds_section([("", threshold) for threshold in thresholds]),
-        *(_run_sections(replace(load, verification=measured.verification), names) if load else ()),
-        *(() if load else [Section(run_tables.verification_table(measured.verification, names))]),
     ]
+    if load is None:
+        sections.append(Section(run_tables.verification_table(measured.verification, names)))
+    else:
+        sections.append(_elections_outside_rounds(load, drill, names))
+        sections += _run_sections(replace(load, verification=measured.verification), names)
     events = [
         (time_in_run_text(run, incident.at), incident)
         for run in loads
@@ -128,6 +132,12 @@ def drill_page(drill: DrillEnded) -> ResultPage:
         events=happened if is_violated else Section(happened.table),
         graphs=latency_graphs(load.outcome) if load is not None else (),
     )
+
+
+def _elections_outside_rounds(load: ScenarioResult, drill: DrillEnded, names: NodeNames) -> Section:
+    of_rounds = {round_.election.origin for round_ in drill.rounds if round_.election is not None}
+    section = elections_section([election for election in load.elections if election.origin not in of_rounds], names)
+    return replace(section, table=replace(section.table, title="Other elections")) if section.table else section
 
 
 def series_page(series: RunSeries) -> ResultPage:
@@ -288,10 +298,9 @@ def _run_sections(result: ScenarioResult, names: NodeNames, *, causes_below_tile
     usage = Section(run_tables.resource_usage_table(result.generator, names))
     if result.generator_bound is None:  # otherwise the generator's numbers are the evidence of a warning
         usage = replace(usage, without_diagnostics=run_tables.node_cpu_table(result.generator, names))
-    elections = elections_section(result.elections, names)
     (failures,) = _reply_sections([("", result)], names)
     if causes_below_tiles:
         outcome = result.outcome
         causes = run_tables.failures_table(outcome.failures_by_cause, outcome, outcome.requests)
         failures = replace(failures, below_tiles=causes, may_be_cut=True)
-    return [elections, failures, *map(Section, columns), usage]
+    return [failures, *map(Section, columns), usage]

@@ -38,13 +38,14 @@ _HEADING = ("run", "req/s", "p99 ms", "failed", "write downtime", "lost")
 _NO_SPEED = (UNKNOWN_TEXT, UNKNOWN_TEXT)
 
 
-def session_page(command: CommandResult) -> ResultPage:
+def session_page(command: CommandResult, earlier_runs: int = 0) -> ResultPage:
+    """Build the page, whose numbers go on from the ``earlier_runs`` of the same program."""
     names = NodeNames({**names_of(command.runs).by_url, **command.node_names})
     pages = [_page_of(part) for part in command.results]
     remarks: list[Remark] = []
     rows = []
     leader_changes: list[tuple[str, Election]] = []
-    for number, (part, page) in enumerate(zip(command.results, pages, strict=True), 1):
+    for number, (part, page) in enumerate(zip(command.results, pages, strict=True), earlier_runs + 1):
         remarks += of_run(f"#{number}", page.warnings)
         if isinstance(part, ScenarioResult):
             remarks += of_run(f"#{number}", changed_load_remarks(part))
@@ -148,7 +149,7 @@ def _with_common_warnings_alike(remarks: Sequence[Remark]) -> Iterator[Remark]:
 
 def _shortened(remark: Remark) -> Remark:
     """Leave out the advice on a warning. A failure stays whole."""
-    return replace(remark.in_short(), advice="", is_below_tables=False) if remark.status == "warning" else remark
+    return replace(remark.in_short(), advice="") if remark.status == "warning" else remark
 
 
 def _remarks_outside_runs(command: CommandResult, names: NodeNames) -> Iterator[Remark]:

@@ -49,15 +49,13 @@ def _page_blocks(page: ResultPage, width: int, *, with_tiles: bool) -> Iterator[
     head = head_lines(page.head, width) if with_tiles else paragraph(page.head.sentence, width, hang="    ")
     yield [*head, *_paragraphs(page.intro, width, hang="    ")]
     hints = () if with_tiles else page.head.hints
-    remarks = (*page.leading_warnings, *page.notes, *page.passed_checks)
-    yield [*remark_lines(remarks, width), *_paragraphs(hints, width, first="· ")]
+    yield [*remark_lines(page.remarks, width), *_paragraphs(hints, width, first="· ")]
     yield repeat_lines(page, width)
+    for other in page.other_violations:
+        yield other_violation_lines(other, width)
     for section in (*page.sections, page.events):
         if section.place != "setup":
             yield section_lines(section, width)
-    for other in page.other_violations:
-        yield other_violation_lines(other, width)
-    yield remark_lines(page.closing_warnings, width)
     # a phrase of the footer is never wrapped, so that its path or command can be copied
     footer: list[StyledLine] = [[(line, "dim")] for line in packed(page.footer, width, " · ")]
     yield [*_paragraphs(page.caveats, width, "dim", hang="  "), *footer]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from itertools import zip_longest
 
 from confman_tui.cluster.downtime.usual_writes import MIN_DOWNTIME_S
 from confman_tui.elections.record.phases import won_s
@@ -38,6 +39,7 @@ _CLIENT_IMPACT_COLUMNS = {"downtime": "without_writes_s", "stall": "client_stall
 _BRIEF_COLUMNS = ("round", "node", "member", "leader change", "winner", *_CLIENT_IMPACT_COLUMNS, "±")
 _TILE_NAMES = {"downtime": "write downtime", "stall": "client stall"}
 _BRIEF_ROUNDS, _BRIEF_TOTALS = 8, ("median", "max", "total")
+_MISSED_TITLE = "writes missed"
 _NOTABLE_RECOVERY_S = 10.0
 _RECOVERY_NOTES = (
     "seconds after the node was brought back: it responded, followed the leader, caught up",
@@ -50,6 +52,7 @@ def rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames = NO_NAMES) ->
     table = (_rolling_restart_table if any(one.rolling for one in rounds) else _election_table)(rounds, name_of)
     if any(_needs_margin(round_) for round_ in rounds if round_.judged):
         table = _with_margins(table, rounds)
+    table = _with_missed_writes(table, rounds)
     notes = [*(note for one in rounds for note in _round_notes(one, name_of)), *table.notes]
     if errors := [round_metrics(one)["uncertainty_s"] or 0.0 for one in rounds if one.judged]:
         precision = (
@@ -81,6 +84,16 @@ def _with_margins(table: Table, rounds: Sequence[DrillRound]) -> Table:
     margins += [""] * (len(table.rows) - len(rounds))
     rows = [(*row[:place], margin, *row[place:]) for row, margin in zip(table.rows, margins, strict=True)]
     return replace(table, heading=(*table.heading[:place], "±", *table.heading[place:]), rows=rows)
+
+
+def _with_missed_writes(table: Table, rounds: Sequence[DrillRound]) -> Table:
+    missed = [round_.election and round_.election.writes_missed for round_ in rounds]
+    if not any(missed):
+        return table
+    cells = [UNKNOWN_TEXT if writes is None else f"{writes:,.0f}" for writes in missed]
+    rows = [(*row, cell) for row, cell in zip_longest(table.rows, cells, fillvalue="")]
+    spare = (_MISSED_TITLE, *table.optional_columns)
+    return replace(table, heading=(*table.heading, _MISSED_TITLE), rows=rows, optional_columns=spare)
 
 
 def brief_rounds_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:

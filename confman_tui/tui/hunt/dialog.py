@@ -26,4 +26,4 @@ class HuntDialog(ResultDialog):
         page = self.page
         self.write("verdict", head_block(page))
         others = map(other_violation_block, page.other_violations)
-        self.write("rest", page.events, *others, *page.sections, *closing_blocks(page))
+        self.write("rest", *others, page.events, *page.sections, *closing_blocks(page))

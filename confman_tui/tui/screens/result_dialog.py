@@ -102,7 +102,7 @@ def head_block(page: ResultPage) -> Block:
         problems = [line for problem in page.file_problems for line in text.paragraph(problem, width, "warn", "▲ ")]
         intro = [line for sentence in page.intro for line in text.paragraph(sentence, width, hang="  ")]
         prominent = (check for check in page.passed_checks if check.is_prominent)
-        remarks = remarks_block((*page.leading_warnings, *page.notes, *prominent))(width, look)
+        remarks = remarks_block((*page.warnings, *page.notes, *prominent))(width, look)
         return [
             *_contents([*problems, *text.head_lines(page.head, width), *intro], look),
             *([Content(), *remarks] if remarks else ()),
@@ -129,9 +129,9 @@ def caveats_block(page: ResultPage) -> Table:
 
 
 def closing_blocks(page: ResultPage) -> list[Block]:
-    """Return what every result ends with: expected warnings, the other passed checks, and how to read the numbers."""
+    """Return what every result ends with: the other passed checks, and how to read the numbers."""
     checks = [check for check in page.passed_checks if not check.is_prominent]
-    return [remarks_block([*page.closing_warnings, *checks]), caveats_block(page)]
+    return [remarks_block(checks), caveats_block(page)]
 
 
 def table_lines(table: Table | Section, width: int, look: ThemeStyles) -> list[Content]:

@@ -16,7 +16,7 @@ from confman_tui.session.events import Phase
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.screens.dialog import Box
-from confman_tui.tui.screens.result_dialog import ResultDialog, closing_blocks, head_block, text_block
+from confman_tui.tui.screens.result_dialog import ResultDialog, closing_blocks, head_block, remarks_block, text_block
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean
 
@@ -67,14 +67,14 @@ class SeriesDialog(ResultDialog):
         page = self.as_shown(series_page(series))
         done = len(series.points)
         wanted = len(series.wanted)
+        of_steps = remarks_block([warning for warning in page.warnings if warning.where])
         if (found := series.capacity) is not None and self._state.searching_capacity:
             so_far = f"{found.rps:,} {found.unit} sustained so far" if found.rps else "looking for the highest rate"
-            self.write(
-                "verdict",
-                text_block((f"{so_far} at {found.objective}", "plain"), (self._capacity_trial_status(), "warn")),
-            )
+            progress = text_block((f"{so_far} at {found.objective}", "plain"), (self._capacity_trial_status(), "warn"))
+            self.write("verdict", progress, of_steps)
         elif found is None and done < wanted and not series.stopped_early:
-            self.write("verdict", text_block((page.head.subject, "plain"), (f"{done} of {wanted} steps done", "warn")))
+            progress = text_block((page.head.subject, "plain"), (f"{done} of {wanted} steps done", "warn"))
+            self.write("verdict", progress, of_steps)
         elif found is not None and not series.points:
             self.write("verdict", text_block((found.cut_short, "warn")))
         else:
