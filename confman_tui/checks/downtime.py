@@ -38,23 +38,26 @@ def downtime_finding(
         max_s=max(outages_s, default=0.0),
         gaps=len(outages_s),
         total_s=sum(outages_s),
-        why=reasons_text(known, verification, parts, cause),
+        why=reasons_text(reasons, verification, parts, cause),
     )
     status = FindingStatus.WARNING if outages_s else FindingStatus.PASSED
     return Finding.of_check(CHECK, status, statement, metrics={"outages": events, "max_s": statement.max_s})
 
 
 def reasons_text(
-    reasons: Sequence[DowntimeReason],
+    reasons: Sequence[DowntimeReason | None],
     verification: Verification | None,
     parts: Sequence[DowntimePart] = (),
     cause: str = "",
 ) -> str:
     """Say what caused the outages, which have one of ``reasons`` each, with the advice for the longest, or
-    else its diagnosed ``cause``."""
+    else its diagnosed ``cause``. One cause stands alone only if it is that of all."""
     causes = totals_by_cause(parts)
+    known = [reason for reason in reasons if reason is not None]
     if not parts:
-        texts = list(dict.fromkeys(reason.text for reason in reasons))
+        texts = list(dict.fromkeys(reason.text for reason in known))
+        if 0 < len(known) < len(reasons):
+            texts.append(f"{len(reasons) - len(known):,} unexplained")
     elif len(causes) == 1:
         texts = [causes[0].text]
     elif len(reasons) == 1:
@@ -62,8 +65,8 @@ def reasons_text(
     else:
         texts = [totals_text(parts)]
     if cause:
-        return "; ".join([*texts, cause])
-    main = main_reason(parts, next((reason for reason in reasons if reason.advice), None))
+        return "; ".join([*texts, f"the longest: {cause}" if len(reasons) > 1 else cause])
+    main = main_reason(parts, next((reason for reason in known if reason.advice), None))
     if main is None or not main.advice:
         return "; ".join(texts)
     if verification is not None and verification.conclusive and verification.unknown:

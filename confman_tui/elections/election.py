@@ -96,17 +96,17 @@ class Election:
     """How long the cluster was away, if somebody restarted it meanwhile. The two terms are then not comparable."""
     diagnosis: ElectionDiagnosis | None = None
     """What people are told of the cause. No verdict depends on it. None until the election has its record."""
+    has_others_stall: bool = False
+    """Whether the stall in ``client_stall_s`` only overlaps this election, and began before or after it."""
 
     @property
     def is_restart(self) -> bool:
         return self.restart_away_s is not None
 
     @property
-    def elected_s(self) -> float | None:
-        """`serving_s` for display: no later than the first write, which can precede the poll that shows the leader."""
-        if self.serving_s is None or self.first_write_s is None:
-            return self.serving_s
-        return min(self.serving_s, self.first_write_s)
+    def own_stall_s(self) -> float | None:
+        """`client_stall_s` for display: None if that stall is not this election's."""
+        return None if self.has_others_stall else self.client_stall_s
 
     @property
     def shown_diagnosis(self) -> ElectionDiagnosis | None:

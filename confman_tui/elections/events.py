@@ -9,6 +9,8 @@ from confman_tui.cluster.node_logs import LogSource
 
 BRIEF_SILENCE = "brief_silence"
 """The ``reason`` of `ElectionEventKind.BACK` for a node that had only missed a few polls."""
+REFUSES_CLIENTS = "refuses_clients"
+"""The ``reason`` of `ElectionEventKind.UNRESPONSIVE` for a node that has closed its port, but still runs."""
 SNAPSHOT_BEGUN = "begun"
 """The ``reason`` of `ElectionEventKind.SNAPSHOT` for a snapshot's beginning."""
 
@@ -124,6 +126,19 @@ class LoggedEvent:
     votes: int | None = None
     uncertainty_s: float = 0.0
     seconds: float | None = None
+    election_timeout_ms: int | None = None
+    """The shortest election timeout with which the node has started, if this is its start and it logged that."""
+
+
+@dataclass(frozen=True, slots=True)
+class FaultInEffect:
+    """An injected fault that has not been undone. See `Fault` for the fields."""
+
+    kind: str
+    """The value of a `FaultKind`."""
+    node: str
+    amount: float | None = None
+    peer: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -168,6 +183,10 @@ class ElectionContext:
     """The user's own nodes whose logs were not followed when the election began, and why."""
     non_voters: tuple[str, ...] = ()
     """The endpoints that had no vote when the election began: learners, proxies and removed members."""
+    earlier_faults: tuple[FaultInEffect, ...] = ()
+    """Those that were in effect when the election began, besides its own."""
+    election_timeout_ms: tuple[int, int] | None = None
+    """The range of the election timeout, if this program has set it or the winner has logged it."""
 
     @property
     def has_only_some_logs(self) -> bool:

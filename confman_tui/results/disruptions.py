@@ -11,6 +11,9 @@ from confman_tui.cluster.injected_fault import SAME_ONSET_S, Fault
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.settings.faults.kinds import FaultKind
 
+OWN_STALL_CAUSE = "not caused by the cluster: this program was stalled"
+"""The `Outage.cause` if this program stood still for most of the outage."""
+
 
 @dataclass(frozen=True, slots=True)
 class CommandRun:
@@ -115,11 +118,26 @@ def cause_in_place_of_advice(outages: Sequence[Outage]) -> str:
     return "" if diagnosis is None or diagnosis.may_be_only_slow else diagnosis.label
 
 
+class _OwnStall(DowntimePart):
+    """An outage that only this program saw, because it did not run."""
+
+    @property
+    def text(self) -> str:
+        return "this program was stalled"
+
+
 def parts_of_all(outages: Sequence[Outage]) -> list[DowntimePart]:
-    """Return the parts of these outages; none if any has a reason but was not divided."""
-    if any(outage.reason is not None and not outage.parts for outage in outages):
-        return []
-    return [part for outage in outages for part in outage.parts]
+    """Return parts that add up to these outages, also to those without a known cause. Return none if no cause is known,
+    or if an outage has a reason but was not divided."""
+    parts: list[DowntimePart] = []
+    for outage in outages:
+        if outage.cause == OWN_STALL_CAUSE:
+            parts.append(_OwnStall(None, outage.seconds))
+        elif outage.reason is not None and not outage.parts:
+            return []
+        else:
+            parts += outage.parts or [DowntimePart(None, outage.seconds)]
+    return parts if any(outage.parts or outage.cause == OWN_STALL_CAUSE for outage in outages) else []
 
 
 def downtime_events(outages: Iterable[Outage]) -> list[list[Outage]]:

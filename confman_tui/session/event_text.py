@@ -118,6 +118,8 @@ def _election_line(
             return None  # the downtime has a line of its own
         case ElectionMeasured(election) if election.is_restart:
             return None  # so has the restart
+        case ElectionMeasured(election, stall_ended=True) if election.has_others_stall:
+            return None
         case ElectionMeasured(election, stall_ended=True):
             level = Level.WARNING if election.stalled_users else Level.INFO
             return EventLine(now, "…", str(worst_stall([election])), Topic.CLUSTER, level)
@@ -275,7 +277,7 @@ def _downtime_line(window: WriteWindow, end: float) -> EventLine | None:
     reason = window.reason
     if reason is not None and reason.continues and len(window.parts) < 2:
         return None
-    text = f"writes resumed after {formatting.short_seconds(window.seconds or 0.0)} of downtime"
+    text = f"writes resumed after {formatting.seconds(window.seconds or 0.0)} of downtime"
     text += f" ({window.intended:,} scheduled meanwhile)" if window.intended else ""
     if why := downtime_reason_text(window):
         text += f": {why}"
@@ -302,7 +304,7 @@ def _diagnosed_downtime_line(event: DowntimeDiagnosed, node_name: NodeNamer, now
 
 
 def _revised_downtime_line(event: WindowRevised, now: float) -> EventLine:
-    length = formatting.short_seconds(event.window.seconds or 0.0)
+    length = formatting.seconds(event.window.seconds or 0.0)
     text = f"with all its writes reported, the downtime was {length}"
     if not event.is_downtime:
         text = f"the gap of {length} was not downtime: acknowledgements were reported late"
@@ -366,7 +368,7 @@ def _throughput_recovery_line(election: Election) -> EventLine | None:
     if election.recover90_s is None:
         return None
     at = election.origin + election.recover90_s
-    return EventLine(at, "↗", f"back at 90 % after {formatting.short_seconds(election.recover90_s)}", Topic.CLUSTER)
+    return EventLine(at, "↗", f"throughput back after {formatting.seconds(election.recover90_s)}", Topic.CLUSTER)
 
 
 _ENDS = {
@@ -423,7 +425,7 @@ def _drill_round_line(round_: DrillRound, node_name: NodeNamer, now: float) -> E
     if not round_.judged:
         return EventLine(now, "◆", f"{head} inconclusive: {round_.reason}{back}", Topic.RUNS, Level.WARNING)
     gap = round_downtime(round_)
-    length = formatting.short_seconds(gap.seconds) if gap.seconds else "no"
+    length = formatting.seconds(gap.seconds) if gap.seconds else "no"
     if gap.is_imprecise:
         length = format_number(duration(gap.seconds, gap.margin))
     text = f"{head}: {length} write downtime"

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from confman_tui.elections.election import Election
+from confman_tui.elections.record.times import times_of
 from confman_tui.elections.text.explanation import explanation_text
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.tables import election_text
+from confman_tui.results.formatting import seconds
 from confman_tui.results.shown_names import NodeNames
-from confman_tui.tui import numbers
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean
 
@@ -17,7 +18,7 @@ from confman_tui.tui.text import clean
 def election_duration_s(election: Election) -> float:
     """Return the seconds from the election's start to its last known step, or until all nodes agreed on the leader."""
     steps = (election.lost_s, election.claim_s, election.serving_s, election.agree_s, election.first_write_s)
-    return max(seconds or 0.0 for seconds in steps)
+    return max(at_s or 0.0 for at_s in steps)
 
 
 def cause_label(election: Election, names: Mapping[str, str]) -> str:
@@ -39,15 +40,14 @@ def headline_text(election: Election, names: Mapping[str, str], *, ongoing: bool
 
 def cost_text(election: Election) -> str:
     """Return the write downtime or, where nothing writes, the time until the new leader; empty if neither is known."""
-    if election.earlier_downtime_s and election.first_write_s is not None:
-        return f"{numbers.short_seconds(election.first_write_s)} more write downtime"
     if election.without_writes_s is not None:
-        return f"{numbers.short_seconds(election.without_writes_s)} write downtime"
+        return f"{seconds(election.without_writes_s)} write downtime" + (
+            ", which began earlier" if election.earlier_downtime_s else ""
+        )
     if election.first_write_s is not None:
         return "write downtime unknown" if unproven_downtime(election).seconds else "no write downtime"
-    if election.elected_s is None:
-        return ""
-    return f"{'back' if election.stalled else 'elected'} after {numbers.short_seconds(election.elected_s)}"
+    serving_s = times_of(election).serving_s
+    return "" if serving_s is None else f"serving after {seconds(serving_s)}"
 
 
 def why_text(election: Election, names: Mapping[str, str]) -> str:

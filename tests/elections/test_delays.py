@@ -23,21 +23,21 @@ def with_context(election, **context):
 def test_a_plain_election_waited_for_the_timeout():
     seen = ObservedElection()
     seen.log_win(1.5)
-    assert seen.explanation(1.55) == "a was killed. Waiting for the election timeout took 1.5 s."
+    assert seen.explanation(1.55) == "a was killed. Waiting for the election timeout took 1.49 s."
 
 
 def test_a_pre_vote_is_not_part_of_the_timeout():
     seen = ObservedElection()
     seen.log(1.1, B, "timeout", 2)
     seen.log_win(1.3)
-    assert seen.explanation(1.35) == "a was killed. Waiting for the election timeout took 1.1 s."
+    assert seen.explanation(1.35) == "a was killed. Waiting for the election timeout took 1.10 s."
 
 
 def test_polls_show_the_timeout_after_a_kill():
     seen = ObservedElection()
     seen.poll(0.02, A, "refused")
     seen.poll(1.2, B, "leader", 3, B)
-    assert seen.explanation(1.25) == "a was killed. Waiting for the election timeout took 1.2 s."
+    assert seen.explanation(1.25) == "a was killed. Waiting for the election timeout took 1.20 s."
 
 
 def test_no_timeout_is_claimed_if_no_follower_was_seen_to_give_up():
@@ -47,7 +47,7 @@ def test_no_timeout_is_claimed_if_no_follower_was_seen_to_give_up():
 def test_the_time_under_a_slowed_leader_is_not_called_a_timeout():
     seen = ObservedElection("slow")
     seen.log_win(9.0)
-    assert seen.explanation(9.1) == "a was slowed. It took 9.0 s until a follower gave up the leader."
+    assert seen.explanation(9.1) == "a was slowed. It took 8.99 s until a follower gave up the leader."
 
 
 def test_a_transfer_waits_for_no_timeout():
@@ -105,7 +105,7 @@ def test_a_split_vote_needs_candidates_that_reached_each_other(library, rejected
 
 def test_a_split_vote_costs_the_time_until_the_next_term():
     explanation = two_candidates({B: 1.13, C: 1.13}).explanation(2.95, term=4)
-    assert explanation.endswith("Term 3 had a split vote, which cost 1.8 s.")
+    assert explanation.endswith("Term 3 had a split vote, which cost 1.79 s.")
 
 
 @pytest.mark.parametrize(
@@ -137,12 +137,12 @@ def test_a_storm_names_only_the_split_votes_that_its_remaining_events_prove(reas
         seen.log(term + late_s, C, "rejection", term, peer=B, reason="already_voted")
     seen.log_win(60, term=60)
     explanation = seen.explanation(60.1, term=60)
-    assert "voting took 57.0 s and 58 terms" in explanation
+    assert "voting took 57.00 s and 58 terms" in explanation
     assert ("split votes" in explanation) == is_split
 
 
 def test_one_candidate_is_no_split_vote():
-    assert lost_term().explanation(2.95, term=4) == "a was killed. Term 3 had no winner, which cost 1.8 s."
+    assert lost_term().explanation(2.95, term=4) == "a was killed. Term 3 had no winner, which cost 1.79 s."
 
 
 @pytest.mark.parametrize("second_campaign_s", [1.2, 2.1])
@@ -152,20 +152,20 @@ def test_a_candidate_rejected_for_the_old_leader_splits_no_vote(second_campaign_
     seen.log(1.11, B, "rejection", term, peer=peer, reason="has_leader")
     seen.log(second_campaign_s, B, "campaign", 3)
     seen.log(second_campaign_s, C, "rejection", 3, peer=B, reason="already_voted")
-    assert seen.explanation(2.95, term=4) == "a was killed. Term 3 had no winner, which cost 1.8 s."
+    assert seen.explanation(2.95, term=4) == "a was killed. Term 3 had no winner, which cost 1.79 s."
 
 
 def test_an_isolated_candidate_splits_no_vote():
     seen = lost_term("isolate")
     seen.log(1.12, A, "campaign", 3)
-    assert seen.explanation(2.95, term=4) == "a was isolated. Term 3 had no winner, which cost 1.8 s."
+    assert seen.explanation(2.95, term=4) == "a was isolated. Term 3 had no winner, which cost 1.79 s."
 
 
 def test_two_candidates_are_no_split_vote_if_one_wins():
     seen = ObservedElection()
     seen.log(1.49, C, "campaign", 3)
     seen.log_win(1.5)
-    assert seen.explanation(1.55) == "a was killed. Waiting for the election timeout took 1.5 s."
+    assert seen.explanation(1.55) == "a was killed. Waiting for the election timeout took 1.49 s."
 
 
 def test_polls_and_counters_show_neither_a_split_vote_nor_that_nobody_won():
@@ -174,7 +174,7 @@ def test_polls_and_counters_show_neither_a_split_vote_nor_that_nobody_won():
         seen.poll(1.1, node, "not_ready", 3)
         seen.scrape(1.5, node, to_candidate=1)
     seen.poll(2.9, B, "leader", 4, B)
-    assert seen.explanation(2.95, term=4) == "a was killed. No winner was seen in term 3, which cost 1.8 s."
+    assert seen.explanation(2.95, term=4) == "a was killed. No winner was seen in term 3, which cost 1.80 s."
 
 
 @pytest.mark.parametrize(
@@ -183,14 +183,16 @@ def test_polls_and_counters_show_neither_a_split_vote_nor_that_nobody_won():
 def test_an_older_log_needs_the_voters_reason(reason, delay):
     seen = lost_term()
     seen.log(1.11, B, "rejection", 3, peer=C, reason=reason)
-    assert seen.explanation(2.95, term=4) == f"a was killed. {delay}, which cost 1.8 s."
+    assert seen.explanation(2.95, term=4) == f"a was killed. {delay}, which cost 1.79 s."
 
 
 def test_an_older_log_can_fail_a_pre_vote():
     seen = ObservedElection()
     seen.log(1.0, B, "rejection", 3, peer=C, reason="older_log", in_pre_vote=True)
     seen.log_win(1.8)
-    assert seen.explanation(1.85).endswith("1.0 s; then candidate c was rejected for its older log, which cost 0.8 s.")
+    assert seen.explanation(1.85).endswith(
+        "1.00 s; then candidate c was rejected for its older log, which cost 0.79 s."
+    )
 
 
 @pytest.mark.parametrize(
@@ -227,7 +229,7 @@ def test_an_older_log_costs_a_pre_vote_only_if_the_candidate_would_have_had_a_qu
 def test_a_term_whose_winner_fell_had_a_winner():
     seen = lost_term()
     seen.log(1.2, C, "win", 3)
-    assert seen.explanation(2.95, term=4).endswith("term 3, c, lost its leadership again, which cost 1.8 s.")
+    assert seen.explanation(2.95, term=4).endswith("term 3, c, lost its leadership again, which cost 1.79 s.")
 
 
 def paused_leader(library, timeouts_s):
@@ -241,7 +243,7 @@ def paused_leader(library, timeouts_s):
 
 def test_dotnext_waits_for_a_silent_node():
     explanation = paused_leader(RaftLibrary.DOTNEXT, (3.3, 4.81, 6.32))
-    assert explanation == "a was paused. Three waits for a, which was silent, took 4.5 s."
+    assert explanation == "a was paused. Three waits for a, which was silent, took 4.50 s."
 
 
 @pytest.mark.parametrize(
@@ -255,7 +257,7 @@ def test_a_timeout_that_held_nothing_up_is_no_wait(library, timeouts_s):
 def test_a_leader_was_slow_to_serve_if_writes_failed_after_its_win():
     seen = ObservedElection()
     seen.log_win(1.0)
-    assert seen.explanation(3.0) == "a was killed. The winner, b, was slow to serve, which cost 2.0 s."
+    assert seen.explanation(3.0) == "a was killed. The winner, b, was slow to take writes, which cost 2.00 s."
 
 
 @pytest.mark.parametrize("changes", [{"write_uncertainty_s": 1.0}, {"without_writes_s": None}])
@@ -278,7 +280,7 @@ def test_time_without_a_quorum_is_not_blamed_on_the_candidates():
     seen.log(1.0, B, "campaign", 3)
     seen.fault(6, C, "heal")
     seen.log_win(6.02, term=4)
-    assert seen.explanation(6.1, term=4) == "a was killed. For 6.0 s, too many voters were away for a quorum."
+    assert seen.explanation(6.1, term=4) == "a was killed. For 6.00 s, too many voters were away for a quorum."
 
 
 def test_an_earlier_return_does_not_end_the_time_without_a_quorum():
@@ -290,7 +292,7 @@ def test_an_earlier_return_does_not_end_the_time_without_a_quorum():
     seen.poll(0.05, A, "not_ready", 2)
     seen.poll(4, B, "follower", 2, A)
     seen.log_win(5.2)
-    assert "For 4.0 s, too many voters were away" in seen.explanation(5.25)
+    assert "For 4.00 s, too many voters were away" in seen.explanation(5.25)
 
 
 @pytest.mark.parametrize("non_voters", [(D,), ()], ids=["listed", "only counted"])

@@ -8,6 +8,7 @@ from confman_tui.load.run_model import Cause, SecondSample
 from confman_tui.load.workers.master_side.merge import SecondsMerger
 from confman_tui.session.monitors.stall_log import StallLog
 from tests.support.load_runs import plan, second_of
+from tests.support.result_samples import election
 from tests.support.waiting import DEADLINE_S, wait_for
 
 
@@ -69,6 +70,16 @@ def test_a_stall_counts_to_its_end_for_the_period_it_began_in():
     assert log.stall_between(4.1, 4.5) == (0.1, 0)
     assert log.stall_between(10, 11) is None
     assert (log.all_stalls_over(1.5), log.all_stalls_over(5.5)) == (True, False)
+
+
+@pytest.mark.parametrize(("origin", "is_others"), [(1.0, False), (4.0, True)])
+def test_a_stall_is_that_of_the_election_with_which_it_began(origin, is_others):
+    log = StallLog()
+    totals = RunTotals(0)
+    for at in range(1, 9):
+        log.add(totals.add(second_of(at, at + 1, users=5, client_stall_s=at, stalled=[0], still_stalled=int(at < 8))))
+    measured = log.with_client_stall(election(origin=origin, first_write_s=0.1, serving_s=0.1, without_writes_s=None))
+    assert (measured.client_stall_s, measured.has_others_stall) == (8, is_others)
 
 
 @pytest.mark.heavy

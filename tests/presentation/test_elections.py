@@ -19,7 +19,7 @@ from tests.support.pages import in_pipe, on_terminal, page_of, unwrapped
 from tests.support.pictured_elections import OLD, OTHER, WINNER, event, plain_election
 from tests.support.result_samples import START, drill_of, result
 
-EXPLAINED = "was killed. Waiting for the election timeout took 1.2 s"
+EXPLAINED = "was killed. Waiting for the election timeout took 1.20 s"
 
 
 def report_of(*elections):
@@ -76,7 +76,7 @@ def test_summaries_have_the_explanation_once_and_no_events():
     run = result(elections=(plain_election(),))
     for text in map(unwrapped, (in_pipe(run), on_terminal(run), render_markdown([page_of(run)]))):
         assert text.count(EXPLAINED) == 1
-        assert "elected in term 7 after 1.45 s" in text
+        assert "elected in term 7 after 1.40 s" in text
         assert "campaigns" not in text
     assert "6.45 s 127.0.0.1:6200 elected" in unwrapped(in_pipe(run))
 

@@ -168,7 +168,7 @@ def test_explained_elections_and_a_hunt_with_a_keys_history_of_0_8_0(tmp_path, s
     assert "problems" not in listed
     assert {run["kind"] for run in listed["runs"]} == {"scenario", "drill", "watch", "hunt", "step"}
     for run, shown in (
-        ("cas-2u", "node-1 was paused. Waiting for the election timeout took 0.9 s."),
+        ("cas-2u", "node-1 was paused. Waiting for the election timeout took 0.95 s."),
         ("drill", "1.46 ± 0.08 s"),
         ("hunt", "key-f7f520000253"),
     ):

@@ -128,7 +128,7 @@ def test_warning_and_error_notices_have_the_problems_topic():
 def test_an_election_that_has_a_line_gets_another_about_its_recovery_only():
     election = measured()
     assert line(ElectionMeasured(election)).text.startswith(":6200 elected in term 7 after 1.50 s; ")
-    assert line(ElectionMeasured(election), election.origin).text == "back at 90 % after 2.40 s"
+    assert line(ElectionMeasured(election), election.origin).text == "throughput back after 2.40 s"
     assert log_line_of(ElectionMeasured(replace(election, recover90_s=None)), port, (election.origin,), 160.0) is None
     assert line(ElectionMeasured(replace(election, new_leader=None))).text.startswith("election without a winner")
 
@@ -162,7 +162,7 @@ def test_a_recovery_has_one_line_for_its_steps_and_one_for_its_cost():
     steps = line(ReturnMeasured(replace(found, over=False)))
     assert steps.text == "recovery of :6100: responds after 0.02 s, follows after 0.05 s, caught up after 0.11 s"
     assert steps.at == found.at + 0.11
-    cost = "writes at 62 % for 1.4 s, 3 writes failed, leader lost again after 0.31 s"
+    cost = "write throughput at 62 % for 1.40 s, 3 writes failed, leader lost again after 0.31 s"
     assert line(ReturnMeasured(found)).text == f"recovery of :6100: {cost}"
     free = replace(found, dip_s=0.0, writes_failed=0, election_s=None)
     assert log_line_of(ReturnMeasured(free), port, (), 160.0) is None

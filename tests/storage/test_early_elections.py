@@ -20,7 +20,7 @@ EXPECTED = {
     "isolate": [THREE_WAITS, THREE_WAITS, "Terms 5 and 6 had no winner", THREE_WAITS],
     "load": ["a snapshot of"] * 2,
     "debug": ["Term 2 had a split vote"],
-    "old": ["slow to serve"],
+    "old": ["slow to take writes"],
 }
 
 

@@ -139,7 +139,7 @@ async def test_the_screen_shows_the_entry_while_the_election_goes_on_and_afterwa
         assert "electing" not in text
         assert "◔ kill :6100 → :6200, term 7" in text
         assert "elected 1.50 s · write downtime 1.62 s" in text
-        assert "90 % rate" not in text
+        assert "throughput back" not in text
         assert "all agree" not in text
         board.app.dashboard.log_pane.focus()
         await board.drawn()
@@ -154,7 +154,7 @@ async def test_a_drill_has_a_bar_for_each_round_to_one_scale(tmp_path):
         lines = [line for line in board.lines() if "▒▒▒" in line]
         assert len(lines) == 3
         assert all("1.62 s" in line for line in lines)
-        assert any("▒ detection and voting" in line and "█ first write" in line for line in board.lines())
+        assert any("▒ detection and voting" in line and "█ takeover" in line for line in board.lines())
 
 
 @pytest.mark.heavy

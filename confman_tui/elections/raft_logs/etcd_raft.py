@@ -40,6 +40,8 @@ _SHUTDOWN = re.compile(
     r"received signal; shutting down$|received \w+ signal, shutting down\.\.\.$|the member has been permanently removed"
 )
 _SLOW_FSYNC = re.compile(r'(?:slow fdatasync: took="|sync duration of )(?:(\d{1,4})m)?(\d{1,2}(?:\.\d+)?)s')
+_OLD_TIMEOUT_SETTING = re.compile(r"election = (\d{1,5})ms")
+_TIMEOUT_SETTING = re.compile(r'starting an etcd server:.* election-timeout="(\d{1,3}(?:\.\d{1,3})?)(m?s)"')
 _SERVER_LOGGERS = ("", "etcdserver", "wal")
 _OLD_OSUTIL = "pkg/osutil: "
 """A logger of etcd 3.4, whose slash makes it a part of the message."""
@@ -65,6 +67,8 @@ class EtcdParser(LogParser):
         "permanently removed",
         "slow fdatasync",
         "sync duration",
+        "election = ",
+        "starting an etcd server",
     )
 
     def __init__(self) -> None:
@@ -76,12 +80,16 @@ class EtcdParser(LogParser):
         self._transfer: tuple[str, float] = ("", 0.0)
         """To whom the node last began to transfer its leadership, and when."""
         self._was_told_to_campaign = False
+        self._election_timeout_ms: int | None = None
+        """The setting of a process that is starting."""
 
     def parse(self, line: NodeLogLine) -> Iterator[ParsedEvent]:
         split = split_go_line(line.text) if self.has_keyword(line) else None
         if split is None:
             return
-        if (event := _event_of_server(split, line.text)) is not None:
+        if (timeout_ms := _election_timeout_ms(split)) is not None:
+            self._election_timeout_ms = timeout_ms
+        elif (event := _event_of_server(split, line.text)) is not None:
             yield event
         elif split.may_be_from_raft and (found := _MESSAGE.fullmatch(split.message)):
             if _GROUP_FIELD.search(split.message_with_fields):
@@ -96,7 +104,8 @@ class EtcdParser(LogParser):
         if found := _STARTED.fullmatch(message):
             self._campaign_term = 0
             self._step_down = None
-            yield ParsedEvent(Kind.BACK, int(found["term"]))
+            yield ParsedEvent(Kind.BACK, int(found["term"]), election_timeout_ms=self._election_timeout_ms)
+            self._election_timeout_ms = None
         elif found := _ELECTION_STARTED.fullmatch(message):
             if not self._was_told_to_campaign:
                 yield ParsedEvent(Kind.TIMEOUT, int(found["term"]))
@@ -151,6 +160,14 @@ class EtcdParser(LogParser):
         if new:
             yield ParsedEvent(Kind.FOLLOW, term, new)
         self._step_down = None
+
+
+def _election_timeout_ms(line: GoLine) -> int | None:
+    if line.logger == "embed" and (found := _OLD_TIMEOUT_SETTING.fullmatch(line.message)):
+        return int(found[1])
+    if not line.logger and (found := _TIMEOUT_SETTING.match(line.message_with_fields)):
+        return round(float(found[1]) * (1 if found[2] == "ms" else 1000))
+    return None
 
 
 def _event_of_server(line: GoLine, text: str) -> ParsedEvent | None:

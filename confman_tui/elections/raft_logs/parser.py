@@ -25,6 +25,7 @@ class ParsedEvent:
     in_pre_vote: bool = False
     votes: int | None = None
     seconds: float | None = None
+    election_timeout_ms: int | None = None
     by_peer: bool = False
     """Whether the peer did this to the node that logged it, like a vote that the candidate logs."""
     line: NodeLogLine | None = None

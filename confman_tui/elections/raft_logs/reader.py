@@ -97,6 +97,7 @@ class RaftLogReader:
             in_pre_vote=parsed.in_pre_vote,
             votes=parsed.votes,
             seconds=parsed.seconds,
+            election_timeout_ms=parsed.election_timeout_ms,
             uncertainty_s=_uncertainty_s(line),
         )
 

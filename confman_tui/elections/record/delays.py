@@ -116,12 +116,12 @@ class _DelayFinder:
             yield from self._slow_leader()
             return
         silent = self._silent_waits()
-        lost_terms = self._lost_terms()
         if self._without_quorum is not None:
-            yield ElectionDelay(DelayKind.NO_QUORUM, self._since_s - self._without_quorum[0])
+            first = [ElectionDelay(DelayKind.NO_QUORUM, self._since_s - self._without_quorum[0])]
         else:
-            yield from self._before_first_campaign(silent)
-        yield from lost_terms
+            first = list(self._before_first_campaign(silent))
+        lost_terms = self._lost_terms(max(self._since_s, sum(delay.seconds for delay in first)))
+        yield from (*first, *lost_terms)
         # after a lost term, the winner's pre-vote is part of that term's cost
         waits = list(filter(None, (0.0 if lost_terms else silent.pre_vote_s, silent.vote_s, silent.replication_s)))
         if waits:
@@ -177,12 +177,12 @@ class _DelayFinder:
 
     # -- terms that led to nothing
 
-    def _lost_terms(self) -> list[ElectionDelay]:
+    def _lost_terms(self, since_s: float) -> list[ElectionDelay]:
         """Return a delay for each reason for which terms were lost. A term costs the time until the next one begins."""
         began_s: dict[int, float] = {}
         for event in self._of_kind(ElectionEventKind.CAMPAIGN, ElectionEventKind.NEW_TERM, ElectionEventKind.WIN):
             if event.term is not None and self._win.term is not None and event.term <= self._win.term:
-                began_s.setdefault(event.term, max(event.at_s, self._since_s))
+                began_s.setdefault(event.term, max(event.at_s, since_s))
         by_reason: dict[tuple[DelayKind, str | None], ElectionDelay] = {}
         for term, next_term in pairwise(sorted(began_s)):
             seconds = began_s[next_term] - began_s[term]

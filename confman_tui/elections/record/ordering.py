@@ -5,6 +5,9 @@ moves back to that time, but never by more than its uncertainty. Events of the s
 
 Example: etcd 3.4's lines have no fraction of a second, so a win and then its vote are both read at 1.30 s, up to 0.1 s
 late. The first write was acknowledged at 1.26 s. The result is vote, win and first write, all at 1.26 s.
+
+A step that cannot have happened without an earlier one of another node, as a vote without its campaign, moves that one
+a little further, since two logs need not have the same clock. Last, `absences` dates when nodes were away.
 """
 
 from __future__ import annotations
@@ -14,6 +17,7 @@ from dataclasses import replace
 from itertools import groupby
 
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind, EventSource
+from confman_tui.elections.record.absences import without_steps_in_absences
 
 _STEPS = (
     ElectionEventKind.FAULT,
@@ -42,16 +46,17 @@ _OF_ONE_TERM = _BALLOTS | {ElectionEventKind.PRE_VOTE, ElectionEventKind.CAMPAIG
 _TAKING_PART = frozenset({ElectionEventKind.CAMPAIGN, ElectionEventKind.VOTE, ElectionEventKind.WIN})
 _ROUNDING_S = 0.002
 """Logs give milliseconds at best."""
+CLOCKS_DIFFER_S = 0.25
 
 
-def in_causal_order(events: Sequence[ElectionEvent]) -> tuple[ElectionEvent, ...]:
+def in_causal_order(events: Sequence[ElectionEvent], old_leader: str | None = None) -> tuple[ElectionEvent, ...]:
     dated: list[ElectionEvent] = []
     for event in sorted(events, key=_step_of, reverse=True):
-        dated.append(_before_its_effects(event, dated))
+        dated.append(_before_its_effects(event, dated, _is_required(event, events, old_leader)))
     ordered: list[ElectionEvent] = []
     for _, simultaneous in groupby(sorted(dated, key=lambda event: event.at_s), lambda event: event.at_s):
         ordered += _by_term_and_step(list(simultaneous))
-    return tuple(ordered)
+    return without_steps_in_absences(ordered)
 
 
 def _step_of(event: ElectionEvent) -> float:
@@ -74,9 +79,26 @@ def _by_term_and_step(simultaneous: list[ElectionEvent]) -> list[ElectionEvent]:
     return sorted(simultaneous, key=position)
 
 
-def _before_its_effects(event: ElectionEvent, later_steps: Sequence[ElectionEvent]) -> ElectionEvent:
+def _is_required(event: ElectionEvent, events: Sequence[ElectionEvent], old_leader: str | None) -> bool:
+    """Return whether the effects that the event has on other nodes can have no other cause."""
+    if event.kind is ElectionEventKind.VOTE:
+        votes = (other for other in events if other.kind is ElectionEventKind.VOTE and other.at_s < event.at_s)
+        return all((vote.peer, vote.term) != (event.peer, event.term) for vote in votes)
+    if event.kind is ElectionEventKind.WIN:
+        return event.node != old_leader  # whom nodes may follow in its earlier term
+    return event.kind is ElectionEventKind.CAMPAIGN
+
+
+def _before_its_effects(event: ElectionEvent, later_steps: Sequence[ElectionEvent], is_required: bool) -> ElectionEvent:
     earliest_s = event.at_s - event.uncertainty_s
-    within_reach = (other for other in later_steps if earliest_s - _ROUNDING_S <= other.at_s < event.at_s)
+
+    def is_within_reach(other: ElectionEvent) -> bool:
+        is_of_other_log = other.source is EventSource.LOG and other.node != event.node and not other.in_pre_vote
+        is_of_this_term = other.term is not None or other.kind is ElectionEventKind.FOLLOW
+        slack_s = CLOCKS_DIFFER_S if is_required and is_of_other_log and is_of_this_term else _ROUNDING_S
+        return earliest_s - slack_s <= other.at_s < event.at_s
+
+    within_reach = filter(is_within_reach, later_steps)
     at_s = min((other.at_s for other in within_reach if _leads_to(event, other)), default=event.at_s)
     return replace(event, at_s=at_s, uncertainty_s=round(max(0.0, at_s - earliest_s), 6))
 

@@ -48,6 +48,13 @@ def is_return(event: ElectionEvent) -> bool:
     return event.kind is ElectionEventKind.FAULT and event.reason in _UNDOING_KINDS
 
 
+def halts_node(event: ElectionEvent) -> bool:
+    """Return whether the event's node may have stopped running with it."""
+    if event.kind is ElectionEventKind.FAULT:
+        return event.reason in (FaultKind.KILL, FaultKind.STOP, FaultKind.PAUSE)
+    return event.kind in _FAILURES
+
+
 def is_of_earlier_term(election: Election, event: ElectionEvent) -> bool:
     """Return whether a campaign, vote or win is for a term that had begun before, as a returning node's can be."""
     if event.kind not in _KINDS_OF_ONE_TERM or event.term is None or election.term_before is None:
@@ -71,6 +78,7 @@ def events_of(election: Election, nearby: Sequence[ElectionEvent], end_s: float)
             belongs = event.at_s <= end_s or _is_late_report(election, event, end_s)
         if belongs:
             events.append(event)
+    events += _late_step_down(election, nearby, events)
     events = _with_own_fault(election, [event for event in events if not _is_false_win(election, event, events)])
     return sorted([*events, *_events_of_steps(election, events)], key=lambda event: event.at_s)
 
@@ -126,6 +134,21 @@ def _is_late_report(election: Election, event: ElectionEvent, end_s: float) -> b
             return event.node == election.old_leader != election.new_leader
         case _:
             return False
+
+
+def _late_step_down(
+    election: Election, nearby: Sequence[ElectionEvent], events: Sequence[ElectionEvent]
+) -> list[ElectionEvent]:
+    """Return the step-down of an old leader that kept running, and led for longer than the election took."""
+    if election.new_leader in (None, election.old_leader):
+        return []
+    for event in nearby:
+        if event.node == election.old_leader and event.at_s > -_POLL_DELAY_S:
+            if halts_node(event):
+                break
+            if event.kind is ElectionEventKind.STEP_DOWN:
+                return [] if event in events or event.at_s < 0 else [event]
+    return []
 
 
 def _is_false_win(election: Election, event: ElectionEvent, events: Sequence[ElectionEvent]) -> bool:

@@ -24,6 +24,7 @@ from confman_tui.elections.events import (
     ElectionEvent,
     ElectionEventKind,
     EventSource,
+    FaultInEffect,
     LoggedEvent,
     RaftLibrary,
 )
@@ -64,13 +65,19 @@ class _Members:
     absent: tuple[str, ...] = ()
     cut_off: tuple[str, ...] = ()
     unread_logs: tuple[LogSource, ...] = ()
+    faults: tuple[FaultInEffect, ...] = ()
 
 
 class ElectionSources:
     """Serves a live session and a saved run alike. The ``at_s`` of a stored event is in seconds since the epoch."""
 
-    def __init__(self, system: str = "", longest_timeout_s: float | None = None) -> None:
-        """``system`` is its title. A saved run does not tell its longest election timeout."""
+    def __init__(
+        self, system: str = "", longest_timeout_s: float | None = None, timeout_ms: tuple[int, int] | None = None
+    ) -> None:
+        """``system`` is its title. A saved run does not tell the longest election timeout of its default settings.
+        ``timeout_ms`` is the range that this program has set, if it has."""
+        self._timeout_ms = timeout_ms
+        self._logged_timeouts_ms: dict[str | None, int | None] = {}
         system = system.lower()
         if longest_timeout_s is None:
             built_in = {name: SYSTEMS[name].facts.longest_election_timeout_s for name in SYSTEMS}
@@ -111,15 +118,19 @@ class ElectionSources:
         self._evidence.add_fault(fault)
         self._store([fault_event(fault)])
         members = self._members[-1]
-        others = tuple(node for node in members.cut_off if node != fault.node)
+        cut_off = members.cut_off
+        others = tuple(node for node in cut_off if node != fault.node)
         if fault.kind.affects_links and fault.kind.removes_node:
-            self._set_members(fault.at, replace(members, cut_off=(*others, fault.node)))
+            cut_off = (*others, fault.node)
         elif fault.kind is FaultKind.HEAL or fault.kind.ends_process:
-            self._set_members(fault.at, replace(members, cut_off=others))
+            cut_off = others
+        self._set_members(fault.at, replace(members, cut_off=cut_off, faults=_faults_after(fault, members.faults)))
 
     def add_logged(self, logged_events: Iterable[LoggedEvent]) -> None:
         for logged in logged_events:
             self._library = logged.library
+            if logged.kind is ElectionEventKind.BACK:
+                self._logged_timeouts_ms[logged.node] = logged.election_timeout_ms
             self._store([_event_of(logged)])
 
     def set_log_sources(self, sources: Iterable[LogSource], at: float) -> None:
@@ -193,11 +204,20 @@ class ElectionSources:
             voters=members.voters,
             library=self._library,
             unread_logs=members.unread_logs,
+            earlier_faults=_earlier_faults(election, members),
+            election_timeout_ms=self._timeout_ms or self._logged_timeout_ms(election.new_leader),
             events_left_out=sum(count for at, count in self._dropped if 0 <= at - election.origin <= end_s),
         )
         limited = with_event_limit(replace(election, events=tuple(events), context=context))
-        election = replace(limited, events=in_causal_order(limited.events))
+        election = replace(limited, events=in_causal_order(limited.events, election.old_leader))
         return self.with_diagnosis(election, self.evidence_of(election, now)) if diagnosed else election
+
+    def _logged_timeout_ms(self, winner: str | None) -> tuple[int, int] | None:
+        """Return the range from the winner's setting to twice that, as on etcd, unless the nodes' settings differ."""
+        timeout_ms = self._logged_timeouts_ms.get(winner)
+        if timeout_ms is None or {*self._logged_timeouts_ms.values()} - {timeout_ms, None}:
+            return None
+        return timeout_ms, 2 * timeout_ms
 
     @staticmethod
     def with_diagnosis(election: Election, evidence: RecordedEvidence) -> Election:
@@ -240,6 +260,24 @@ class ElectionSources:
         for events in self._events.values():
             found += events[bisect_left(events, since, key=_TIME_OF) : bisect_right(events, until, key=_TIME_OF)]
         return sorted(found, key=_TIME_OF)
+
+
+def _faults_after(fault: Fault, before: tuple[FaultInEffect, ...]) -> tuple[FaultInEffect, ...]:
+    def goes_on(earlier: FaultInEffect) -> bool:
+        is_ended = fault.kind.ends_process or fault.kind in (earlier.kind, FaultKind(earlier.kind).traits.undone_by)
+        return earlier.node != fault.node or not is_ended
+
+    added = (
+        [FaultInEffect(fault.kind.value, fault.node, fault.amount, fault.peer)] if fault.kind.traits.undone_by else []
+    )
+    return (*filter(goes_on, before), *added)
+
+
+def _earlier_faults(election: Election, members: _Members) -> tuple[FaultInEffect, ...]:
+    """Leave out the election's own fault, and those of nodes that have come back by themselves."""
+    own = election.fault and (election.fault.kind, election.fault.node)
+    others = (fault for fault in members.faults if (fault.kind, fault.node) != own)
+    return tuple(fault for fault in others if FaultKind(fault.kind).affects_links or fault.node in members.absent)
 
 
 def _event_of(logged: LoggedEvent) -> ElectionEvent:

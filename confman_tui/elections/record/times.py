@@ -20,6 +20,7 @@ from confman_tui.elections.record.participation import non_voters_of
 
 MAX_UNCERTAINTY_S = 1.5
 """An event that is dated less exactly, as after this program was suspended, times nothing."""
+_AT_ONCE_S = 0.1
 _SIGNS_OF_DETECTION = frozenset(
     {
         ElectionEventKind.TIMEOUT,
@@ -43,6 +44,11 @@ class ElectionTimes:
     """The new leader, or after a stall the old one, was ready for clients."""
     first_write_s: float | None
     """A write was acknowledged again."""
+
+    @property
+    def serves_at_once(self) -> bool:
+        """Whether serving followed the win so soon that a short text need not have both."""
+        return self.elected_s is not None and (self.serving_s or 0.0) - self.elected_s < _AT_ONCE_S
 
 
 def times_of(election: Election) -> ElectionTimes:
@@ -92,6 +98,16 @@ def downtime_start_s(election: Election) -> float | None:
         return None
     start_s = round(round(election.first_write_s, 2) - round(election.without_writes_s, 2), 2)
     return start_s if abs(start_s) > round(election.write_uncertainty_s, 2) else None
+
+
+def origin_text(election: Election) -> str:
+    """Name the moment from which the times count. When a fault command takes effect is not known."""
+    if election.fault is not None:
+        own = (ElectionEventKind.FAULT, election.fault.node, election.fault.kind)
+        times_s = [event.at_s for event in election.events if (event.kind, event.node, event.reason) == own]
+        if round(min(times_s, default=0.0), 2) <= 0:
+            return "the fault"
+    return "the leader's last sign of life"
 
 
 def final_win(election: Election) -> ElectionEvent | None:

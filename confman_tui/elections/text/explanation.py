@@ -10,7 +10,8 @@ from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.core.text.plural import counted, name_list
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.elections.events import ElectionEventKind
-from confman_tui.elections.record.delays import DelayKind, ElectionDelay, delays_of
+from confman_tui.elections.record.delays import MIN_DELAY_S, DelayKind, ElectionDelay, delays_of
+from confman_tui.elections.record.times import ElectionTimes, downtime_start_s, origin_text, times_of
 from confman_tui.elections.text.of_diagnosis import advice_text, diagnosis_text
 
 _MAX_DELAYS = 2
@@ -27,9 +28,22 @@ def explanation_text(election: Election, name_of: NodeNamer = node_display_name)
     if not start:
         return ""
     if election.leader_stayed and (election.term_after is not None or not _has_stepped_down(election)):
-        return f"{start}. {name_of(election.old_leader)} stayed the leader, so there was no election."
-    time = "; then ".join(_delay_text(delay, name_of) for delay in _main_delays(delays_of(election)))
-    return f"{start}. {time[0].upper()}{time[1:]}." if time else f"{start}."
+        sentences = [start, f"{name_of(election.old_leader)} stayed the leader, so there was no election"]
+    else:
+        times = times_of(election)
+        time = "; then ".join(_delay_text(delay, times, name_of) for delay in _main_delays(delays_of(election)))
+        sentences = [start, time[:1].upper() + time[1:]]
+    if (downtime_start_s(election) or 0.0) > 0:  # or else the election would seem longer than its downtime allows
+        sentences.append(downtime_start_text(election))
+    return " ".join(f"{sentence}." for sentence in sentences if sentence)
+
+
+def downtime_start_text(election: Election) -> str:
+    """Return a sentence without its full stop; empty if the write downtime began with the election."""
+    if (start_s := downtime_start_s(election)) is None:
+        return ""
+    when = "after" if start_s > 0 else "before"
+    return f"Write downtime began about {abs(start_s):.2f} s {when} {origin_text(election)}"
 
 
 def _has_stepped_down(election: Election) -> bool:
@@ -75,9 +89,25 @@ def _main_delays(delays: Sequence[ElectionDelay]) -> list[ElectionDelay]:
     return [delay for delay in delays if delay in chosen]
 
 
-def _delay_text(delay: ElectionDelay, name_of: NodeNamer) -> str:
+def _phase_text(delay: ElectionDelay, times: ElectionTimes, node: str) -> str:
+    """Word a delay that is one of the election's phases with that phase's length; empty for any other."""
+    if times.elected_s is None:
+        return ""
+    if delay.kind is DelayKind.VOTING and times.detection_s is not None:
+        voting_s = times.elected_s - times.detection_s
+        return f"voting took {voting_s:.2f} s" if abs(voting_s - delay.seconds) < MIN_DELAY_S else ""
+    if delay.kind is not DelayKind.SLOW_LEADER or times.serving_s is None:
+        return ""
+    if times.first_write_s is not None and abs(times.first_write_s - times.elected_s - delay.seconds) < MIN_DELAY_S:
+        return f"the winner, {node}, was slow to take writes, which cost {times.first_write_s - times.elected_s:.2f} s"
+    return f"the winner, {node}, was slow to serve, which cost {times.serving_s - times.elected_s:.2f} s"
+
+
+def _delay_text(delay: ElectionDelay, times: ElectionTimes, name_of: NodeNamer) -> str:
     """Return a clause that does not begin with a node's name, since its first letter may become a capital."""
-    length = f"{delay.seconds:.1f} s"
+    length = f"{delay.seconds:.2f} s"
+    if delay.kind in (DelayKind.TIMEOUT, DelayKind.DETECTION) and times.elected_s is not None:
+        length = f"{min(delay.seconds, times.elected_s):.2f} s"
     node = "a member" if delay.node is None else name_of(delay.node)
     terms = _terms_text(delay.terms)
     splits = f", with at least {counted(len(delay.terms), 'split vote')}" if delay.terms else ""
@@ -105,12 +135,11 @@ def _delay_text(delay: ElectionDelay, name_of: NodeNamer) -> str:
         case DelayKind.SILENT_NODE:
             waits = ("one wait", "two waits", "three waits")[delay.count - 1]
             return f"{waits} for {node}, which was silent, took {length}"
-        case DelayKind.VOTING if delay.count > 1:
-            return f"voting took {length} and {delay.count} terms{splits}"
         case DelayKind.VOTING:
-            return f"voting took {length}{splits}"
+            voting = _phase_text(delay, times, node) or f"the campaigns took {length}"
+            return voting + (f" and {delay.count} terms" if delay.count > 1 else "") + splits
         case DelayKind.SLOW_LEADER:
-            return f"the winner, {node}, was slow to serve, which cost {length}"
+            return _phase_text(delay, times, node)
 
 
 def _terms_text(terms: Sequence[int]) -> str:

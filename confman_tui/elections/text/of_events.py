@@ -7,6 +7,7 @@ from collections.abc import Callable
 from confman_tui.clients.node_names import NodeNamer, full_name
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import (
+    REFUSES_CLIENTS,
     ElectionEvent,
     ElectionEventKind,
     EventSource,
@@ -41,6 +42,8 @@ _REJECTION_TEXTS: dict[str, str] = {
 
 def election_event_text(event: ElectionEvent, election: Election, name_of: NodeNamer) -> str:
     """Return what the event's node did, without that node's name: ``campaigns for term 3``."""
+    if event.reason == REFUSES_CLIENTS:
+        return "refuses clients, but still runs"
     text = _action_text(event, election, name_of)
     if event.source is EventSource.METRICS:
         return f"{text} (up to {event.uncertainty_s:.1f} s earlier)"

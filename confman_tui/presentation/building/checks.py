@@ -109,7 +109,7 @@ def _read_back_problems(v: Verification, names: NodeNames) -> Iterator[str]:
 def _downtime_text(results: Sequence[ScenarioResult], verification: Verification | None) -> str:
     """Return what the tile of write downtime leaves out: the total of outages, their parts, and advice."""
     outages = [outage for result in results for outage in result.outages]
-    reasons = [outage.reason for outage in outages if outage.reason is not None]
+    reasons = [outage.reason for outage in outages]
     parts = parts_of_all(outages)
     cause = cause_in_place_of_advice(outages)
     if (
@@ -124,7 +124,7 @@ def _downtime_text(results: Sequence[ScenarioResult], verification: Verification
     if len(outages) > 1:
         events = len(downtime_events(outages))
         text += f" in total, in {'one run of slow acknowledgements' if events == 1 else f'{events:,} outages'}"
-    return f"{text}: {reasons_text(reasons, verification, parts, cause)}" if reasons else text
+    return ": ".join(filter(None, (text, reasons_text(reasons, verification, parts, cause))))
 
 
 def evidence_beside_example(finding: Finding) -> Evidence:

@@ -6,7 +6,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from confman_tui.elections.election import Election
+from confman_tui.elections.text.details import detail_sentences, what_to_try_text
 from confman_tui.elections.text.explanation import explanation_text
+from confman_tui.elections.text.of_diagnosis import with_advice
 from confman_tui.presentation.graphs.of_election import election_picture
 from confman_tui.presentation.page import ElectionGallery, Remark, Section, Table
 from confman_tui.presentation.tables.drill_table import brief_rounds_table, rounds_table
@@ -25,7 +27,14 @@ _BRIEF_LEADER_CHANGES = 5
 
 
 def elections_section(elections: Sequence[Election], names: NodeNames) -> Section:
-    return Section(elections_table(elections, names), place="wide", in_html=False)
+    """Return the table of the elections, with the details and advice that a report's pictures have, for the longest."""
+    table = elections_table(elections, names)
+    notes = list(table.notes)
+    for index in sorted(_longest_first(elections)[:_BRIEF_EXPLANATIONS]):
+        election = elections[index]
+        if text := with_advice(" ".join(detail_sentences(election, names)), what_to_try_text(election)).strip():
+            notes.append(f"{start_time_text(election)}: {text}")
+    return Section(replace(table, notes=notes), place="wide", in_html=False)
 
 
 def election_gallery(elections: Sequence[Election], names: NodeNames) -> ElectionGallery | None:
@@ -43,14 +52,14 @@ def election_gallery(elections: Sequence[Election], names: NodeNames) -> Electio
         (start_time_text(elections[index]), election_picture(elections[index], index + 1, len(elections), names))
         for index in sorted(shown)
     )
-    notes = ["Times count from the fault, or from when the old leader was last seen healthy."]
+    notes = []
     if len(shown) < len(elections):
-        notes.insert(0, f"The {len(shown):,} longest of {len(elections):,}; `confman-tui replay` shows the others.")
+        notes.append(f"The {len(shown):,} longest of {len(elections):,}; `confman-tui replay` shows the others.")
     hidden_votes = [picture.hidden_votes for _, picture in pictures if picture.hidden_votes]
     if hidden_votes:
         most_common = max(hidden_votes, key=hidden_votes.count)
         share = ""
-        if any(picture.shows_votes for _, picture in pictures):
+        if len(set(hidden_votes)) > 1 or any(picture.shows_votes for _, picture in pictures):
             share = f" This applies to {hidden_votes.count(most_common)} of these elections."
         notes.append(most_common + share)
     return ElectionGallery(pictures, tuple(notes))

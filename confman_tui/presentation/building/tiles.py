@@ -118,7 +118,8 @@ def _outages_tile(outages: Sequence[Outage]) -> Tile:
     elif (reason := longest.main_reason) is not None and reason.kind is not DowntimeKind.NO_LEADER:
         details.append(f"mainly because {reason.text}" if len(longest.parts) > 1 else reason.text)
     text = f"{format_number(number)} write downtime" + (f" ({'; '.join(details)})" if details else "")
-    phrase = Phrase(Topic.DOWNTIME, text, f"{format_number(number, with_margin=False)} write downtime")
+    short = f"{'max ' if events > 1 else ''}{format_number(number, with_margin=False)} write downtime"
+    phrase = Phrase(Topic.DOWNTIME, text, short)
     detail = "had not ended" if unfinished else f"max of {len(outages):,}" if len(outages) > 1 else ""
     return _downtime_tile(number, "warn", detail, phrase)
 

@@ -17,6 +17,7 @@ from confman_tui.cluster.states import ClusterView, NodeState
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind, EventSource
 from confman_tui.elections.record.own_events import is_return
+from confman_tui.elections.record.times import times_of
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.settings.faults.kinds import FaultKind
 
@@ -26,7 +27,7 @@ class LaneState(StrEnum):
 
     LEADER = "leader"
     FOLLOWER = "follower"
-    FOLLOWS_OLD_LEADER = "follows the old leader"
+    FOLLOWS_OLD_LEADER = "has not noticed yet"
     NO_LEADER = "no leader"
     CANDIDATE = "candidate"
     DOWN = "down"
@@ -167,8 +168,8 @@ def _changes_from_steps(election: Election, node: str) -> Iterator[_StateChange]
     if node == election.old_leader:
         yield -inf, LaneState.LEADER
         yield 0.0, LaneState.UNKNOWN
-    if node == election.new_leader and election.elected_s is not None:
-        yield election.elected_s, LaneState.LEADER
+    if node == election.new_leader and (serving_s := times_of(election).serving_s) is not None:
+        yield serving_s, LaneState.LEADER
 
 
 def _changes_from_events(election: Election, node: str, events: Sequence[ElectionEvent]) -> Iterator[_StateChange]:

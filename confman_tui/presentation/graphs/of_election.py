@@ -5,15 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from confman_tui.checks.client_stall import worst_stall
+from confman_tui.checks.client_stall import ClientStall
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind
 from confman_tui.elections.record.phases import ElectionPhase, phases_of
 from confman_tui.elections.record.phases import ElectionPhaseKind as ElectionPhaseKind
-from confman_tui.elections.text.explanation import election_advice_text, explanation_text
+from confman_tui.elections.record.shown_events import with_shown_events
+from confman_tui.elections.record.times import origin_text, times_of
+from confman_tui.elections.text.details import detail_sentences, what_to_try_text
+from confman_tui.elections.text.explanation import downtime_start_text, explanation_text
 from confman_tui.elections.text.of_diagnosis import evidence_text
 from confman_tui.elections.text.of_events import election_event_text, hidden_votes_text
 from confman_tui.elections.write_downtime import unproven_downtime
+from confman_tui.load.metrics.stalls import STALL_THRESHOLD_S
 from confman_tui.presentation.graphs.election_lanes import (
     FAULT_UNDONE_SYMBOL,
     MARK_SYMBOLS,
@@ -32,6 +36,8 @@ from confman_tui.results.timeline.incident_text import election_cause_text, stal
 _MARGIN_SHARE = 0.05
 """The time range exceeds the events by this share on each side, to show the states before and after them."""
 _MIN_RANGE_S = 0.01
+_USUAL_RAMP_S = 1.0
+"""Throughput that is back this soon after the first write is not worth a note."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,8 +65,12 @@ class ElectionPicture:
     explanation: str
     advice: str
     """Shown right after the explanation."""
+    times: str
+    """Such as ``From the fault: elected 2.43 s · serving 2.51 s · first write 2.61 s``."""
+    details: tuple[str, ...]
+    """Sentences on the circumstances, such as why the winner won."""
     notes: tuple[str, ...]
-    """Sentences, the most important first."""
+    """Further sentences, the most important first."""
     hidden_votes: str
     """Why no votes are shown. It is not among the notes, so that a list of elections can say it once."""
     start_s: float
@@ -94,27 +104,32 @@ def election_picture(
 ) -> ElectionPicture:
     """Return the picture of election ``number`` (from 1) of ``count``. ``now`` (epoch seconds) marks an ongoing one."""
     elapsed_s = None if now is None else max(0.0, now - election.origin)
-    start_s, end_s = _time_range(election, elapsed_s)
-    lanes = [node_lane(election, node, name_of(node), start_s, end_s) for node in _nodes(election)]
+    shown = with_shown_events(election)
+    start_s, end_s = _time_range(shown, elapsed_s)
+    lanes = [node_lane(shown, node, name_of(node), start_s, end_s) for node in _nodes(election)]
     title_parts: tuple[str, ...] = (
         f"Election {number:,} of {count:,}",
         _leaders_text(election, name_of, is_ongoing=now is not None),
         _terms_text(election),
         _cost_text(election, elapsed_s),
+        _stall_text(election),
     )
     if election.is_restart:
         title_parts = (title_parts[0], "restart", _leader_after_restart_text(election, name_of))
+    explanation = explanation_text(election, name_of) or election_cause_text(election, name_of)
     return ElectionPicture(
         title_parts=tuple(filter(None, title_parts)),
-        explanation=explanation_text(election, name_of) or election_cause_text(election, name_of),
-        advice=f"→ {advice}" if (advice := election_advice_text(election)) else "",
-        notes=tuple(filter(None, _notes(election, name_of))),
+        explanation=explanation,
+        advice=f"→ {advice}" if (advice := what_to_try_text(election)) else "",
+        times=_times_text(election),
+        details=tuple(detail_sentences(election, name_of)),
+        notes=tuple(filter(None, _notes(election, explanation, name_of))),
         hidden_votes=hidden_votes_text(election, name_of) if now is None else "",
         start_s=start_s,
         end_s=end_s,
         lanes=(*lanes, writes_lane(election, start_s, end_s)),
         phases=phases_of(election),
-        rows=tuple(_row(event, election, name_of) for event in election.events),
+        rows=tuple(_row(event, election, name_of) for event in shown.events),
     )
 
 
@@ -130,7 +145,7 @@ def _nodes(election: Election) -> list[str]:
 
 
 def _time_range(election: Election, elapsed_s: float | None) -> tuple[float, float]:
-    steps = (election.lost_s, election.elected_s, election.first_write_s, elapsed_s)
+    steps = (election.lost_s, times_of(election).serving_s, election.first_write_s, elapsed_s)
     times = [0.0, _MIN_RANGE_S, *(event.at_s for event in election.events)]
     times += [at_s for at_s in steps if at_s is not None]
     margin_s = _MARGIN_SHARE * (max(times) - min(times))
@@ -166,12 +181,25 @@ def _cost_text(election: Election, elapsed_s: float | None) -> str:
         return f"write downtime {format_number(duration(election.without_writes_s, election.write_uncertainty_s))}"
     if election.first_write_s is not None:
         return "write downtime unknown" if unproven_downtime(election).seconds else "no write downtime"
-    if election.elected_s is not None:
-        return f"{'back' if election.stalled else 'elected'} after {seconds(election.elected_s)}"
+    if (serving_s := times_of(election).serving_s) is not None:
+        return f"serving after {seconds(serving_s)}"
     return "" if elapsed_s is None else f"for {seconds(elapsed_s)}"
 
 
-def _notes(election: Election, name_of: NodeNames) -> Iterator[str]:
+def _stall_text(election: Election) -> str:
+    stall = ClientStall(election.own_stall_s or 0.0, election.stalled_users)
+    is_usual = stall.seconds < STALL_THRESHOLD_S and not (stall.seconds and stall.users)
+    return "" if is_usual else str(stall)
+
+
+def _times_text(election: Election) -> str:
+    times = times_of(election)
+    steps = {"elected": times.elected_s, "serving": times.serving_s, "first write": times.first_write_s}
+    text = " · ".join(f"{name} {seconds(at_s)}" for name, at_s in steps.items() if at_s is not None)
+    return text and f"From {origin_text(election)}: {text}"
+
+
+def _notes(election: Election, explanation: str, name_of: NodeNames) -> Iterator[str]:
     diagnosis = election.diagnosis
     if (
         diagnosis is not None
@@ -179,16 +207,16 @@ def _notes(election: Election, name_of: NodeNames) -> Iterator[str]:
         and not (election.fault or election.is_restart or diagnosis.is_unknown)
     ):
         yield f"Evidence: {evidence_text(diagnosis, name_of)}."
-    if earlier_s := election.earlier_downtime_s:
-        yield f"The write downtime began {earlier_s:.1f} s before this election."
-    if stall := worst_stall([election]):
-        yield _sentence(str(stall))
+    if (start := downtime_start_text(election)) and start not in explanation:
+        yield f"{start}."
+    if election.has_others_stall and election.stalled_users:
+        yield "Users were stalled meanwhile, but their longest stall did not begin with this election."
     if election.stuck_writes:
         yield _sentence(stalled_writes_text(election, name_of))
-    if election.recover90_s is not None:
-        yield f"Throughput was back at 90 % after {seconds(election.recover90_s)}."
-    if missed := round(election.writes_missed or 0.0):
-        yield f"About {counted(missed, 'write')} missed, compared with the earlier rate."
+    if election.recover90_s is not None and election.recover90_s > (election.first_write_s or 0.0) + _USUAL_RAMP_S:
+        missed = round(election.writes_missed or 0.0)
+        cost = f"; about {counted(missed, 'write')} missed" if missed else ""
+        yield f"Throughput was back at 90 % after {seconds(election.recover90_s)}{cost}."
     if election.writes_from_poll and election.without_writes_s is not None:
         yield "Without writes in flight, write downtime counts from the last healthy poll."
     if left_out := election.context.events_left_out:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from confman_tui.elections.diagnosis.causes import DiagnosedCause
 from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.elections.record.times import downtime_start_s
 from confman_tui.presentation.tables.phase_columns import (
     PHASE_TITLES,
     PHASES_NOTE,
@@ -20,6 +21,7 @@ from confman_tui.results.formatting import (
     clock_time,
     name_list,
     node_display_name,
+    seconds,
     two_decimals,
 )
 from confman_tui.results.metrics import PHASE_NAMES as PHASE_NAMES
@@ -83,7 +85,7 @@ def elections_table(elections: Sequence[Election], name_of: NodeNames) -> Table:
             term_change_text(election, " → "),
             *(two_decimals(column[index]) for column in columns.values()),
             _downtime_cell(election),
-            two_decimals(election.client_stall_s),
+            two_decimals(election.own_stall_s),
             UNKNOWN_TEXT if election.writes_missed is None else f"{election.writes_missed:,.0f}",
         )
         for index, election in enumerate(elections)
@@ -93,7 +95,7 @@ def elections_table(elections: Sequence[Election], name_of: NodeNames) -> Table:
         notes.append("Without a fault, times count from when the old leader was last seen healthy.")
     if any(election.writes_from_poll for election in elections):
         notes.append("Without writes in flight, write downtime counts from the last healthy poll.")
-    if earlier := [f"{election.earlier_downtime_s:.1f} s" for election in elections if election.earlier_downtime_s]:
+    if earlier := [seconds(-start_s) for election in elections if (start_s := downtime_start_s(election) or 0.0) < 0]:
         notes.append(f"Write downtime that is longer than its election had begun before it, by {name_list(earlier)}.")
     heading = ("at", "cause", "new leader", "term", *columns, "write downtime", "client stall", "writes missed")
     spare = ("writes missed", "at", RATE_TITLE, *PHASE_TITLES, TOTAL_TITLE, "term")

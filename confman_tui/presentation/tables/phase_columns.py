@@ -31,7 +31,9 @@ def phase_columns(elections: Sequence[Election | None]) -> dict[str, list[float 
     kinds = [kind for kind in ElectionPhaseKind if any(kind in row for row in rows)]
     columns = {kind.value: [row.get(kind) for row in rows] for kind in kinds}
     if ElectionPhaseKind.FIRST_WRITE in kinds:
-        columns[TOTAL_TITLE] = [election and times_of(election).first_write_s for election in elections]
+        columns[TOTAL_TITLE] = [
+            None if election is None else times_of(election).first_write_s for election in elections
+        ]
     return columns
 
 

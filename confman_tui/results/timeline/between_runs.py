@@ -149,7 +149,7 @@ def _election_statement(election: Election, new_leader: str) -> Statement:
     statement = ElectionBetweenRuns(
         nodes=(new_leader,),
         term=election.term_after,
-        downtime_s=election.first_write_s if election.earlier_downtime_s else election.without_writes_s,
+        downtime_s=None if election.earlier_downtime_s else election.without_writes_s,  # then listed as an outage
         uncertainty_s=election.write_uncertainty_s,
         is_lasting=False,
         cause=election.cause_label if election.cause is not None else "",

@@ -11,6 +11,7 @@ from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.core.text.plural import plural_s
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.elections.election import Election, ElectionCause
+from confman_tui.elections.record.times import times_of
 from confman_tui.elections.text.explanation import election_advice_text, explanation_text
 from confman_tui.elections.text.of_diagnosis import advice_text, diagnosis_text, with_advice
 from confman_tui.faults.node_recovery import NodeRecovery
@@ -112,7 +113,13 @@ def election_outcome_text(election: Election, name_of: NodeNamer = node_display_
         text = f"{name_of(election.new_leader)} {'leads again' if election.stalled else 'elected'}"
     if election.new_leader is None:
         text = "election without a winner"
-    return text if election.elected_s is None else f"{text} after {election.elected_s:.2f} s"
+    times = times_of(election)
+    if times.serving_s is None:
+        return text
+    if times.elected_s is None:
+        return f"{text}{' ' if election.leader_stayed else ', serving '}after {times.serving_s:.2f} s"
+    serving = "" if times.serves_at_once else f", serving after {times.serving_s:.2f} s"
+    return f"{text} after {times.elected_s:.2f} s{serving}"
 
 
 def stalled_writes_text(election: Election, name_of: NodeNamer = node_display_name) -> str:
@@ -168,7 +175,7 @@ def recovery_steps_text(recovery: NodeRecovery) -> str:
 def recovery_impact_text(recovery: NodeRecovery) -> str:
     parts = []
     if recovery.dip_s:
-        parts.append(f"writes at {100 * (recovery.dip_share or 0.0):.0f} % for {recovery.dip_s:.1f} s")
+        parts.append(f"write throughput at {100 * (recovery.dip_share or 0.0):.0f} % for {recovery.dip_s:.2f} s")
     if recovery.writes_failed:
         parts.append(f"{recovery.writes_failed:,} write{plural_s(recovery.writes_failed)} failed")
     if recovery.election_s is not None:

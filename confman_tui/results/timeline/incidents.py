@@ -10,6 +10,7 @@ from math import inf
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact
 from confman_tui.elections.election import Election
+from confman_tui.elections.record.times import times_of
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.results.disruptions import Outage, RunFault, downtime_events
 from confman_tui.results.formatting import NodeNamer, name_list, node_display_name
@@ -170,7 +171,7 @@ def election_cost_s(election: Election) -> float:
     """Return the longer of the election and its write downtime. One without a winner never ended."""
     if election.new_leader is None:
         return inf
-    return max(election.without_writes_s or 0.0, election.elected_s or 0.0)
+    return max(election.without_writes_s or 0.0, times_of(election).serving_s or 0.0)
 
 
 def _election_incidents(election: Election, name_of: NodeNamer) -> Iterator[Incident]:

@@ -18,9 +18,10 @@ from confman_tui.cluster.unobserved import Unobserved
 from confman_tui.elections.diagnosis.causes import of_fault
 from confman_tui.elections.election import Election
 from confman_tui.elections.record.downtime import DIAGNOSED_DOWNTIME_S, election_behind
+from confman_tui.elections.record.times import times_of
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.stream_records import StreamSample, append_bounded
-from confman_tui.results.disruptions import Outage
+from confman_tui.results.disruptions import OWN_STALL_CAUSE, Outage
 from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.timeline.cluster_events import (
@@ -258,7 +259,7 @@ class RunTimeline:
         near = self.faults_between(outage.start - reach_s, outage.start + reach_s)
         fault = next((fault for fault in reversed(near) if fault.kind in ALL_FAULTS), None)
         was_stalled = window.stood_still_s > outage.seconds / 2
-        cause = "not caused by the cluster: this program was stalled" if was_stalled else ""
+        cause = OWN_STALL_CAUSE if was_stalled else ""
         return replace(outage, fault=fault, cause=cause)
 
 
@@ -301,10 +302,10 @@ def elected_at(election: Election) -> float:
 
 
 def shown_elected_at(election: Election) -> float:
-    """Return the epoch time of an election's line: no later than the first write, but not before the leader's loss."""
-    if election.elected_s is None:
-        return elected_at(election)
-    return election.origin + max(election.elected_s, election.lost_s or 0.0)
+    """Return the epoch time of an election's line: that of the win, but not before the leader's loss was seen."""
+    times = times_of(election)
+    at_s = times.serving_s if times.elected_s is None else times.elected_s
+    return elected_at(election) if at_s is None else election.origin + max(at_s, election.lost_s or 0.0)
 
 
 def outages_from_elections(elections: Sequence[Election]) -> tuple[Outage, ...]:

@@ -86,7 +86,8 @@ class ClusterConnection(MonitoredCluster):
         """The endpoint that gets the first user: ``--host`` if it is a node, else the first node."""
         if self._written_keys is not None:
             self._remember_written_keys(self._written_keys)
-        self.incidents = IncidentTracker(self.monitor, self._fault_injector(), emit, clock)
+        timeout_ms = settings.demo_election_timeout_ms if demo is not None and settings.sets_raft_timing else None
+        self.incidents = IncidentTracker(self.monitor, self._fault_injector(), emit, clock, timeout_ms)
         report = self.incidents.record_and_emit
         self.generator_monitor = GeneratorMonitor(
             self.make_cpu_meter(), self.monitor.pop_max_loop_lag_s, report, clock=clock

@@ -54,7 +54,15 @@ class IncidentTracker(ChangeListener):
     """Receives the monitor's observations and measures the faults, elections and recoveries in them. Used on the
     session's loop, except for the thread-safe ``injector``."""
 
-    def __init__(self, monitor: Monitor, injector: FaultInjector, emit: Sink, clock: Clock) -> None:
+    def __init__(
+        self,
+        monitor: Monitor,
+        injector: FaultInjector,
+        emit: Sink,
+        clock: Clock,
+        election_timeout_ms: tuple[int, int] | None = None,
+    ) -> None:
+        """``election_timeout_ms`` is the range that this program has given the nodes, if it has."""
         self._monitor = monitor
         self.injector = injector
         self._emit = emit
@@ -69,7 +77,9 @@ class IncidentTracker(ChangeListener):
             transfers=facts.transfers_leadership,
             resigns=facts.is_plugin,
         )
-        self._records = ElectionRecords(ElectionSources(facts.title, facts.longest_election_timeout_s))
+        self._records = ElectionRecords(
+            ElectionSources(facts.title, facts.longest_election_timeout_s, election_timeout_ms)
+        )
         self._stalled_write_counter = StalledWriteCounter(monitor.recorder.slow_writes)
         self.stalls = StallLog()
         """How long the load's users were blocked, second by second."""

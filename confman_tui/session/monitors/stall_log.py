@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections import deque
 from dataclasses import replace
+from functools import reduce
+from operator import attrgetter, or_
 from typing import NamedTuple
 
 from confman_tui.checks.client_stall import ClientStall
@@ -11,6 +13,8 @@ from confman_tui.elections.election import Election
 from confman_tui.load.run_model import SecondSample
 
 _HISTORY_SECONDS = 3600
+_REQUEST_LEAD_S = 0.5
+"""A request that an election holds up may have been sent this long before it."""
 
 
 class _StallsInSecond(NamedTuple):
@@ -55,19 +59,29 @@ class StallLog:
     def stall_between(self, start: float, end: float) -> ClientStall | None:
         """Return this period's longest stall and number of stalled users; None if no load ran. A stall that continues
         after ``end`` counts as far as it is known."""
-        longest_s, user_mask, settled = None, 0, True
+        seconds = self._seconds_of_stalls(start, end)
+        if not seconds:
+            return None
+        user_mask = reduce(or_, (second.user_mask for second in seconds))
+        return ClientStall(round(max(second.longest_s for second in seconds), 6), user_mask.bit_count())
+
+    def _seconds_of_stalls(self, start: float, end: float) -> list[_StallsInSecond]:
+        seconds: list[_StallsInSecond] = []
         for second in self._seconds:
-            if second.start >= end and settled:
+            if second.start >= end and (not seconds or seconds[-1].settled):
                 break
             if second.end > start:
-                longest_s = max(longest_s or 0.0, second.longest_s)
-                user_mask |= second.user_mask
-                settled = second.settled
-        return None if longest_s is None else ClientStall(round(longest_s, 6), user_mask.bit_count())
+                seconds.append(second)
+        return seconds
 
     def with_client_stall(self, election: Election, *, final: bool = False) -> Election:
         """Return the election with its client stall added, if the stall is over. With ``final``, the part known so far
         is added even if it is not over."""
         end = election.origin + max(election.first_write_s or 0.0, election.serving_s or 0.0)
         stall = self.stall_between(election.origin, end) if final or self.all_stalls_over(end) else None
-        return replace(election, client_stall_s=stall.seconds, stalled_users=stall.users) if stall else election
+        if not stall:
+            return election
+        longest = max(self._seconds_of_stalls(election.origin, end), key=attrgetter("longest_s"))
+        onset = min(election.origin, end - (election.without_writes_s or 0.0)) - _REQUEST_LEAD_S
+        is_own = onset <= longest.end - longest.longest_s and longest.start - longest.longest_s <= end
+        return replace(election, client_stall_s=stall.seconds, stalled_users=stall.users, has_others_stall=not is_own)

@@ -53,6 +53,7 @@ def election_record(election: Election, names: NodeNames) -> dict[str, Any]:
         "explanation": explanation_text(election, names),
         "diagnosis": diagnosis_document(election.diagnosis, names, election_advice_text(election)),
         "restart_away_s": rounded(election.restart_away_s, 3),
+        "has_others_stall": election.has_others_stall,
         "events": to_json(election.events),
         "context": to_json(election.context),
     }

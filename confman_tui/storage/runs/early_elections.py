@@ -18,10 +18,12 @@ from confman_tui.elections.diagnosis.first_signs import diagnose
 from confman_tui.elections.election import Election
 from confman_tui.elections.raft_logs.reader import RaftLogReader
 from confman_tui.elections.record.downtime import DIAGNOSED_DOWNTIME_S
+from confman_tui.elections.record.ordering import in_causal_order
 from confman_tui.elections.record.sources import ElectionSources
 from confman_tui.load.metrics.saturation import GeneratorSample
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import node_display_name
+from confman_tui.results.manifest import ClusterInfo
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.thresholds.objective import with_machine_of
 from confman_tui.results.timeline.cluster_events import ClusterChanged, FaultCaused, TimeNotObserved, WritesAcknowledged
@@ -70,9 +72,12 @@ class EarlyElections:
         self._folder = folder
 
     def with_events(self, election: Election, now: float | None = None) -> Election:
-        """``now`` marks an election in progress. What it was saved with stays as it is."""
+        """``now`` marks an election in progress. What it was saved with stays, but for an impossible order."""
         if not election.context.nodes:
             return self._recorded.elections.with_events(election, now)
+        timeout_ms = election.context.election_timeout_ms or self._cluster.election_timeout_ms
+        context = replace(election.context, election_timeout_ms=timeout_ms)
+        election = replace(election, events=in_causal_order(election.events, election.old_leader), context=context)
         if election.diagnosis is not None:
             return election
         if election.fault is not None:
@@ -126,16 +131,17 @@ class EarlyElections:
         """Use the step's own folder, which is beside that of its series."""
         return EarlyElections(self._folder.parent / Path(result.run_id).name).in_result(result)
 
-    def _system(self) -> str:
+    @cached_property
+    def _cluster(self) -> ClusterInfo:
         try:
-            return read_manifest(self._folder).cluster.system
+            return read_manifest(self._folder).cluster
         except ResultsError:
-            return ""
+            return ClusterInfo(system="")
 
     @cached_property
     def _recorded(self) -> _Recorded:
         """The log lines among the recorded events are not used: they have gaps, in which a win could be missing."""
-        sources = ElectionSources(self._system())
+        sources = ElectionSources(self._cluster.system, timeout_ms=self._cluster.election_timeout_ms)
         outages = EarlyOutages()
         cpu = []
         nodes: dict[str, None] = {}

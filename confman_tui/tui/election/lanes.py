@@ -149,7 +149,10 @@ class LaneDrawing:
 
     def phase_list(self) -> list[Content]:
         """Return the phases' names and lengths, not to scale."""
-        text = " │ ".join(map(phase_text, self._picture.phases))
+        phases = self._picture.phases
+        text = " + ".join(map(phase_text, phases))
+        if len(phases) > 1:
+            text += f" = {phases[-1].end_s:.2f} s"
         indent = " " * max(0, min(self._indent, self._width - len(text)))
         return [Content.assemble(indent, (line, self._look.text)) for line in wrap(text, self._width, 2)]
 

@@ -80,9 +80,11 @@ def election_page(
     budget = _RowBudget(height - len(title) - 1, len(events))
     lanes = budget.take_or_list(drawing.lanes(cursor if cursor < len(picture.rows) else None), _FEWEST_LIST_ROWS)
     explanation = budget.take_or_list(_paragraph([picture.explanation], width, look.strong), _FEWEST_LIST_ROWS)
-    phases = budget.take_if_free(drawing.phase_ruler(), _ENOUGH_LIST_ROWS + 2) if lanes else []
+    phases = budget.take_if_free(drawing.phase_ruler(), _ENOUGH_LIST_ROWS + 5) if lanes else []
     phases = phases or budget.take_or_list(drawing.phase_list(), _FEWEST_LIST_ROWS)
-    advice = budget.take_or_list(_paragraph([picture.advice], width, look.text), _FEW_LIST_ROWS)
+    times = budget.take_or_list(_paragraph([picture.times], width, look.text), _FEW_LIST_ROWS - 1)
+    details = budget.take_or_list(_paragraph(picture.details, width, look.text), _FEW_LIST_ROWS - 1)
+    advice = budget.take_or_list(_paragraph([picture.advice], width, look.text), _FEW_LIST_ROWS - 1)
     legend = budget.take_or_list(drawing.legend(), _FEW_LIST_ROWS - 1)
     hidden_votes = budget.take_or_list(_paragraph([picture.hidden_votes], width, look.dim), _FEW_LIST_ROWS)
     gap_above_lanes = budget.take_if_free([Content()], _ENOUGH_LIST_ROWS)
@@ -90,9 +92,9 @@ def election_page(
     gap_above_notes = budget.take_if_free([Content()], _MANY_LIST_ROWS)
     gap_above_list = budget.take_if_free([Content()], _MANY_LIST_ROWS)
     overflow = [ListLine(line, entry) for entry, line in enumerate(budget.overflow, events[-1].entry + 1)]
-    texts = [*title, *explanation, *advice]
+    texts = [*title, *explanation, *details, *advice]
     return ElectionPage(
-        above=[*texts, *gap_above_lanes, *lanes, *phases, *legend, *gap_above_list],
+        above=[*texts, *gap_above_lanes, *lanes, *phases, *times, *legend, *gap_above_list],
         listed=[*events, *overflow],
         list_rows=max(1, budget.rows),
         below=[*gap_above_notes, *hidden_votes, *notes],

@@ -8,10 +8,9 @@ from dataclasses import dataclass, replace
 from confman_tui.cluster.node_logs import LogSource
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import ElectionEvent, EventSource, LoggedEvent
+from confman_tui.elections.record.ordering import CLOCKS_DIFFER_S
 
 MAX_EVENT_LINES = 5000
-_SAME_TIME_S = 0.005
-"""An election's times are rounded."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,7 +31,7 @@ class OwnLogsState:
         logged = [event for event in election.events if event.source is EventSource.LOG]
         if not (logged and self.unsaved_events):
             return election
-        since = election.origin + logged[0].at_s - _SAME_TIME_S
+        since = election.origin + logged[0].at_s - CLOCKS_DIFFER_S
         nearby = [event for event in self.unsaved_events if event.at >= since]
         events = (replace(event, line=_line_of(event, election.origin, nearby)) for event in election.events)
         return replace(election, events=tuple(events))
@@ -50,6 +49,7 @@ def _line_of(event: ElectionEvent, origin: float, candidates: Sequence[LoggedEve
         and (logged.node, logged.in_pre_vote) == (event.node, event.in_pre_vote)
         and logged.term in (None, event.term)
         and logged.peer in (None, event.peer)
-        and logged.at - logged.uncertainty_s - _SAME_TIME_S <= at <= logged.at + _SAME_TIME_S
+        and logged.at - logged.uncertainty_s - CLOCKS_DIFFER_S <= at <= logged.at + CLOCKS_DIFFER_S
     )
-    return next((logged.line for logged in matches), "")
+    nearest = min(matches, key=lambda logged: abs(logged.at - at), default=None)
+    return "" if nearest is None else nearest.line

@@ -1,34 +1,43 @@
-"""Words what has no verdict yet: the elections, write downtime and client stall so far, and a drill's rounds."""
+"""Words what has no verdict yet: a drill's rounds, and the elections, write downtime and client stall so far.
+
+The line speaks of one thing. If the latest incident is an election, it has that election's numbers and no others. If
+not, or between a drill's elections, it names no election, and has the longest downtime and stall after "so far".
+"""
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
 
 from confman_tui.checks.client_stall import ClientStall, worst_stall
 from confman_tui.elections.election import Election
+from confman_tui.elections.record.times import times_of
 from confman_tui.results.disruptions import Outage
+from confman_tui.results.formatting import seconds
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics, measured_downtimes
 from confman_tui.results.timeline.run_timeline import RunTimeline
+from confman_tui.results.timeline.waits import Stall
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
-from confman_tui.tui.election_summary import headline_text
+from confman_tui.tui.election_summary import cost_text, election_duration_s, headline_text
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import Part
 
-_DOWNTIME_LEAD_S = 0.5
-"""A write downtime belongs to an election if it ends no more than this long before the election begins."""
+_SAME_INCIDENT_S = 0.5
+"""A write downtime or a stall belongs to an election if it is no further from it than this."""
 
 
 @dataclass(frozen=True, slots=True)
 class Incidents:
-    """What has happened in the running scenario or, outside a run, since the last election; falsy if nothing."""
+    """What the line speaks of; falsy if nothing has happened."""
 
-    election: Election | None
-    """The election in progress, or else the last one."""
-    outages: tuple[Outage, ...]
-    stall: ClientStall | None
+    election: Election | None = None
+    """The election in progress, or else the last one. The other fields then have only what is that election's."""
+    outages: tuple[Outage, ...] = ()
+    stall: ClientStall | None = None
     """The longest client stall."""
+    election_count: int = 0
 
     def __bool__(self) -> bool:
         return self.election is not None or bool(self.outages) or self.stall is not None
@@ -39,21 +48,42 @@ def incidents_since(frame: Frame) -> Incidents:
     state = frame.state
     since = state.unjudged_since
     if _is_away_between_runs(state):
-        return Incidents(None, (), None)  # the header says all that is known
+        return Incidents()  # the header says all that is known
     timeline = frame.history.timeline
     elections = [election for election in state.elections if election.origin >= since and _is_news(election, timeline)]
     last = state.ongoing_election or max(elections, key=lambda election: election.origin, default=None)
-    if last is not None and state.running_row is None:
-        last = None if last.origin < since or timeline.is_part_of_restart_between_runs(last) else last
-    if state.running_row is not None:
-        stalls = [ClientStall(stall.seconds, stall.users) for stall in timeline.waits.stalls_between(since, frame.now)]
-        longest = max(filter(None, (*stalls, worst_stall(elections))), default=None)
-        return Incidents(last, timeline.outages(since, frame.now), longest)
-    recent = timeline.outages(since if last is None else last.origin - _DOWNTIME_LEAD_S, frame.now)
-    outages = tuple(outage for outage in recent if outage.start >= since)
-    if (last is not None or outages) and state.has_failed_verdict:
-        return Incidents(None, (), None)
-    return Incidents(last, outages, None if last is None else worst_stall([last]))
+    outages = timeline.outages(since, frame.now)
+    stalls = timeline.waits.stalls_between(since, frame.now)
+    if state.running_row is None:
+        if last is not None and (last.origin < since or timeline.is_part_of_restart_between_runs(last)):
+            last = None
+        outages = tuple(outage for outage in outages if outage.start >= since)
+        stalls = []
+        if (last is not None or outages) and state.has_failed_verdict:
+            return Incidents()
+    if last is not None and (own := _incidents_of(last, frame, outages, stalls)):
+        return replace(own, election_count=len({election.origin for election in (*elections, last)}))
+    of_load = (ClientStall(stall.seconds, stall.users) for stall in stalls)
+    return Incidents(None, outages, max(filter(None, (worst_stall(elections), *of_load)), default=None))
+
+
+def _incidents_of(election: Election, frame: Frame, outages: Sequence[Outage], stalls: Sequence[Stall]) -> Incidents:
+    """Return the election with what is its own; nothing if the line has moved on to the totals."""
+    is_ongoing = election is frame.state.ongoing_election
+    end = frame.now if is_ongoing else election.origin + election_duration_s(election)
+    starts = [*(outage.start for outage in outages), *(stall.start for stall in stalls)]
+    if max(starts, default=end) > end + _SAME_INCIDENT_S or (frame.state.drill_is_running and not is_ongoing):
+        return Incidents()
+    own = tuple(outage for outage in outages if outage.start <= end and election.origin < outage.end)
+    return Incidents(election, own[-1:], _stall_of(election, stalls))
+
+
+def _stall_of(election: Election, stalls: Sequence[Stall]) -> ClientStall | None:
+    """Return the election's client stall or, until that has been measured, the one that began with it so far."""
+    if election.client_stall_s is not None:
+        return None if election.own_stall_s is None else ClientStall(election.own_stall_s, election.stalled_users)
+    own = (stall for stall in stalls if stall.start >= election.origin - _SAME_INCIDENT_S)
+    return max((ClientStall(stall.seconds, stall.users) for stall in own), default=None)
 
 
 def _is_news(election: Election, timeline: RunTimeline) -> bool:
@@ -61,17 +91,18 @@ def _is_news(election: Election, timeline: RunTimeline) -> bool:
 
 
 def incident_parts(frame: Frame, look: ThemeStyles) -> list[Part]:
-    """Return the last election, the write downtime and the client stall, as far as no verdict covers them."""
+    """Return the last election or else the totals, as far as no verdict covers them."""
     incidents = incidents_since(frame)
     if not incidents and (frame.state.last_result is not None or _may_be_restarting(frame)):
         return []
-    parts = [] if incidents.election is None else _election_parts(frame, incidents.election, look)
-    parts += _downtime_parts(frame, incidents, look)
+    parts = _downtime_parts(frame, incidents, look)
     if (stall := incidents.stall) is not None:
-        length = numbers.short_seconds(stall.seconds)
+        length = f"{'' if incidents.election else 'max '}{seconds(stall.seconds)}"
         style = f"bold {look.warn}" if stall.users else look.text
         parts.append(Part(f"client stall {length}", style, 2, f"stall {length}", 5))
-    return parts
+    if incidents.election is not None:
+        return [*_election_parts(frame, incidents.election, incidents.election_count, look), *parts]
+    return [Part("so far", look.dim, 3), *parts] if parts and not frame.state.drill_is_running else parts
 
 
 def _is_away_between_runs(state: UiState) -> bool:
@@ -82,7 +113,7 @@ def _may_be_restarting(frame: Frame) -> bool:
     return _is_away_between_runs(frame.state) or frame.history.timeline.is_in_restart_between_runs(frame.now)
 
 
-def _election_parts(frame: Frame, election: Election, look: ThemeStyles) -> list[Part]:
+def _election_parts(frame: Frame, election: Election, count: int, look: ThemeStyles) -> list[Part]:
     state = frame.state
     is_ongoing = election is state.ongoing_election
     row = state.running_row
@@ -91,27 +122,30 @@ def _election_parts(frame: Frame, election: Election, look: ThemeStyles) -> list
         when = f"{election.origin - row.started_at:.1f} s"  # as on the time axis
     head = headline_text(election, state.names, ongoing=is_ongoing)
     parts = [Part(f"at {when}", look.dim, 8), Part(head, look.strong, 6, head.rpartition(", ")[0], 7)]
-    if election.elected_s is not None:
-        parts.append(Part(f"elected {numbers.short_seconds(election.elected_s)}", f"bold {look.good}", 3))
+    if count > 1:
+        parts.insert(0, Part(f"last of {count} elections", look.dim, 7, "last election", 9))
+    times = times_of(election)
+    if times.serving_s is not None:
+        if times.elected_s is not None:
+            parts.append(Part(f"elected {seconds(times.elected_s)}", f"bold {look.good}", 3))
+        parts.append(Part(f"serving {seconds(times.serving_s)}", look.text, 10 if times.serves_at_once else 4))
     elif is_ongoing and state.open_downtime is None and state.watch_summary is None:  # which count the time themselves
         parts.append(Part(f"for {numbers.short_seconds(frame.now - election.origin)}", f"bold {look.alarm}", 3))
     return parts
 
 
 def _downtime_parts(frame: Frame, incidents: Incidents, look: ThemeStyles) -> list[Part]:
-    """Return the write downtime that is going on, or else the longest."""
+    """Return the write downtime that is going on, or else the election's, or else the longest."""
     lengths = [outage.seconds for outage in incidents.outages]
     election = incidents.election
-    if (ongoing := frame.state.open_downtime) is not None:
+    if election is not None and election.without_writes_s is not None:
+        length = seconds(election.without_writes_s)
+    elif election is not None and election.first_write_s is not None:
+        return [Part(cost_text(election), look.text, 1)]
+    elif (ongoing := frame.state.open_downtime) is not None:
         length = f"≥ {numbers.short_seconds(frame.now - ongoing.start)}"
     elif lengths:
-        length = numbers.short_seconds(max(lengths))
-        if len(lengths) > 1:
-            length = f"max {length}"
-    elif election is not None and election.without_writes_s is not None:
-        length = numbers.short_seconds(election.without_writes_s)
-    elif election is not None and election.first_write_s is not None:
-        return [Part("no write downtime", look.text, 1)]
+        length = f"{'max ' if len(lengths) > 1 else ''}{seconds(max(lengths))}"
     else:
         return []
     return [Part(f"write downtime {length}", f"bold {look.alarm}", 1, f"downtime {length}", 4)]

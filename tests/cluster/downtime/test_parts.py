@@ -1,5 +1,7 @@
 """An outage is divided by its causes, and an ordinary election stays one part."""
 
+from dataclasses import replace
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -7,10 +9,11 @@ from hypothesis import strategies as st
 from confman_tui.checks.downtime import reasons_text
 from confman_tui.cluster.downtime.causes import DowntimeExplainer
 from confman_tui.cluster.downtime.part_lists import latest_parts, parts_text, parts_text_with_advice
-from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimePart, WriteWindow
+from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimePart, DowntimeReason, WriteWindow
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.results.disruptions import OWN_STALL_CAUSE, Outage, parts_of_all
 from confman_tui.settings.faults.kinds import FaultKind
 from tests.support.operations import put
 
@@ -112,3 +115,25 @@ def test_only_the_longest_cause_gives_advice():
     assert "try" not in reasons_text([slow.reason], None, [DowntimePart(DowntimeKind.NO_LEADER, 30.0), slow])
     assert parts_text(latest_parts(parts, 5.2)) == "no leader"
     assert parts_text(parts * 10).startswith("in 20 parts, ")
+
+
+NO_LEADER = Outage(0.0, 1.5, 0.0, reason=DowntimeReason(DowntimeKind.NO_LEADER))
+DIVIDED = replace(NO_LEADER, parts=(DowntimePart(DowntimeKind.NO_LEADER, 1.5),))
+
+
+@pytest.mark.parametrize(
+    ("outages", "cause", "said"),
+    [
+        ([DIVIDED, DIVIDED], "", "no leader"),
+        ([DIVIDED, DIVIDED], "slow disk", "no leader; the longest: slow disk"),
+        ([DIVIDED, Outage(5.0, 0.5, 0.0)], "", "no leader for 1.50 s, unexplained for 0.50 s"),
+        ([NO_LEADER, Outage(5.0, 0.5, 0.0)], "", "no leader; 1 unexplained"),
+        (
+            [DIVIDED, replace(DIVIDED, seconds=0.5, cause=OWN_STALL_CAUSE)],
+            "",
+            "no leader for 1.50 s, this program was stalled for 0.50 s",
+        ),
+    ],
+)
+def test_a_total_has_one_cause_only_if_all_its_outages_have_it(outages, cause, said):
+    assert reasons_text([outage.reason for outage in outages], None, parts_of_all(outages), cause) == said

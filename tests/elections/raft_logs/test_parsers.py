@@ -225,3 +225,19 @@ def test_dotnext_is_read_through_microsofts_console_logger():
     message = "      Transition to Leader state has completed with term 3"
     assert events_of("", "info: DotNext.Net.Cluster.RaftCluster[74005]", message) == ["a win 3"]
     assert events_of("", "info: Store.Values[0]", message) == []
+
+
+@pytest.mark.parametrize(
+    ("line", "timeout_ms"),
+    [
+        ("2027-01-01 10:57:28.430986 I | embed: election = 1500ms", 1500),
+        ('{"level":"info","msg":"starting an etcd server","name":"n1","election-timeout":"1.5s"}', 1500),
+        ('{"level":"info","msg":"starting an etcd server","name":"n1","election-timeout":"500ms"}', 500),
+        ('2027-01-01 10:57:28.430986 W | etcdserver: read-only range request "key:election = 1500ms"', None),
+    ],
+)
+def test_etcds_start_has_the_election_timeout_that_it_logged(line, timeout_ms):
+    started = ETCD + "newRaft 1234 [peers: [], term: 2, commit: 9, applied: 0, lastindex: 9, lastterm: 2]"
+    lines = [NodeLogLine(1.0, "a", LogLevel.INFO, text) for text in (line, started)]
+    (event,) = RaftLogReader(["a"]).read(lines)
+    assert (event.kind, event.election_timeout_ms) == ("back", timeout_ms)

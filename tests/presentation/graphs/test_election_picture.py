@@ -29,8 +29,8 @@ def states(election):
 def test_each_node_and_the_writes_have_a_lane():
     assert states(plain_election()) == {
         "old": ["leader", "down"],
-        "winner": ["follows the old leader", "candidate", "leader"],
-        "other": ["follows the old leader", "no leader", "follower"],
+        "winner": ["has not noticed yet", "candidate", "leader"],
+        "other": ["has not noticed yet", "no leader", "follower"],
         "writes": ["writes succeed", "write downtime", "writes succeed"],
     }
 
@@ -83,7 +83,7 @@ def test_the_margin_of_error_is_not_drawn_as_writes_after_the_fault():
 def test_downtime_that_began_long_before_fills_the_start_of_the_lane():
     election = plain_election(without_writes_s=61.45)
     assert states(election)["writes"] == ["write downtime", "writes succeed"]
-    assert picture_of(election).notes[0] == "The write downtime began 60.0 s before this election."
+    assert picture_of(election).notes[0] == "Write downtime began about 60.00 s before the fault."
     assert not any("began" in note for note in picture_of(plain_election()).notes)
 
 
@@ -91,10 +91,10 @@ def test_downtime_that_began_long_before_fills_the_start_of_the_lane():
     ("changes", "title"),
     [
         ({}, "old → winner · term 6 → 7 · write downtime 1.44 ± 0.02 s"),
-        ({**NO_WRITES_TRIED, "term_before": None, "term_after": None}, "old → winner · elected after 1.50 s"),
+        ({**NO_WRITES_TRIED, "term_before": None, "term_after": None}, "old → winner · serving after 1.50 s"),
         (
             {**NO_WRITES_TRIED, "new_leader": OLD, "term_after": 6},
-            "old is still the leader · term 6 · back after 1.50 s",
+            "old is still the leader · term 6 · serving after 1.50 s",
         ),
         (NO_WINNER, "old → no winner · term 6"),
     ],

@@ -275,7 +275,7 @@ def test_returns_and_nodes_without_reads_are_named_where_there_were_any():
     quiet = NodeAvailability(result_samples.NODES[1], 0.0, 0, Basis.POLLS)
     found = result_samples.result(returns=(result_samples.node_return(),), availability=(*availability, quiet))
     lines = " ".join(in_pipe(found).split())
-    steps = "responds after 0.02 s, follows after 0.05 s, caught up after 0.11 s; writes at 62 % for 1.4 s"
+    steps = "responds after 0.02 s, follows after 0.05 s, caught up after 0.11 s; write throughput at 62 % for 1.40 s"
     assert f"127.0.0.1:6100 back: {steps}" in lines
     assert "· 127.0.0.1:6100 did not respond for 5.2 s while others did (by polls)" in lines
     assert "127.0.0.1:6200 served" not in lines

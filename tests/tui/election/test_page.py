@@ -39,6 +39,7 @@ def crowded_picture():
                 (DiagnosedCause.SLOW_DISK,), OTHER, (slow, Symptom(SymptomKind.UNAWARE, OTHER))
             ),
             client_stall_s=7.0,
+            recover90_s=9.0,
             events=(*campaigns, *election.events[-3:]),
             context=ElectionContext(tuple(NAMES), voters=9, events_left_out=12),
         )
@@ -97,13 +98,13 @@ def test_a_crowded_election_fits_and_loses_nothing(width, height):
     lines = [*page.above, *(line.content for line in page.listed), *page.below]
     assert max(line.cell_length for line in lines) <= width
     text = " ".join(" ".join(line.plain for line in lines).split())
-    for expected in (picture.explanation, picture.advice, picture.hidden_votes, *picture.notes):
+    for expected in (picture.explanation, picture.advice, picture.times, picture.hidden_votes, *picture.notes):
         assert text.count(expected) == 1, expected
     for expected in (
         "node-9",
         "did not hear of its successor",
         "a faster disk",
-        "Client stall 7.00 s",
+        "client stall 7.00 s",
         "90 %",
         "12 events",
     ):

@@ -1,0 +1,127 @@
+"""Words what an election's view and the reports add to its explanation: the circumstances, and what to try.
+
+Each sentence needs events that show it, and is left out if there is nothing to tell.
+"""
+
+from __future__ import annotations
+
+from confman_tui.clients.node_names import NodeNamer
+from confman_tui.core.text.plural import name_list
+from confman_tui.elections.election import Election
+from confman_tui.elections.events import ElectionEvent, ElectionEventKind, RejectionReason, StepDownReason
+from confman_tui.elections.record.delays import MIN_SLOW_START_S, DelayKind, delays_of
+from confman_tui.elections.record.own_events import halts_node
+from confman_tui.elections.record.times import MAX_UNCERTAINTY_S, final_win, times_of
+from confman_tui.elections.text.explanation import election_advice_text
+from confman_tui.settings.faults.kinds import FaultKind, format_fault
+
+_ADVICE_ON_DELAY = {
+    DelayKind.TIMEOUT: "try a shorter election timeout, if a busy leader can still keep it",
+    DelayKind.SPLIT_VOTE: "if split votes are frequent, try a wider range of election timeouts",
+    DelayKind.OLDER_LOG: "find out why the rejected candidate's log was behind",
+    DelayKind.SILENT_NODE: "try a shorter RPC timeout",
+    DelayKind.SLOW_LEADER: "read the winner's log for what it did before it served",
+    DelayKind.WINNER_FELL: "read the first winner's log for why it stepped down",
+    DelayKind.NO_QUORUM: "keep a majority of the voters up",
+}
+_ADVICE_ON_STALL = "a shorter --request-timeout frees stalled users sooner"
+_LONG_STALL_S = 2.0
+"""A client stall that outlasts the write downtime by this much is worth advice of its own."""
+
+
+def detail_sentences(election: Election, name_of: NodeNamer) -> list[str]:
+    sentences = (
+        _faults_text(election, name_of),
+        _winner_text(election, name_of),
+        _old_leader_text(election, name_of),
+        _timeout_text(election),
+    )
+    return [sentence for sentence in sentences if sentence]
+
+
+def what_to_try_text(election: Election) -> str:
+    """Return the advice on the cause or, without any, on the longest delay; and on a long client stall."""
+    advice = election_advice_text(election)
+    if not advice and (delays := delays_of(election)):
+        advice = _ADVICE_ON_DELAY.get(max(delays, key=lambda delay: delay.seconds).kind, "")
+    downtime_s = election.without_writes_s or 0.0
+    has_long_stall = election.stuck_writes and (election.own_stall_s or 0.0) > downtime_s + _LONG_STALL_S
+    return "; ".join(filter(None, (advice, _ADVICE_ON_STALL if has_long_stall else "")))
+
+
+def _faults_text(election: Election, name_of: NodeNamer) -> str:
+    faults = [
+        format_fault(FaultKind(fault.kind), name_of(fault.node), fault.amount, fault.peer and name_of(fault.peer))
+        for fault in election.context.earlier_faults
+    ]
+    return f"Already in effect: {name_list(faults)}." if faults else ""
+
+
+def _timeout_text(election: Election) -> str:
+    timeout_ms = election.context.election_timeout_ms
+    if timeout_ms is None or election.transfer:
+        return ""
+    return f"The election timeout is set to {timeout_ms[0]}–{timeout_ms[1]} ms."
+
+
+def _winner_text(election: Election, name_of: NodeNamer) -> str:
+    win = final_win(election)
+    if win is None or election.new_leader is None or election.stalled or election.is_restart:
+        return ""
+    events = election.events[: election.events.index(win)]
+    if election.transfer or any(event.reason == StepDownReason.TRANSFER and event.peer == win.node for event in events):
+        reasons = [f"{name_of(election.old_leader)} handed over to it"]
+    else:
+        reasons = [_candidacy_text(election, win, events, name_of)]
+    votes = (event for event in events if event.kind is ElectionEventKind.VOTE)
+    if voters := dict.fromkeys(name_of(vote.node) for vote in votes if (vote.peer, vote.term) == (win.node, win.term)):
+        reasons.append(f"{name_list(voters)} voted for it")
+    why = ", and ".join(filter(None, reasons))
+    return f"{name_of(win.node)} won: {why}." if why else ""
+
+
+def _candidacy_text(
+    election: Election, win: ElectionEvent, events: tuple[ElectionEvent, ...], name_of: NodeNamer
+) -> str:
+    """Say what set the winner apart. That it was the first or the only one needs all events of all nodes."""
+    campaigns = [event for event in events if event.kind is ElectionEventKind.CAMPAIGN and event.term == win.term]
+    candidates = list(dict.fromkeys(campaign.node for campaign in campaigns))
+    is_complete = not (election.context.has_only_some_logs or election.context.events_left_out)
+    if win.term is None or win.node not in candidates or not is_complete:
+        return ""
+    if rivals := _rivals_with_older_logs(win, events):
+        return f"its log was newer than that of {name_list(map(name_of, rivals))}"
+    if len(candidates) > 1:
+        return f"it beat {name_list(name_of(node) for node in candidates if node != win.node)} in term {win.term}"
+    is_first = election.rounds == 1 and _first_to_time_out(election) == win.node
+    return "it timed out first" if is_first else f"it was the only candidate for term {win.term}"
+
+
+def _rivals_with_older_logs(win: ElectionEvent, events: tuple[ElectionEvent, ...]) -> list[str]:
+    rejections = (event for event in events if event.reason == RejectionReason.OLDER_LOG and event.node == win.node)
+    return sorted({rejection.peer for rejection in rejections if rejection.peer is not None})
+
+
+def _first_to_time_out(election: Election) -> str | None:
+    timeouts = (event for event in election.events if event.kind is ElectionEventKind.TIMEOUT)
+    return next((timeout.node for timeout in timeouts if timeout.node != election.old_leader), None)
+
+
+def _old_leader_text(election: Election, name_of: NodeNamer) -> str:
+    """Say for how long a leader that kept running took itself for the leader, unless it gave up at once."""
+    own = [event for event in election.events if event.node == election.old_leader]
+    elected_s = times_of(election).elected_s
+    if elected_s is None or election.new_leader is None or election.transfer or any(map(halts_node, own)):
+        return ""
+    name = name_of(election.old_leader)
+    step_down = next((event for event in own if event.kind is ElectionEventKind.STEP_DOWN), None)
+    if step_down is None:
+        is_cut_off = election.fault is not None and election.fault.kind.affects_links
+        is_watched = election.old_leader in election.context.nodes and not election.context.events_left_out
+        return f"{name} was not seen to step down." if is_cut_off and is_watched and len(own) == 1 else ""
+    overlap_s = round(step_down.at_s, 2) - elected_s
+    if step_down.uncertainty_s > MAX_UNCERTAINTY_S:
+        return ""
+    if overlap_s > step_down.uncertainty_s + 0.01 and election.new_leader != election.old_leader:
+        return f"{name} went on leading until {step_down.at_s:.2f} s, {overlap_s:.2f} s after its successor had won."
+    return f"{name} went on leading until {step_down.at_s:.2f} s." if step_down.at_s >= MIN_SLOW_START_S else ""
