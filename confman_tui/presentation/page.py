@@ -284,14 +284,6 @@ class ResultPage:
     def remarks(self) -> tuple[Remark, ...]:
         return (*self.warnings, *self.notes, *self.passed_checks)
 
-    @property
-    def leading_warnings(self) -> tuple[Remark, ...]:
-        return self.warnings
-
-    @property
-    def closing_warnings(self) -> tuple[Remark, ...]:
-        return ()
-
     def without_diagnostics(self) -> ResultPage:
         """Return the page as it is shown without ``--verbose``: with all details of the result, but without those that
         only tell how this program itself fared. Warnings and their evidence stay."""

@@ -7,7 +7,6 @@ import pytest
 from confman_tui.checks.claim import ClaimLost
 from confman_tui.checks.durability.finding import WritesReadBack
 from confman_tui.checks.run_history import RunHistory, period_text
-from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_OK, Reason
 from confman_tui.faults.statements import WritesDidNotResume
 from confman_tui.history.finding import Finding
@@ -17,9 +16,6 @@ from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model import OpeningSeconds
 from confman_tui.presentation.building.advice import kind_and_advice
 from confman_tui.presentation.building.run_pages import scenarios_page
-from confman_tui.presentation.graphs.chart_data import time_chart_data
-from confman_tui.presentation.graphs.time_charts import time_charts
-from confman_tui.presentation.html.drawing import draw_swimlanes
 from confman_tui.presentation.tables import result_notes, run_tables
 from confman_tui.results.client_findings import RequestsThrottled
 from confman_tui.results.disruptions import RunFault
@@ -27,12 +23,10 @@ from confman_tui.results.model import Trend
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.reasons.statements import DowntimeNotChecked, RoundsNotChecked
 from confman_tui.results.statistics.repeats import repeated, spread_by_metric
-from confman_tui.results.timeline.cluster_events import ClusterChanged
-from confman_tui.results.timeline.run_timeline import RunTimeline, outages_from_elections
+from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.event_text import log_line_of
 from confman_tui.session.events import ScenarioStarted
 from confman_tui.settings.faults.kinds import FaultKind
-from confman_tui.storage.files.timeline_rows import Timeline
 from tests.support.result_samples import NODES, START, election, outcome, result
 
 KILL = RunFault(FaultKind.KILL, NODES[0], 5.0, "drill")
@@ -148,16 +142,6 @@ def test_a_fault_that_was_never_undone_is_the_advice_for_its_effects():
     assert "injected" in advice_on(WritesReadBack(Verification(acknowledged=5)), killed(), EXIT_INCONCLUSIVE)
     undone = replace(killed(), faults=(KILL, replace(KILL, kind=FaultKind.RESTART, offset_s=8.0)))
     assert "injected" not in advice_on(WritesReadBack(Verification(acknowledged=5)), undone, EXIT_INCONCLUSIVE)
-
-
-def test_the_legend_has_each_of_nine_leaders_in_its_own_colour():
-    nodes = [f"http://127.0.0.1:{6100 + number}" for number in range(9)]
-    views = tuple(NodeView(node, NodeState.FOLLOWER) for node in nodes)
-    events = RunTimeline()
-    for term, leader in enumerate([*nodes, nodes[0]]):
-        events.add_event(ClusterChanged(ClusterView(START + term, views, leader, term), 0.0))
-    chart = draw_swimlanes(time_charts(time_chart_data(Timeline(), events, (), ())).lanes)
-    assert len({colour for colour, text in chart.legend if text.endswith(" leads")}) == 9
 
 
 def test_a_run_that_ends_with_its_schedule_says_so():

@@ -127,7 +127,7 @@ class Span:
     start_s: float
     end_s: float
     kind: str
-    """The CSS class that selects the colour: ``node-1``, ``state-leader``, ``no-leader``, ``no-writes``."""
+    """The key that selects the colour: ``state-leader``, ``no-leader``, ``no-writes``."""
     label: str
     tooltip: str
 

@@ -35,7 +35,12 @@ _TICK_INTERVALS_S = (
     *(0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900),
     *(1800, 3600, 7200, 14_400, 21_600, 43_200, 86_400),
 )
-_DOWNTIME_LEGEND = {"no-writes": "write downtime"}
+_OTHER_SPANS_LEGEND = {
+    "no-leader": "no leader known",
+    "no-writes": "write downtime",
+    "stall": "client stall",
+    "not-observed": "not observed",
+}
 
 
 def time_charts(data: TimeChartData) -> TimeGraphs:
@@ -134,10 +139,8 @@ def _point_span_text(data: TimeChartData, aggregation: str) -> str:
 
 def _cluster_swimlanes(data: TimeChartData) -> Swimlanes:
     about = "The leader, its term, and each node's state."
-    # a short leadership has no room for its label
-    leaders = {span.kind: span.tooltip for span in data.lanes[0].spans}
     states = {f"state-{state}": text for state, text in STATE_TEXT.items()}
-    legend = {**leaders, **states, **_DOWNTIME_LEGEND, "stall": "client stall", "not-observed": "not observed"}
+    legend = {**states, **_OTHER_SPANS_LEGEND}
     flags = [
         (flag.x, flag.text, flag.role)
         for flag in data.incident_marks

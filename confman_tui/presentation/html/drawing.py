@@ -12,7 +12,8 @@ from math import inf
 from markupsafe import Markup
 
 from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Lane, Line, Mark, Point, Span, Swimlanes
-from confman_tui.presentation.html.palette import GRID_COLOUR, is_translucent
+from confman_tui.presentation.html import shapes
+from confman_tui.presentation.html.palette import GRID_COLOUR, ink_on
 from confman_tui.presentation.html.svg import (
     colour,
     format_coordinate,
@@ -30,7 +31,7 @@ _LANE_HEIGHT, _LANE_GAP = 22, 5
 _EVENT_LABEL_ROW_HEIGHT, _MAX_EVENT_LABEL_ROWS = 15, 6
 _LETTER_WIDTH = 6.6
 _BOLD_LETTER_WIDTH = 7.2
-_MARK_LABELS = {"fault": "┆ fault", "election": "┆ election"}
+_NAMED_MARKS = ("fault", "election")
 _BAND_LABELS = {
     "gap": "write downtime (shaded)",
     "stall": "stall (shaded)",
@@ -45,8 +46,8 @@ class SvgChart:
 
     title: str
     about: str
-    legend: tuple[tuple[str, str], ...]
-    """The (colour, label) of each legend entry."""
+    legend: tuple[tuple[Markup, str], ...]
+    """The (sample, label) of each legend entry."""
     svg: Markup
 
 
@@ -65,7 +66,10 @@ def draw_graph(graph: Graph, height: float = 180) -> SvgChart:
     bands = [mark for mark in graph.marks if mark.role in _BAND_LABELS]
     marked = {mark.role: _BAND_LABELS[mark.role] for mark in bands}
     texts = [label for mark in bands if (label := _draw_band_label(mark, graph.x, TOP + 14))]
-    legend = tuple((colour(role), word) for role, word in (*graph.legend, *marked.items()))
+    legend = (
+        *((shapes.sample(line.role, line.kind), line.name) for line in graph.lines if line.name),
+        *((shapes.sample(role, "band"), word) for role, word in marked.items()),
+    )
     svg = _assemble_svg(graph.title, graph.x, height, inside, still, overlay=texts)
     return SvgChart(graph.title, graph.caption, legend, svg)
 
@@ -127,11 +131,10 @@ def _assemble_svg(
 def _draw_mark(mark: Mark, x: Axis, height: float) -> Markup:
     start = x.position(mark.x) * WIDTH
     if mark.end is None:
-        return tag(
-            "path", stroke=colour(mark.role), stroke_dasharray="4 3", d=f"M{format_coordinate(start)} 0V{height:g}"
-        )
+        return shapes.vertical_line(mark.role, start, height)
     size = {"width": max(x.position(mark.end) * WIDTH - start, 0.8), "height": height}
-    return tag("rect", tag("title", mark.text), fill=colour(mark.role), fill_opacity=0.16, x=start, y=0, **size)
+    tip = tag("title", mark.text)
+    return tag("rect", tip, fill=shapes.fill(mark.role), fill_opacity=shapes.BAND_OPACITY, x=start, y=0, **size)
 
 
 def _draw_band_label(mark: Mark, x: Axis, y: float) -> Markup | None:
@@ -164,7 +167,7 @@ def _draw_line(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
                 continue
             # a single slow request among thousands must be visible
             size = {"width": max(end - x - 0.6, 0.6), "height": max(y - top, 1.5)}
-            yield tag("rect", *tips[index : index + 1], fill=tint, x=x, y=min(top, y - 1.5), **size)
+            yield tag("rect", *tips[index : index + 1], fill=shapes.fill(line.role), x=x, y=min(top, y - 1.5), **size)
         return
     points = [None if point is None else place(point) for point in line.points]
     if line.kind == "area":
@@ -172,16 +175,11 @@ def _draw_line(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
         d = path_data([*points, *reversed(floor)]).replace("h0", "") + "Z"
         yield tag("path", d=d, fill=tint, fill_opacity=0.2)
     if line.kind == "crosses":
-        d = "".join(
-            f"M{format_coordinate(x - 3)} {format_coordinate(y - 3)}l6 6m0 -6l-6 6" for x, y in filter(None, points)
-        )
-        yield tag("path", d=d, stroke=tint, stroke_width=1.5)
+        yield shapes.markers(line.role, list(filter(None, points)))
     elif line.kind != "dots":
-        drawn = tag("path", class_=f"line {line.role}", d=path_data(points), fill="none")
-        yield tag("g", drawn, stroke=tint, stroke_width=1.9, stroke_linejoin="round", stroke_linecap="round")
+        yield shapes.stroked(line.role, tag("path", class_=f"line {line.role}", d=path_data(points), fill="none"))
     elif not tips:
-        d = "".join(f"M{format_coordinate(x)} {format_coordinate(y)}h0" for x, y in filter(None, points))
-        yield tag("path", d=d, stroke=tint, stroke_width=3.2, stroke_linecap="round")
+        yield shapes.dots(line.role, list(filter(None, points)))
     for tip, point in zip(tips, filter(None, points), strict=False):
         yield tag("circle", tip, fill=tint, cx=point[0], cy=point[1], r=4)
 
@@ -219,9 +217,10 @@ def draw_lanes(
                 texts.append(_draw_span_label(span, next_s, x, left, TOP + y + 15))
     svg = _assemble_svg(title, x, height, inside, around, left, texts)
     kinds = {span.kind for lane in rows for span in lane.spans}
-    named = {kind: word for kind, word in legend.items() if kind in kinds}
-    named |= {mark.role: _MARK_LABELS[mark.role] for mark in marks if mark.role in _MARK_LABELS}
-    return SvgChart(title, caption, tuple((colour(role), word) for role, word in named.items()), svg)
+    entries = [(shapes.sample(kind), word) for kind, word in legend.items() if kind in kinds]
+    roles = {mark.role for mark in marks}
+    entries += [(shapes.sample(role, "mark"), role) for role in _NAMED_MARKS if role in roles]
+    return SvgChart(title, caption, tuple(entries), svg)
 
 
 def _span_rect(span: Span, x: Axis, y: float) -> Markup:
@@ -230,7 +229,7 @@ def _span_rect(span: Span, x: Axis, y: float) -> Markup:
     tip = tag(
         "title", f"{span.tooltip}: {format_elapsed(round(span.start_s, 3))} to {format_elapsed(round(span.end_s, 3))}"
     )
-    return tag("rect", tip, class_="span", fill=colour(span.kind), x=start, y=y, **size)
+    return tag("rect", tip, class_="span", fill=shapes.fill(span.kind), x=start, y=y, **size)
 
 
 def _draw_span_label(span: Span, next_start_s: float, x: Axis, left_margin: float, y: float) -> Markup:
@@ -238,7 +237,7 @@ def _draw_span_label(span: Span, next_start_s: float, x: Axis, left_margin: floa
     beside = span.kind == "no-writes"
     start, end = (span.end_s, next_start_s) if beside else (span.start_s, span.end_s)
     fits = (x.position(end) - x.position(start)) * WIDTH >= len(span.label) * 7 + 8
-    fill = None if is_translucent(colour(span.kind)) else "#ffffff"
+    fill = ink_on(colour(span.kind))
     if beside:
         fill = colour(span.kind)
     place = {"data_t": start, "data_end": end, "x": left_margin + x.position(start) * WIDTH + 5, "y": y}

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import cycle
 
 from markupsafe import Markup
 
 from confman_tui.presentation.graphs.election_lanes import ElectionLane, LaneState
 from confman_tui.presentation.graphs.graph import Axis
 from confman_tui.presentation.graphs.of_election import ElectionPhaseKind, ElectionPicture, phase_text
+from confman_tui.presentation.html import shapes
 from confman_tui.presentation.html.drawing import LEFT, RIGHT, WIDTH, SvgChart
-from confman_tui.presentation.html.palette import GRID_COLOUR, is_translucent
+from confman_tui.presentation.html.palette import GRID_COLOUR, PHASES, ink_on
 from confman_tui.presentation.html.svg import colour, tag
 from confman_tui.presentation.page import one_line
 
@@ -22,20 +24,20 @@ _MARK_WIDTH = 14.0
 _MAX_LABEL_LENGTH = 60
 _PHASE_BAR_WIDTH = 160
 
-_STATE_COLOURS = {
-    LaneState.LEADER: colour("state-leader"),
-    LaneState.FOLLOWER: colour("state-follower"),
-    LaneState.FOLLOWS_OLD_LEADER: colour("state-follower_of_dead"),
-    LaneState.NO_LEADER: colour("no-leader"),
-    LaneState.CANDIDATE: colour("candidate"),
-    LaneState.DOWN: colour("state-refused"),
-    LaneState.UNRESPONSIVE: colour("state-silent"),
-    LaneState.CUT_OFF: colour("cut-off"),
-    LaneState.WRITES: colour("writes"),
-    LaneState.NO_WRITES: colour("no-writes"),
-    LaneState.UNKNOWN: colour("state-unknown"),
+_STATE_ROLES = {
+    LaneState.LEADER: "state-leader",
+    LaneState.FOLLOWER: "state-follower",
+    LaneState.FOLLOWS_OLD_LEADER: "state-follower_of_dead",
+    LaneState.NO_LEADER: "no-leader",
+    LaneState.CANDIDATE: "candidate",
+    LaneState.DOWN: "state-refused",
+    LaneState.UNRESPONSIVE: "state-silent",
+    LaneState.CUT_OFF: "cut-off",
+    LaneState.WRITES: "writes",
+    LaneState.NO_WRITES: "no-writes",
+    LaneState.UNKNOWN: "state-unknown",
 }
-_PHASE_COLOURS = {kind: colour(f"phase-{kind.name.lower()}") for kind in ElectionPhaseKind}
+_PHASE_ROLES = dict(zip(ElectionPhaseKind, cycle(PHASES)))
 
 
 def draw_election(picture: ElectionPicture) -> SvgChart:
@@ -63,7 +65,7 @@ def draw_election(picture: ElectionPicture) -> SvgChart:
         text_anchor="middle",
         fill="currentColor",
     )
-    legend = tuple((_STATE_COLOURS[state], state.value) for state in picture.legend_states)
+    legend = tuple((shapes.sample(_STATE_ROLES[state]), state.value) for state in picture.legend_states)
     return SvgChart(title, "", legend, svg)
 
 
@@ -73,9 +75,9 @@ def draw_phase_bar(picture: ElectionPicture, full_bar_s: float) -> SvgChart:
     bars = []
     for phase in picture.phases:
         size = {"x": phase.start_s * scale, "width": phase.seconds * scale, "height": 10}
-        bars.append(tag("rect", tag("title", phase_text(phase)), fill=_PHASE_COLOURS[phase.kind], **size))
+        bars.append(tag("rect", tag("title", phase_text(phase)), fill=shapes.fill(_PHASE_ROLES[phase.kind]), **size))
     svg = tag("svg", *bars, class_="phases", width=_PHASE_BAR_WIDTH, height=10, aria_hidden="true")
-    legend = tuple((_PHASE_COLOURS[phase.kind], phase_text(phase)) for phase in picture.phases)
+    legend = tuple((shapes.sample(_PHASE_ROLES[phase.kind]), phase_text(phase)) for phase in picture.phases)
     return SvgChart("", "", legend, svg)
 
 
@@ -90,22 +92,22 @@ def _state_bars(picture: ElectionPicture, lane: ElectionLane) -> Iterator[Markup
     for span in lane.spans:
         start = picture.share(span.start_s)
         end = picture.share(span.end_s)
-        yield from _bar(start, end, span.state.value, _STATE_COLOURS[span.state])
+        yield from _bar(start, end, span.state.value, _STATE_ROLES[span.state])
 
 
 def _phase_bars(picture: ElectionPicture) -> Iterator[Markup]:
     for phase in picture.phases:
         start = picture.share(phase.start_s)
         end = picture.share(phase.end_s)
-        yield from _bar(start, end, phase_text(phase), _PHASE_COLOURS[phase.kind])
+        yield from _bar(start, end, phase_text(phase), _PHASE_ROLES[phase.kind])
 
 
-def _bar(start_share: float, end_share: float, label: str, fill: str) -> Iterator[Markup]:
+def _bar(start_share: float, end_share: float, label: str, role: str) -> Iterator[Markup]:
     x = start_share * WIDTH
     width = (end_share - start_share) * WIDTH
-    yield tag("rect", tag("title", label), fill=fill, x=x, width=max(width, 0.8), height=_BAR_HEIGHT)
+    yield tag("rect", tag("title", label), fill=shapes.fill(role), x=x, width=max(width, 0.8), height=_BAR_HEIGHT)
     if width >= len(label) * _LETTER_WIDTH:
-        yield tag("text", label, x=x + width / 2, y=13, fill=None if is_translucent(fill) else "#ffffff")
+        yield tag("text", label, x=x + width / 2, y=13, fill=ink_on(colour(role)))
 
 
 def _marks(picture: ElectionPicture, lane: ElectionLane) -> Iterator[Markup]:

@@ -1,7 +1,8 @@
 """The colours of a report's pictures, which are readable on its light and its dark background.
 
-A hue has one meaning in all pictures: red is a failure, amber is waiting or a doubtful state, green is leadership, blue
-is successful requests, violet is latency, and grey is neutral. Roles share a shade only if they are the same thing.
+The entries of one legend differ in colour, also for red-green colour blindness, and in a dash pattern, marker or
+texture (`shapes.py`). Green and blue never mean a failure. In each group, the frequent roles come first, and are the
+furthest apart.
 """
 
 from __future__ import annotations
@@ -9,110 +10,108 @@ from __future__ import annotations
 GRID_COLOUR = "#7f8a9938"
 GREY = "#7b8694"
 
-FAILURES = {
-    "gap no-writes": "#d2463c",
-    "violation": "#e0202a",
-    "no-leader": "#cf7d75",
-    "state-refused": "#a3262c",
-    "state-silent": "#a8325f",
-    "cut-off": "#9a4a37",
-    "state-not_confman": "#93384a",
-    "state-wrong": "#b04048",
-    "cause-refused": "#f0642d",
-    "cause-reset": "#c2185b",
-    "cause-timeout": "#f27ba0",
-    "cause-no_leader": "#b53310",
-    "cause-not_replicated": "#f5254f",
-    "cause-redirected_again": "#e8967a",
-    "cause-redirected_away": "#b5654d",
-    "cause-wrong_answer": "#cc0a1e",
-    "cause-too_large": "#c76585",
-    "cause-out_of_files": "#a85560",
-    "cause-this_machine": "#d98c96",
-    "cause-error_status": "#fa6b6b",
-    "cause-other": "#9e4f4a",
-    "cause-throttled": "#d67447",
-    "cause-denied": "#ec408a",
-    "cause-plugin_error": "#c43d55",
+CAUSES = {
+    "cause-refused": "#ff6a1a",
+    "cause-reset": "#e879ba",
+    "cause-timeout": "#7b4bcd",
+    "cause-no_leader": "#9f284e",
+    "cause-not_replicated": "#bba959",
+    "cause-error_status": "#7d5227",
+    "cause-redirected_again": "#b190ef",
+    "cause-other": "#907663",
+    "cause-throttled": "#db9071",
+    "cause-redirected_away": "#8c4c8c",
+    "cause-wrong_answer": "#e71f58",
+    "cause-too_large": "#a12eef",
+    "cause-out_of_files": "#da7884",
+    "cause-this_machine": "#89742c",
+    "cause-denied": "#d235b4",
+    "cause-plugin_error": "#b03d0b",
 }
-WAITING = {
-    "stall": "#c07516",
-    "election": "#d99a00",
-    "state-not_ready": "#a66a00",
+STATES = {
+    "state-refused": "#9a3345",
     "state-follower_of_dead": "#e8a02870",
-    "state-former_leader": "#8a5a12",
-    "state-stale_leader": "#945200",
-    "state-throttled": "#a87c3c",
-    "state-denied": "#80602e",
-    "candidate": "#ad7518",
+    "no-writes": "#dc4543",
+    "stall": "#a86f00",
+    "state-silent": "#904cc3",
+    "no-leader": "#e389a7",
+    "state-not_ready": "#afab6e",
+    "candidate": "#ad880b",
+    "not-observed": "#576374",
+    "cut-off": "#605999",
+    "state-elected": "#0db8cd",
+    "state-former_leader": "#4858db",
+    "state-stale_leader": "#c04689",
+    "state-throttled": "#97a331",
+    "state-denied": "#c263ff",
+    "state-wrong": "#f64cb0",
+    "state-not_confman": "#3d5c9b",
+    "state-learner": "#1a32fc67",
+    "state-proxy": "#51fa192c",
+    "state-removed": "#c73cd16d",
+    "state-unknown": "#9718e930",
 }
-LEADERSHIP = {
-    "state-leader": "#00795c",
-    "state-elected": "#4f9470",
-    "node-0": "#1b7f4b",
-    "node-1": "#4a8a2a",
-    "node-2": "#27663a",
-    "node-3": "#128f6e",
-    "node-4": "#3b7023",
-    "node-5": "#2f9147",
-    "node-6": "#2c6b58",
-    "node-7": "#558548",
-    "node-8": "#0f7a22",
-    "node-other": "#41785a",
+"""What lanes show besides a leader and a follower."""
+MEMBERS = {
+    "member-0": "#3982e0",
+    "member-1": "#e18c13",
+    "member-2": "#39b196",
+    "member-3": "#b71051",
+    "member-4": "#503cd1",
+    "member-5": "#81611e",
+    "member-6": "#5ab2e3",
+    "member-7": "#d071c0",
+    "member-8": "#70787f",
 }
-SUCCESSES = {
-    "writes": "#2b7fc3",
-    "reads": "#18aec7",
-    "ok all": "#3d6fb0",
-    "after": "#1a8fe3",
-}
-LATENCIES = {
-    "p50": "#9c9cf0",
-    "p95": "#6252e0",
-    "p99": "#b23fd1",
-    "p99.9": "#7f4a9e",
-    "max": "#a884bd",
-    "uncorrected": "#a678e0",
-    "member-0": "#5566f0",
-    "member-1": "#d070e0",
-    "member-2": "#7a4aa8",
-    "member-3": "#8f9fe0",
-    "member-4": "#a030a8",
-    "member-5": "#9a5cf5",
-    "member-6": "#5a5fa0",
-    "member-7": "#bf94d9",
-    "member-8": "#96629c",
-}
-NEUTRAL = {
-    "fault": "#808080",
-    "asked": "#6a7380",
-    "knee": "#85807a",
-    "fit": "#9a948c",
-    "before": "#8d97a5",
-    "context": "#88909a",
-    "warmup": "#a09a94",
-    "no-load": "#93a4b3",
-    "not-observed": "#666666",
-    "term-0": "#5b6675",
-    "term-1": "#7a8595",
-    "phase-detection": "#7d7873",
-    "phase-voting": "#55585e",
-    "phase-election": "#6b6661",
-    "phase-first_write": "#6f8594",
-    "state-follower": "#7f8a9940",
-    "state-learner": "#7f8a9968",
-    "state-proxy": "#998f7f58",
-    "state-removed": "#998f7f28",
-    "state-unknown": "#7f8a9918",
+PHASES = {
+    "phase-0": "#626366",
+    "phase-1": "#6e4fce",
+    "phase-2": "#30b2d9",
+    "phase-3": "#a2904f",
+    "phase-4": "#a3599b",
 }
 COLOUR_BY_ROLE = {
-    role: shade
-    for hue in (FAILURES, WAITING, LEADERSHIP, SUCCESSES, LATENCIES, NEUTRAL)
-    for roles, shade in hue.items()
-    for role in roles.split()
+    **CAUSES,
+    **STATES,
+    **MEMBERS,
+    **PHASES,
+    "state-leader": "#079774",
+    "state-follower": "#7f8a9940",
+    "gap": "#dc4543",
+    "violation": "#e0202a",
+    "election": "#3c6abd",
+    "writes": "#5392cd",
+    "reads": "#1bb69c",
+    "ok": "#5392cd",
+    "all": "#5392cd",
+    "after": "#1a8fe3",
+    "p50": "#3c6abd",
+    "p95": "#31ac8e",
+    "p99": "#d962f7",
+    "p99.9": "#a86f00",
+    "max": "#666a78",
+    "uncorrected": "#a63cd6",
+    "fault": "#808080",
+    "asked": "#616871",
+    "knee": "#85807a",
+    "fit": "#9a948c",
+    "before": "#a39a8d",
+    "context": "#88909a",
+    "warmup": "#a09a94",
+    "no-load": "#5ab2e3",
+    "term-0": "#5b6675",
+    "term-1": "#7a8595",
 }
 
 
 def is_translucent(shade: str) -> bool:
-    """Return whether the page shows through, so that a label on it needs the page's text colour instead of white."""
+    """Return whether the page shows through the colour."""
     return len(shade) == len("#rrggbbaa")
+
+
+def ink_on(shade: str) -> str | None:
+    """Return the colour of a label on this one; None for the page's text colour."""
+    if is_translucent(shade):
+        return None
+    red, green, blue = bytes.fromhex(shade[1:])
+    return "#000000" if 0.3 * red + 0.59 * green + 0.11 * blue > 130 else "#ffffff"

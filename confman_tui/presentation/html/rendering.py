@@ -20,6 +20,7 @@ from confman_tui import __version__
 from confman_tui.presentation.html.drawing import LEFT, WIDTH, SvgChart, draw_graph, draw_swimlanes
 from confman_tui.presentation.html.election_drawing import draw_election, draw_phase_bar
 from confman_tui.presentation.html.evidence import evidence_chart
+from confman_tui.presentation.html.shapes import texture_definitions
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.tables.terminal import COMMAND
 
@@ -57,6 +58,7 @@ def render_html(pages: Sequence[ResultPage]) -> str:
             draw_evidence=evidence_chart,
             draw_election=draw_election,
             draw_phase_bar=draw_phase_bar,
+            textures=texture_definitions(),
             version=__version__,
             made=time.strftime("%Y-%m-%d %H:%M"),
         )

@@ -12,7 +12,7 @@ from confman_tui.presentation.html.palette import COLOUR_BY_ROLE, GREY
 
 
 def colour(role: str) -> str:
-    """Return the colour for a colour key such as ``writes`` or ``node-1``, readable on light and dark backgrounds."""
+    """Return the colour for a colour key such as ``writes`` or ``p99``, readable on light and dark backgrounds."""
     return COLOUR_BY_ROLE.get(role, GREY)
 
 

@@ -163,6 +163,19 @@ def test_the_graphs_zoom_together(browser, reports):
     assert views(browser) == whole
 
 
+def test_a_zoom_does_not_stretch_textures_or_those_of_another_run(browser, reports):
+    browser.open(reports["two"])
+    browser.evaluate("document.querySelector('[data-zoom=in]').click()")
+    scales = browser.evaluate(
+        "[...document.querySelectorAll('.time-group')].map(group => {"
+        "const id = group.querySelector('.plot [fill^=url]').getAttribute('fill').slice(5, -1);"
+        "return document.getElementById(id).patternTransform.baseVal.consolidate()?.matrix.a ?? 1; })"
+    )
+    zoomed = float(views(browser)[0].split()[1]) / 1000
+    assert zoomed < 1
+    assert scales == pytest.approx([zoomed, 1])
+
+
 def test_fault_labels_stay_apart_in_the_browser(browser, reports, tmp_path):
     page = reports["one"].read_text()
     faults = [(tenth / 10, "restart 127.0.0.1:6100 (drill)", "fault") for tenth in range(0, 100, 2)]

@@ -19,7 +19,7 @@ ALLOWED = {
     *("html", "head", "meta", "title", "link", "style", "script", "body", "header", "main", "footer", "article"),
     *("section", "div", "p", "span", "small", "code", "h1", "h2", "h3", "ul", "li", "details", "summary", "button"),
     *("table", "thead", "tbody", "tr", "th", "td", "figure", "figcaption", "i"),
-    *("svg", "g", "path", "rect", "line", "circle", "text"),
+    *("svg", "g", "path", "rect", "line", "circle", "text", "defs", "pattern"),
 }
 
 

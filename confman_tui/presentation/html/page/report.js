@@ -65,9 +65,30 @@
     if (text === undefined) hide(); else show([[text]], event.clientX, event.clientY);
   });
 
-  for (const group of all(document, ".time-group")) timeGroup(group);
+  all(document, ".time-group").forEach(timeGroup);
 
-  function timeGroup(group) {
+  // Zooming stretches a plot sideways. Returns a function that narrows the group's textures and markers by as much.
+  function shapeKeeper(group, number) {
+    const textures = new Map();
+    for (const area of all(group, '.plot [fill^="url"]')) {
+      const id = area.getAttribute("fill").match(/#([\w-]+)/)[1];
+      if (!textures.has(id)) {
+        const shared = document.getElementById(id), own = shared.cloneNode(true);
+        own.id = `${id}-of-${number}`;
+        shared.after(own);
+        textures.set(id, own);
+      }
+      area.setAttribute("fill", `url(#${textures.get(id).id})`);
+    }
+    const markers = all(group, ".plot .markers").map((path) => [path, path.getAttribute("d")]);
+    return (share) => {
+      for (const texture of textures.values()) texture.setAttribute("patternTransform", `scale(${share} 1)`);
+      for (const [path, d] of markers) path.setAttribute("d", d.replace(/([ml])(-?[\d.]+)/g, (_, step, x) => step + x * share));
+    };
+  }
+
+  function timeGroup(group, number) {
+    const narrowShapes = shapeKeeper(group, number);
     const data = JSON.parse(group.querySelector("script").textContent);
     const left = Number(group.dataset.left), width = Number(group.dataset.width);
     const graphs = all(group, "svg.time").map((root) => ({
@@ -87,6 +108,7 @@
       draw();
     };
     const draw = () => {
+      narrowShapes((to - from) / data.length);
       for (const graph of graphs) {
         const start = (from / data.length) * width, span = ((to - from) / data.length) * width;
         graph.plot.setAttribute("viewBox", `${start} 0 ${span} ${graph.height}`);
