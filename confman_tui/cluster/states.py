@@ -185,7 +185,7 @@ STATE_TEXT: dict[NodeState, str] = {
     NodeState.LEARNER: "learner",
     NodeState.PROXY: "proxy",
     NodeState.REMOVED: "removed",
-    NodeState.FOLLOWER_OF_DEAD: "follows a lost leader",
+    NodeState.FOLLOWER_OF_DEAD: "has not noticed yet",
     NodeState.STALE_LEADER: "stale leader",
     NodeState.NOT_READY: "not ready",
     NodeState.REFUSED: "down",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from confman_tui.cluster.states import NodeState
 from confman_tui.presentation.tables.table import Tone
 from confman_tui.session.events import Level
-from confman_tui.tui.charts.palette import role_colors, term_color
+from confman_tui.tui.charts.palette import role_colors
 
 _COLORS_BY_IS_DARK: dict[bool, dict[str, str]] = {
     True: {
@@ -54,7 +54,7 @@ STATE_HELP = {
     NodeState.LEARNER: "replicates the log, has no vote and gets no load",
     NodeState.PROXY: "not a server: forwards requests to the servers",
     NodeState.REMOVED: "no longer a member of the cluster",
-    NodeState.FOLLOWER_OF_DEAD: "reports ready, but its leader does not respond or lead",
+    NodeState.FOLLOWER_OF_DEAD: "still follows a leader that does not respond or no longer leads",
     NodeState.NOT_READY: "knows no leader, or has no vote",
     NodeState.STALE_LEADER: "claims to be leader in an old term",
     NodeState.REFUSED: "nothing listens on its port",
@@ -87,9 +87,6 @@ class ThemeStyles:
         self.alarm = _COLORS_BY_IS_DARK[dark]["lost"]
         self.downtime_color = roles["band"]
         self.accent = _COLORS_BY_IS_DARK[dark]["elected"]
-
-    def term(self, term: int | None) -> str:
-        return term_color(term, self.dark)
 
     def state(self, state: NodeState) -> str:
         return state_color(state, self.dark)

@@ -102,6 +102,7 @@ class LayoutPlan:
     graph_count: int = 0
     """How many graphs are shown at once."""
     verdict: int = 0
+    menu: int = 0
     thresholds: int = 0
     table: int = 0
     """Rows of the scenario table; if 0, only the running scenario is shown, in `running_row` rows."""
@@ -127,7 +128,7 @@ class LayoutPlan:
     @property
     def rows(self) -> int:
         """The rows that all panes take together."""
-        lines = self.verdict + self.thresholds + self.running_row + self.last_event
+        lines = self.verdict + self.menu + self.thresholds + self.running_row + self.last_event
         below = 0 if self.side_column else self.table_and_log_rows
         return self.header + self.cards + self.timeline + self.graphs + lines + below + self.key_bar
 
@@ -275,6 +276,21 @@ def with_table(base: LayoutPlan) -> LayoutPlan:
     rows = base.table + base.graphs + base.running_row + base.last_event
     log = rows if base.table_width else base.log
     return replace(base, graphs=0, graph_count=0, table=rows, log=log, running_row=0, last_event=0)
+
+
+def with_menu(base: LayoutPlan) -> LayoutPlan:
+    """Return the layout in which the menu of scenarios has the rows of the graphs."""
+    return replace(base, graphs=0, graph_count=0, menu=base.graphs)
+
+
+def before_first_run(base: LayoutPlan) -> LayoutPlan:
+    """Return the layout without the panes that only show runs. Their rows go to the graphs, or to the log."""
+    if not base.graphs:
+        return base
+    plan = replace(base, table=0, table_width=0, histogram=0, running_row=0)
+    if base.side_column:
+        return replace(plan, log=base.table_and_log_rows)
+    return replace(plan, graphs=plan.graphs + base.rows - plan.rows)
 
 
 def _card_width(usual_width: int, contents: Contents) -> int:

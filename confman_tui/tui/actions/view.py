@@ -10,6 +10,7 @@ from confman_tui.tui.layout import Pane
 from confman_tui.tui.screens.event_list import EventsDialog
 from confman_tui.tui.screens.node_logs import NodeLogsDialog
 from confman_tui.tui.widgets.graphs.timeline import ClusterTimeline
+from confman_tui.tui.widgets.log_pane import EventLogPane
 
 SCROLL_WINDOW_FRACTION = 0.25
 
@@ -95,6 +96,10 @@ class ViewActions(BaseApp):
         pane = self.dashboard.log_pane
         pane.next_topic()
         pane.show(self.frozen_frame or self.current_frame())
+
+    def on_event_log_pane_event_chosen(self, chosen: EventLogPane.EventChosen) -> None:
+        self.clear_notifications()
+        self.push_screen(EventsDialog(self.current_frame, chosen=chosen))
 
     def action_logs(self) -> None:
         self.show_node_logs(self.selected_node)

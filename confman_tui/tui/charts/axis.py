@@ -119,6 +119,10 @@ class TimeWindow:
         return self._end is None and self._frozen_at is None and self.fitted_run is None
 
     @property
+    def is_scrolled(self) -> bool:
+        return self._end is not None
+
+    @property
     def shows_selection(self) -> bool:
         """Whether the run that the user has selected is in view, if only in part after zooming or scrolling."""
         if self._selected_span is None:

@@ -21,6 +21,7 @@ GAP_CELLS: dict[GapReason, Cell] = {
     GapReason.NO_LOAD: ("·", "dim"),
     GapReason.NOT_OBSERVED: ("/", "dim"),
 }
+STALL_LABEL = "stall"
 MAX_SAMPLE_DELAY_S, MAX_READING_DELAY_S = 3.0, 11.0
 """For how long the load's next sample, or the next reading of a node, is awaited before its time is not observed."""
 
@@ -95,21 +96,13 @@ def mark_gaps(row: Cells, gaps: ColumnGaps, margin: int) -> None:
                 write_label(row, columns[1:-1], [f" {reason} "], "dim")
 
 
-def _labels_with_seconds(stall: Stall) -> tuple[str, ...]:
-    return f" {stall.text} ", stall.text, f"stall {stall.seconds:.1f} s", f"stall {stall.seconds:.1f}s"
-
-
-def has_room_for_seconds(stall: Stall, columns: range) -> bool:
-    return any(len(label) <= len(columns) for label in _labels_with_seconds(stall))
-
-
 def draw_stall(rows: Sequence[Cells], stall: Stall, columns: range) -> None:
-    """Shade the columns of the graphs' ``rows``, and name the stall below the first title."""
-    shade(rows, columns, GAP_CELLS[GapReason.STALL])
-    if len(rows) < 2:
+    """Shade the columns of the graphs' ``rows``, and name the stall in the first."""
+    if not rows:
         return
-    texts = (*_labels_with_seconds(stall), "stall")
-    after_downtime = next((at for at in columns if not rows[1][at][1].endswith(" on downtime")), columns.stop)
+    shade(rows, columns, GAP_CELLS[GapReason.STALL])
+    texts = (f" {stall.text} ", stall.text, f"stall {stall.seconds:.1f} s", f"stall {stall.seconds:.1f}s", STALL_LABEL)
+    after_downtime = next((at for at in columns if not rows[0][at][1].endswith(" on downtime")), columns.stop)
     role = "warn bold on stall"
-    if not write_label(rows[1], range(after_downtime, columns.stop), texts[:2], role):
-        write_label(rows[1], columns, texts, role)
+    if not write_label(rows[0], range(after_downtime, columns.stop), texts[:2], role):
+        write_label(rows[0], columns, texts, role)

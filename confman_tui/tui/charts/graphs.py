@@ -35,6 +35,11 @@ class PlotView:
     requests: Sequence[RequestColumn | None]
     request_gaps: ColumnGaps
 
+    @property
+    def is_without_load(self) -> bool:
+        """Whether the period has no request, and is not that of a run either."""
+        return self.axis.origin is None and not any(self.requests)
+
 
 @dataclass(frozen=True, slots=True)
 class Series:
@@ -61,8 +66,8 @@ class Plot:
     """Whether the values are milliseconds, on a logarithmic axis."""
     min_top: float = 1.0
     """A linear axis reaches at least this value, so that noise stays flat."""
-    hint: str = ""
-    """The end of the legend, if there is room."""
+    headline: str = ""
+    """The graph's key value with its unit, which follows the title in bold."""
     gaps: ColumnGaps = ()
     """Why columns are empty; without it, they were not observed."""
     of_requests: bool = False
@@ -87,19 +92,24 @@ class TimePlot:
     placeholders: Sequence[str] = ("no data in this period",)
     """Texts for a period without values; the first that fits is shown."""
 
+    def is_relevant(self, view: PlotView) -> bool:
+        """Return False to leave the graph's rows to the other graphs."""
+        return True
+
     def plot(self, view: PlotView) -> Plot:
         """Return the graph's title and its series for the visible period."""
         raise NotImplementedError
-
-    def placeholders_for(self, view: PlotView) -> Sequence[str]:
-        """Return the texts to choose from if the plot has no values."""
-        return self.placeholders
 
 
 class ThroughputPlot(TimePlot):
     """Plots requests per second: successful writes, the reads on top of them, and failures with a glyph per cause."""
 
-    placeholders: Sequence[str] = ("no request yet",)
+    placeholders: Sequence[str] = ("no request in this period",)
+    rate = ""
+    """The requests per second of the run in view, with their unit; empty without such a run."""
+
+    def is_relevant(self, view: PlotView) -> bool:
+        return not view.is_without_load
 
     def plot(self, view: PlotView) -> Plot:
         def rates(count: Callable[[RequestColumn], float], *, warmup: bool = False) -> ColumnValues:
@@ -115,29 +125,26 @@ class ThroughputPlot(TimePlot):
             for cause, values in failure_rates(view.requests).items()
         ]
         shown = [one for one in bars if any(one.values)]
-        return Plot("throughput · requests/s", shown, failures, gaps=view.request_gaps, of_requests=True)
-
-    def placeholders_for(self, view: PlotView) -> Sequence[str]:
-        """Return `placeholders`, which may be a menu, only while the axis shows no run, so that they can't flash up."""
-        return self.placeholders if view.axis.origin is None else ThroughputPlot.placeholders
+        title = "throughput" if self.rate else "throughput · requests/s"
+        return Plot(title, shown, failures, headline=self.rate, gaps=view.request_gaps, of_requests=True)
 
 
 class LatencyPlot(TimePlot):
     """Plots the percentiles of successful requests, the age of the oldest open request, and how long failed requests
     waited. A column that covers several steps shows their highest."""
 
-    placeholders: Sequence[str] = ("no request yet",)
+    placeholders: Sequence[str] = ("no request in this period",)
     all_percentiles = False
     """Whether p95 and the maximum are drawn in addition to p50 and p99."""
-    percentiles_key = ""
-    """The key that toggles `all_percentiles`, for the legend; empty for no hint."""
+    p99 = ""
+    """The p99 of the run in view, with its name and unit; empty without such a run."""
 
     def __init__(self, idle_plot: TimePlot | None = None) -> None:
         """``idle_plot`` is shown instead in a period without requests."""
         self._idle_plot = idle_plot
 
     def plot(self, view: PlotView) -> Plot:
-        if self._idle_plot is not None and view.axis.origin is None and not any(view.requests):
+        if self._idle_plot is not None and view.is_without_load:
             return self._idle_plot.plot(view)
         latencies = [column and column.latencies_us for column in view.requests]
         p50, *others = (
@@ -145,11 +152,12 @@ class LatencyPlot(TimePlot):
             for place, name in enumerate(("p50", "p95", "p99", "max"))
             if self.all_percentiles or name in ("p50", "p99")
         )
-        hint = f"{self.percentiles_key} adds p95, max" if self.percentiles_key and not self.all_percentiles else ""
         lines = (*others, Series(OLDEST_REQUEST, "warn", _oldest_request_ages_ms(view)))
-        title = "latency · ms, log"
+        title = "latency" if self.p99 else "latency · ms, log"
         failed = _failed_waits_ms(view)
-        return Plot(title, [p50], failed, lines, log_ms=True, hint=hint, gaps=view.request_gaps, of_requests=True)
+        return Plot(
+            title, [p50], failed, lines, log_ms=True, headline=self.p99, gaps=view.request_gaps, of_requests=True
+        )
 
 
 def _oldest_request_ages_ms(view: PlotView) -> ColumnValues:

@@ -13,7 +13,6 @@ from confman_tui.checks.reads.finding import format_age
 from confman_tui.cluster.polling_mode import PROBE_IDLE_S
 from confman_tui.cluster.states import ALARMING_STATES, NodeState
 from confman_tui.presentation.graphs.gap_reasons import GapReason, unpolled_periods
-from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import short_seconds
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cells, text_cells
@@ -62,16 +61,16 @@ class Lanes:
     moves. Without that lane they take the one of the writes, but only while a stale read is in view."""
     only_node: str | None = None
     """If set, the other nodes have no lane."""
-    shows_probe_writes: bool = field(default=False, init=False)
-    """Whether the latest drawing has cells in which only the probe wrote."""
-    labelled_outages: list[Outage] = field(default_factory=list, init=False)
-    """The outages whose length is written in the latest drawing."""
 
     def reset_scale(self) -> None:
         self.scale.reset()
 
     def _has_reads_lane(self, history: History) -> bool:
         return self.reads and (self.expects_reads or history.reads.has_reads)
+
+    def nodes(self, history: History) -> list[str]:
+        """Return the nodes that have a lane. Theirs are the first."""
+        return [node for node in history.nodes if self.only_node in (None, node)]
 
     def count(self, history: History) -> int:
         return len(history.nodes) + self.writes + self._has_reads_lane(history) + self.terms
@@ -89,8 +88,7 @@ class Lanes:
                 "leader bold" if node == leader else "label",
                 _node_lane(grid, history, node, leader),
             )
-            for node in history.nodes
-            if self.only_node in (None, node)
+            for node in self.nodes(history)
         ]
         if self.writes:
             lanes.append(("writes", "dim", self._writes_lane(view)))
@@ -128,15 +126,11 @@ class Lanes:
             for cell in grid.cells_of(outage.start, outage.end):
                 cells[cell] = " "
         _mark_probe_writes(cells, roles, view)
-        self.shows_probe_writes = PROBE_GLYPH in cells
-        self.labelled_outages = []
         for outage in outages:
             length = short_seconds(outage.seconds)
             texts = (f" write downtime {length} ", f" downtime {length} ", length, f"{outage.seconds:.1f}s")
             inside = grid.cells_of(outage.start, outage.end)
             _label_cells(cells, roles, inside.start, inside.stop, texts, "downtime-label bold")
-            if min(map(len, texts)) <= len(inside):
-                self.labelled_outages.append(outage)
         return cells, roles
 
 

@@ -1,4 +1,4 @@
-"""Lays out a graph's title and legend. The legend names every series, on further rows or in a shorter form."""
+"""Lays out a graph's title and legend. The legend tells the series apart, on further rows or in a shorter form."""
 
 from __future__ import annotations
 
@@ -17,8 +17,10 @@ _MIN_NAME_WIDTH = 2
 def title_rows(plot: Plot, width: int, cursor: int | None, max_rows: int = 1) -> list[Cells]:
     """Return the title and the legend, which has the values in the column ``cursor`` if there is room."""
     title = clean(plot.title, 100)
+    # the values at the cursor are those of another moment
+    headline = text_cells(f"{plot.headline} ", "strong bold") if plot.headline and cursor is None else []
     for shown_title in (title, fit(title, width // 3)):
-        head = text_cells(f"{fit(shown_title, width - 1)} ", "label bold")
+        head = (text_cells(f"{fit(shown_title, width - 1)} ", "label") + headline)[:width]
         for entries, limit in _legends(plot, cursor, max_rows, shortest=8 if shown_title is title else _MIN_NAME_WIDTH):
             rows = _packed(entries, width - len(head) - 1, width)
             if len(rows) <= limit:
@@ -29,16 +31,14 @@ def title_rows(plot: Plot, width: int, cursor: int | None, max_rows: int = 1) ->
 def _legends(plot: Plot, cursor: int | None, max_rows: int, shortest: int) -> Iterator[tuple[list[Cells], int]]:
     """Yield (entries, the rows that they may take) of the legend's forms, the best first. The last forms keep only
     the ends of the names, down to ``shortest`` cells."""
-    shown = [series for series in plot.series if series.name or _is_only_bar(plot, series)]
-    names = [clean(series.name, 100) for series in shown]
     column = plot.legend_column if cursor is None else cursor
+    shown = [series for series in plot.series if _needs_entry(plot, series, has_value=column is not None)]
+    names = [clean(series.name, 100) for series in shown]
 
     def entries(names: Sequence[str], column: int | None) -> list[Cells]:
         return [_entry(plot, series, name, column) for series, name in zip(shown, names, strict=True)]
 
     with_values = entries(names, column)
-    if shown and plot.hint:
-        yield [*with_values, text_cells(f" {plot.hint} ", "dim")], 1
     yield with_values, 1
     if cursor is not None:
         yield with_values, max_rows
@@ -49,8 +49,12 @@ def _legends(plot: Plot, cursor: int | None, max_rows: int, shortest: int) -> It
         yield entries([keep_end(name, width) for name in names], None), max_rows
 
 
-def _is_only_bar(plot: Plot, series: Series) -> bool:
-    return len(plot.bars) == 1 and series is plot.bars[0]
+def _needs_entry(plot: Plot, series: Series, *, has_value: bool) -> bool:
+    """Return whether the legend has the series. The title explains a graph's only bars, if no line runs above them."""
+    is_only_bar = len(plot.bars) == 1 and series is plot.bars[0]
+    if is_only_bar and has_value:
+        return True
+    return bool(series.name) and not (is_only_bar and not plot.lines and series.role != "dim")
 
 
 def _entry(plot: Plot, series: Series, name: str, column: int | None) -> Cells:

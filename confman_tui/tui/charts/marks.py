@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, RULE, Cell, Cells, drawn_over, write_text
+from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cell, Cells, drawn_over, write_text
 from confman_tui.tui.charts.palette import LANE_GLYPHS
 
 DOWNTIME_GLYPH, STALL_GLYPH = "░", "▒"
@@ -77,7 +77,7 @@ def shade(rows: Sequence[Cells], columns: range, fill: Cell) -> None:
     background = fill[1].partition(" on ")[2]
 
     def shaded(cell: Cell) -> Cell:
-        if cell in (BLANK, RULE):
+        if cell == BLANK:
             return fill
         return cell if " on " in cell[1] or "reverse" in cell[1] else (cell[0], f"{cell[1]} on {background}")
 

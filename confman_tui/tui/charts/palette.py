@@ -1,4 +1,4 @@
-"""Colours and glyphs of Raft terms, node states and failure causes. A role is the name under which a colour is looked
+"""Colours and glyphs of node states and failure causes. A role is the name under which a colour is looked
 up, such as ``p99``. Green is success, amber a warning, red a failure or write downtime, blue and violet percentiles.
 Neighbouring colours differ with deuteranopia or protanopia too, and nothing is shown by colour alone."""
 
@@ -6,9 +6,6 @@ from __future__ import annotations
 
 from confman_tui.cluster.states import NodeState
 from confman_tui.load.run_model import Cause
-
-_DARK_THEME_TERM_COLORS = ("#dfe3ea", "#949aa6")
-_LIGHT_THEME_TERM_COLORS = ("#2b313a", "#666c76")
 
 STATE_GLYPHS: dict[NodeState, str] = {
     NodeState.UNKNOWN: "?",
@@ -135,13 +132,6 @@ _DARK_AND_LIGHT_FAINT_COLORS = {
 
 def faint_colors(dark: bool = True) -> dict[str, str]:
     return {role: on_dark if dark else on_light for role, (on_dark, on_light) in _DARK_AND_LIGHT_FAINT_COLORS.items()}
-
-
-def term_color(term: int | None, dark: bool = True) -> str:
-    if term is None:
-        return "#8a8f98" if dark else "#6b7078"
-    colors = _DARK_THEME_TERM_COLORS if dark else _LIGHT_THEME_TERM_COLORS
-    return colors[term % len(colors)]
 
 
 def member_role(member_index: int) -> str:

@@ -4,7 +4,7 @@ the cursor through them. All rows share one `Grid`, so a moment is in the same c
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from itertools import accumulate, chain, islice, pairwise, repeat
 
 from msgspec import structs
@@ -26,6 +26,7 @@ from confman_tui.tui.charts.gaps import (
 from confman_tui.tui.charts.graphs import PlotView, TimePlot
 from confman_tui.tui.charts.lanes import Lanes, fit_label, label_width
 from confman_tui.tui.charts.legend import title_rows
+from confman_tui.tui.charts.mark_legend import LegendEntry, legend_of_marks
 from confman_tui.tui.charts.marks import (
     CURSOR_LINE,
     FAULT_LINE,
@@ -50,6 +51,15 @@ _GRAPH_WEIGHTS = (1.3, 1.0, 0.6)
 """The shares of a load's graphs in the rows: by place, so that no graph moves when another one is replaced."""
 
 
+@dataclass(frozen=True, slots=True)
+class _LaidOutGraph:
+    title: list[Cells]
+    rows: list[Cells]
+    """The rows below the title, blank but for the ticks or a placeholder."""
+    layers: Sequence[Layer] = ()
+    gaps: ColumnGaps = ()
+
+
 class TimeStack:
     """Draws the stack, and remembers its scales and the requests per column between redraws."""
 
@@ -58,7 +68,8 @@ class TimeStack:
         self.plots: Sequence[TimePlot] = ()
         self.view: PlotView | None = None
         """What the latest picture shows."""
-        self.gap_reasons: set[GapReason | None] = set()
+        self.legend: list[LegendEntry] = []
+        """The marks of the latest picture that don't explain themselves."""
         self._requests = RequestColumns()
         self._scales: dict[tuple[TimePlot, bool], PlotScale] = {}
         self._last_view_key: object = None
@@ -86,24 +97,27 @@ class TimeStack:
         rows = [text_cells(fit_label(label, margin), role) + cells for label, role, cells in lanes]
         room = height - len(rows) - 1
         spec = GraphSpec(margin + grid.cells, height, [])
-        plots = self.plots[: max(room, 0) // MIN_GRAPH_ROWS]
+        plots = [plot for plot in self.plots if plot.is_relevant(view)] or self.plots
+        plots = plots[: max(room, 0) // MIN_GRAPH_ROWS]
+        series_rows: list[int] = []
         gaps_by_row: dict[int, ColumnGaps] = {}
         weights = list(islice(chain(_GRAPH_WEIGHTS if self.lanes.writes else (), repeat(1.0)), len(plots)))
         for plot, plot_height in zip(plots, _share_rows(weights, room), strict=True):
-            graph_rows, layers, gaps = self._graph(plot, view, margin, plot_height, cursor)
-            rows += graph_rows
-            gaps_by_row[len(rows) - 1] = gaps
-            spec.layers += [structs.replace(layer, left=margin, bottom=height - len(rows)) for layer in layers]
-        self.gap_reasons = {reason for gaps in gaps_by_row.values() for reason in gaps}
-        marks = _Marks(view, margin, range(len(lanes), len(rows)), gaps_by_row, cursor)
+            graph = self._graph(plot, view, margin, plot_height, cursor)
+            rows += graph.title
+            series_rows += range(len(rows), len(rows) + len(graph.rows))
+            rows += graph.rows
+            gaps_by_row[len(rows) - 1] = graph.gaps
+            spec.layers += [structs.replace(layer, left=margin, bottom=height - len(rows)) for layer in graph.layers]
+        marks = _Marks(view, margin, len(lanes), series_rows, gaps_by_row, cursor)
         if self.lanes.only_node is not None:
             marks.stalls.clear()  # the users may be waiting for another node
+        node_lanes = marks.drawn_over_lanes(rows[: len(self.lanes.nodes(history))])
+        stalls = [columns for _, columns in marks.stalls] if series_rows else []
+        self.legend = legend_of_marks(view, node_lanes, stalls, gaps_by_row.values())
         return Picture([*rows, _time_axis_row(axis, grid, margin)] if room >= 0 else rows, spec, marks.draw)
 
-    def _graph(
-        self, graph: TimePlot, view: PlotView, margin: int, height: int, cursor: int | None
-    ) -> tuple[list[Cells], list[Layer], ColumnGaps]:
-        """Return a graph's rows with its title and ticks, its series, and the reasons for its empty columns."""
+    def _graph(self, graph: TimePlot, view: PlotView, margin: int, height: int, cursor: int | None) -> _LaidOutGraph:
         plot = graph.plot(view)
         width = margin + view.grid.cells
         if plot.log_ms and height <= _MAX_ROWS_WITHOUT_BARS:
@@ -111,17 +125,26 @@ class TimeStack:
         title = title_rows(plot, width, cursor, max(height - (MIN_GRAPH_ROWS - 1), 1))
         rows = height - len(title)
         if not (plot.series or (plot.of_requests and any(view.requests))):
-            return [*title, *placeholder_rows(graph.placeholders_for(view), width, rows)], [], ()
+            return _LaidOutGraph(title, placeholder_rows(graph.placeholders, width, rows))
         scale = self._scales.setdefault((graph, plot.log_ms), PlotScale()).fit(plot, rows, view.axis.now)
         gaps = plot.gaps or reading_gaps(view.grid, [series.values for series in plot.series], view.axis.now)
-        return [*title, *tick_rows(scale, margin, width)], list(layers_of(plot, scale, view.grid.cells)), gaps
+        return _LaidOutGraph(
+            title, tick_rows(scale, margin, width), list(layers_of(plot, scale, view.grid.cells)), gaps
+        )
 
 
 class _Marks:
-    """What lies over one picture's lanes and series. It is read from the history at once, which goes on meanwhile."""
+    """What lies over one picture's lanes and series, but not over the titles. It is read from the history at once,
+    which goes on meanwhile."""
 
     def __init__(
-        self, view: PlotView, margin: int, graph_rows: range, gaps_by_row: Mapping[int, ColumnGaps], cursor: int | None
+        self,
+        view: PlotView,
+        margin: int,
+        lane_count: int,
+        series_rows: Sequence[int],
+        gaps_by_row: Mapping[int, ColumnGaps],
+        cursor: int | None,
     ) -> None:
         grid = view.grid
         history = view.history
@@ -131,7 +154,8 @@ class _Marks:
             return range(margin + cells.start, margin + cells.stop)
 
         self._margin = margin
-        self._graph_rows = graph_rows
+        self._lane_count = lane_count
+        self._series_rows = series_rows
         self._gaps_by_row = gaps_by_row
         self._downtimes = [columns(*period) for period in downtimes(grid, history, view.axis.now)]
         stalls = history.timeline.waits.stalls_between(grid.start, min(grid.end, view.axis.now))
@@ -150,22 +174,35 @@ class _Marks:
         self._scenarios = [(span.name, columns(span.start, span.end or grid.end)) for span in spans]
 
     def draw(self, picture: list[Cells]) -> None:
-        rows = picture[: self._graph_rows.stop]
-        graphs = rows[self._graph_rows.start :]
+        graphs = [picture[row] for row in self._series_rows]
         for name, columns in self._scenarios if graphs else ():
             label = text_cells(f"{clean(name)} ", "dim")
-            if graphs[1][columns.start : columns.stop][: len(label)] == [BLANK] * len(label):
-                graphs[1][columns.start : columns.start + len(label)] = label
-        for columns in self._downtimes:
-            shade(rows, columns, GAP_CELLS[GapReason.DOWNTIME])
+            if graphs[0][columns.start : columns.stop][: len(label)] == [BLANK] * len(label):
+                graphs[0][columns.start : columns.start + len(label)] = label
+        lanes = picture[: self._lane_count]
+        self._draw_downtimes(lanes + graphs)
         for stall, columns in self.stalls:
             draw_stall(graphs, stall, columns)
         for row, gaps in self._gaps_by_row.items():
-            mark_gaps(rows[row], gaps, self._margin)
+            mark_gaps(picture[row], gaps, self._margin)
+        self._draw_lines(lanes + graphs)
+        if graphs and self._load_changes:
+            draw_load_changes(graphs, self._load_changes, self._margin)
+
+    def drawn_over_lanes(self, lanes: Sequence[Cells]) -> list[Cells]:
+        """Return a copy of the lanes as they will look, without their labels."""
+        rows = [row.copy() for row in lanes]
+        self._draw_downtimes(rows)
+        self._draw_lines(rows)
+        return [row[self._margin :] for row in rows]
+
+    def _draw_downtimes(self, rows: Sequence[Cells]) -> None:
+        for columns in self._downtimes:
+            shade(rows, columns, GAP_CELLS[GapReason.DOWNTIME])
+
+    def _draw_lines(self, rows: Sequence[Cells]) -> None:
         for line in self._lines:
             draw_vertical_line(rows, *line)
-        if graphs and self._load_changes:
-            draw_load_changes(graphs[1:], self._load_changes, self._margin)
 
 
 def _share_rows(weights: Sequence[float], rows: int) -> list[int]:

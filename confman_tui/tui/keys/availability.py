@@ -57,8 +57,9 @@ class KeyContext:
     next_pane: Pane | None = None
     """The pane that tab reaches."""
     is_maximised: bool = False
-    election_selected: bool = False
-    """Whether the event log's cursor is on an election, which enter then opens."""
+    event_selected: bool = False
+    """Whether the event log's cursor is on an event that enter opens."""
+    menu_shown: bool = False
 
     @property
     def opens_endpoints(self) -> bool:

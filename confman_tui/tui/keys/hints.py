@@ -10,7 +10,6 @@ from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 from confman_tui.tui.keys.availability import KeyContext, why_unavailable
 from confman_tui.tui.keys.border import BorderKeys
 from confman_tui.tui.keys.table import (
-    ACTIONS,
     DASHBOARD_KEYS,
     RARE_RANK,
     RUN_ACTION_PREFIX,
@@ -35,6 +34,7 @@ _RANKS_WITH_FOCUS = {
 }
 """The actions that the key bar offers while a pane has the focus, with their ranks. All others still work."""
 _RANKS_WITH_ANY_FOCUS = {"stop": 0, "revive": 1, "replay.pause": 1, "palette": 8, "help": 2, "quit": 3}
+_ACTIONS_OF_THE_MENU = ("suite", "drill", "capacity", "workload")
 _ARROWS = {
     Pane.NODES: ("← →", "node", "right"),
     Pane.TIMELINE: ("← →", "cursor", "left"),
@@ -73,6 +73,8 @@ def _label_for_view(action: str, context: KeyContext) -> str | None:
             return f"{state.runner.name} result" if state.runner.has_ended else "result so far"
         case "filter" if not context.log_shown:
             return "events"
+        case "graphs" if context.menu_shown:
+            return "graphs"
         case "graphs" if context.table_is_a_page:
             return "graph/table"
         case "maximise" if context.is_maximised:
@@ -137,13 +139,15 @@ def _rank_without_focus(action: Action, context: KeyContext) -> int:
 
 def _is_worth_offering(action: Action, context: KeyContext) -> bool:
     state = context.state
+    if context.menu_shown and (action.id in _ACTIONS_OF_THE_MENU or action.id.startswith(RUN_ACTION_PREFIX)):
+        return False
     match action.id:
         case "retry":
             return state.phase is Phase.OFFLINE
         case "election":
             return bool(state.elections) or state.ongoing_election is not None
         case "details":
-            return not context.election_selected
+            return not context.event_selected
         case _:
             return True
 
@@ -203,8 +207,8 @@ def _with_pane_keys(offered: list[KeyHint], context: KeyContext) -> tuple[KeyHin
         return (*others, tab, *last)
     arrows, label, arrow = _ARROWS[pane]
     first = [KeyHint(arrows, label, 1, "", "Move the selection", arrow)]
-    if context.election_selected:
-        first.append(KeyHint("enter", "open", 0, "", "Open the selected election", "enter"))
+    if context.event_selected:
+        first.append(KeyHint("enter", "open", 0, "", "Open the selected event", "enter"))
     order = [*_RANKS_WITH_FOCUS[pane], *(hint.action for hint in others)]
     others.sort(key=lambda hint: order.index(hint.action))
     return (*first, *others, tab, KeyHint("esc", "back", 0, "", "Go back", "escape"), *last)
@@ -218,14 +222,6 @@ def event_pane_keys(state: UiState, focused_pane: Pane | None) -> BorderKeys:
     if state.has_node_logs:
         keys.append((shown_key("logs", state.keymap), "node logs"))
     return tuple(keys)
-
-
-def scenario_keys_text(keymap: Mapping[str, str], unsupported: Sequence[str] = ()) -> str:
-    """Return the hotkeys that start scenarios, such as ``1–6``, without those of the ``unsupported`` scenarios."""
-    runs = [action.id for action in ACTIONS if action.id.startswith(RUN_ACTION_PREFIX)]
-    return _join_keys(
-        [shown_key(one, keymap) for one in runs if one.removeprefix(RUN_ACTION_PREFIX) not in unsupported]
-    )
 
 
 def _join_keys(keys: Sequence[str]) -> str:

@@ -16,23 +16,24 @@ from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys import hints
 from confman_tui.tui.keys.hints import KeyHint
-from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.layout import (
     LIVE_STEP_ROWS,
     RESULT_ROWS,
     Contents,
     LayoutPlan,
     Pane,
+    before_first_run,
     plan_layout,
     with_borrowed_threshold_row,
     with_maximised_pane,
+    with_menu,
     with_room_for_results,
     with_table,
 )
 from confman_tui.tui.pane_focus import ScreenWithPanes
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
-from confman_tui.tui.state.rows import RowStatus
+from confman_tui.tui.state.rows import Row, RowStatus, row_of_result
 from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.table.selection import TableEntry, TableSelection
@@ -47,7 +48,7 @@ from confman_tui.tui.widgets.log_pane import EventLogPane, LastEvent
 from confman_tui.tui.widgets.members_pane import MembersPane
 from confman_tui.tui.widgets.node_selector import NodeSelector, node_of
 from confman_tui.tui.widgets.running_row import RunningRow
-from confman_tui.tui.widgets.scenario_menu import menus
+from confman_tui.tui.widgets.scenario_menu import ScenarioMenu
 from confman_tui.tui.widgets.scenario_table import ScenarioTable
 from confman_tui.tui.widgets.threshold_row import ThresholdRow
 from confman_tui.tui.widgets.verdict_line import VerdictLine
@@ -68,8 +69,6 @@ class Dashboard(ScreenWithPanes):
 
     def __init__(self, window: TimeWindow, renderer: ChartRenderer, state: UiState, options: UiOptions) -> None:
         super().__init__()
-        scenario_keys = hints.scenario_keys_text(options.keymap)
-        self._unsupported: tuple[str, ...] = ()
         self._read_only = state.watch_summary is not None
         self.header = Header(id="header")
         self.cards = NodeCards(id="cards")
@@ -80,13 +79,12 @@ class Dashboard(ScreenWithPanes):
         self.throughput = self.graphs.throughput
         self.latency = self.graphs.latency
         self.heartbeats = self.graphs.heartbeats
-        if not (state.is_replay or state.command):
-            self.throughput.placeholders = menus(state, scenario_keys)
-        self.latency.percentiles_key = shown_key("percentiles", state.keymap)
+        self.menu = ScenarioMenu(id="menu")
+        self._window = window
         self.selection = TableSelection(window)
         self.table = ScenarioTable(self.selection, id="table")
         self.log_pane = EventLogPane(id="log")
-        self.running_row = RunningRow(scenario_keys, id="running")
+        self.running_row = RunningRow(id="running")
         self.last_event = LastEvent(id="last-event")
         self.offline = offline.OfflinePanel(id="offline")
         """The panel that is shown while the program has no cluster to use."""
@@ -94,7 +92,7 @@ class Dashboard(ScreenWithPanes):
         self.histogram = LiveHistogram(renderer, empty_text="no request yet", id="histogram")
         self.verdict = VerdictLine(id="verdict-line")
         self._table_and_log = Container(self.table, self.histogram, self.log_pane, id="bottom")
-        self._picture = Container(self.timeline, self.verdict, self.threshold_row, id="picture")
+        self._picture = Container(self.timeline, self.verdict, self.threshold_row, self.menu, id="picture")
         self._body = Container(self._picture, self._table_and_log, id="body")
         self.plan: LayoutPlan | None = None
         self._contents = Contents(0, thresholds=bool(options.thresholds), read_only=self._read_only)
@@ -104,6 +102,7 @@ class Dashboard(ScreenWithPanes):
         self._borrows_threshold_row = False
         self._is_offline = False
         self._results_to_show = 0
+        self._is_before_first_run = False
         self._layout_inputs: object = None
 
     def compose(self) -> ComposeResult:
@@ -145,6 +144,8 @@ class Dashboard(ScreenWithPanes):
         plan = self.plan
         if plan is None or not plan.graph_count or plan.side_column or self._read_only or self.maximised:
             return False
+        if self._is_before_first_run:
+            return False
         return not plan.table or self._table_rows > plan.visible_scenarios
 
     @property
@@ -168,7 +169,7 @@ class Dashboard(ScreenWithPanes):
             Pane.TABLE: self.table,
             Pane.EVENTS: self.log_pane,
         }
-        if self._read_only:
+        if self._read_only or self._is_before_first_run:
             del panes[Pane.TABLE]
         return panes
 
@@ -192,7 +193,9 @@ class Dashboard(ScreenWithPanes):
         wanted = plan_layout(width, height, self._contents)
         if self._borrows_threshold_row:
             wanted = with_borrowed_threshold_row(wanted)
-        if self.maximised is None:
+        if self._is_before_first_run and self.maximised is None:
+            wanted = before_first_run(wanted)
+        elif self.maximised is None:
             wanted = with_room_for_results(wanted, self._results_to_show, height)
         else:
             wanted = with_maximised_pane(wanted, self.maximised, width, height, self._contents)
@@ -201,8 +204,9 @@ class Dashboard(ScreenWithPanes):
         self.plan = wanted
         self.graphs.graphs_per_page = max(wanted.graph_count, 1)
         self.graphs.has_table_page = self.table_is_a_page
+        without_graphs = with_menu if self._is_before_first_run else with_table
         with self.app.batch_update():
-            self._apply_plan(wanted if self.graphs.current else with_table(wanted))
+            self._apply_plan(wanted if self.graphs.current else without_graphs(wanted))
         self.post_message(self.LayoutChanged())
 
     def _apply_plan(self, layout: LayoutPlan) -> None:
@@ -212,6 +216,7 @@ class Dashboard(ScreenWithPanes):
             self.timeline: layout.timeline + layout.graphs,
             self.verdict: layout.verdict,
             self.threshold_row: layout.thresholds,
+            self.menu: layout.menu,
             self.table: layout.table,
             self.histogram: layout.histogram,
             self.log_pane: layout.log,
@@ -219,7 +224,7 @@ class Dashboard(ScreenWithPanes):
             self.running_row: layout.running_row,
             self.last_event: layout.last_event,
         }
-        rows[self._picture] = rows[self.timeline] + layout.verdict + layout.thresholds
+        rows[self._picture] = rows[self.timeline] + layout.verdict + layout.thresholds + layout.menu
         rows[self._body] = rows[self._picture] + (0 if layout.side_column else layout.table_and_log_rows)
         if self._is_offline:
             rows = dict.fromkeys(rows, 0)
@@ -239,12 +244,12 @@ class Dashboard(ScreenWithPanes):
         self._table_and_log.set_class(layout.table_width > 0, "beside")
         self._table_and_log.styles.width = layout.side_column or "1fr"
         self.table.styles.width = layout.table_width or "1fr"
-        self.running_row.lists_scenarios = self.throughput not in self.timeline.plots
+        self.log_pane.is_maximised = self.maximised is Pane.EVENTS
         self._place_toasts(layout)
 
     def _place_toasts(self, layout: LayoutPlan) -> None:
         """Let toasts cover old data on the left of the graphs, but neither the present nor the log."""
-        self.set_class(self._body.display, "notes-left")
+        self.set_class(self._body.display and not layout.menu, "notes-left")
         under = layout.key_bar + layout.last_event + layout.running_row + layout.verdict + layout.thresholds
         under += 0 if layout.side_column else layout.table_and_log_rows
         under += max(self.app.size.height - layout.rows, 0)  # rows that are too few for a graph
@@ -263,7 +268,7 @@ class Dashboard(ScreenWithPanes):
             self.cards.show(frame, self.plan.card_style)
         lines = (self.verdict, self.threshold_row, self.running_row, self.last_event)
         self.table.show(frame)
-        for pane in (self.members, self.log_pane, *lines):
+        for pane in (self.members, self.menu, self.log_pane, *lines):
             if pane.display:
                 pane.show(frame)
         if self.offline.display:
@@ -284,10 +289,9 @@ class Dashboard(ScreenWithPanes):
         members = self._contents.members
         if self._read_only and (health := state.health) is not None:
             members = len(health.members)
-        if state.unsupported != self._unsupported and not (state.is_replay or state.command):
-            self._unsupported = state.unsupported
-            keys = self.running_row.scenario_keys = hints.scenario_keys_text(state.keymap, self._unsupported)
-            self.throughput.placeholders = menus(state, keys)
+        if self._is_before_first_run != live.is_before_first_run:
+            self._is_before_first_run = self.graphs.has_menu_page = live.is_before_first_run
+            self.graphs.chosen = None
         self.graphs.find_data(frame, live)
         self._is_offline = offline.is_offline(state)
         if self._is_offline:
@@ -311,6 +315,7 @@ class Dashboard(ScreenWithPanes):
         inputs = (
             self._contents,
             self._is_offline,
+            self._is_before_first_run,
             self.graphs.plots,
             self._results_to_show,
             self.table_is_a_page,
@@ -323,11 +328,23 @@ class Dashboard(ScreenWithPanes):
     def show_timeline(self, frame: Frame, axis: TimeAxis) -> None:
         if self.timeline.display:
             own_history = frame.selected.history if isinstance(frame.selected, ListedStep) else None
+            self.graphs.show_run(_run_in_view(frame, self._window), frame.state.phase)
             self.timeline.show(axis, own_history or frame.history)
 
     def show_histogram(self, frame: Frame) -> None:
         if self.histogram.display:
             self.histogram.show_run(frame)
+
+
+def _run_in_view(frame: Frame, window: TimeWindow) -> Row | None:
+    """Return the run that the graphs show up to its present or its end, or None if they show another period."""
+    if window.fitted_run is None:
+        return None if window.is_scrolled else frame.state.running_row
+    if frame.selected is not None:
+        result = frame.selected_result
+        return None if result is None else row_of_result(result)
+    row = frame.state.last_ended_row
+    return row if row is not None and row.span == window.fitted_run[1:] else None
 
 
 def _results_to_show(state: UiState) -> int:

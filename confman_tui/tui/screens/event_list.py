@@ -1,4 +1,4 @@
-"""The dialog with all events, newest first and in full: replaces the log pane in small terminals."""
+"""The dialog with all events, newest first and in full. It opens an event, and replaces the log in small terminals."""
 
 from __future__ import annotations
 
@@ -28,8 +28,15 @@ class EventsDialog(Dialog[None]):
         Binding("W", "app.election", "Last election", show=False, id="election"),
     ]
 
-    def __init__(self, current_frame: Callable[[], Frame], *, searching: bool = False) -> None:
+    def __init__(
+        self,
+        current_frame: Callable[[], Frame],
+        *,
+        searching: bool = False,
+        chosen: EventLogPane.EventChosen | None = None,
+    ) -> None:
         super().__init__()
+        self._chosen = chosen
         self._current_frame = current_frame
         self.pane = EventLogPane(in_full=True, id="events")
         self._search = SearchField(opened=searching)
@@ -47,7 +54,11 @@ class EventsDialog(Dialog[None]):
             (key("copy"), "copy"),
             CLOSE,
         )
+        if self._chosen is not None:
+            self.pane.topic = self._chosen.topic
         self._show_events()
+        if self._chosen is not None:
+            self.pane.select(self._chosen.line)
         self.set_interval(0.5, self._show_events)
 
     def _show_events(self) -> None:

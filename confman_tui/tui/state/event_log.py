@@ -7,25 +7,20 @@ from collections import deque
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 
-from confman_tui.checks.client_stall import CHECK as STALL_CHECK
-from confman_tui.checks.downtime import CHECK as DOWNTIME_CHECK
+from confman_tui.cluster.health.model import HealthFinding
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import FactKind
 from confman_tui.elections.election import Election
-from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline import incident_text
 from confman_tui.results.timeline.watch_summary import PROBLEMS_OF_A_RESTART
-from confman_tui.results.verdict import label_of
 from confman_tui.session import event_text
 from confman_tui.session.event_text import EventLine
 from confman_tui.session.event_text import Topic as Topic
 from confman_tui.session.events import (
     CheckEnded,
     DeferredRunDropped,
-    DrillEnded,
-    DrillRoundEnded,
     ElectionMeasured,
     Event,
     FactObserved,
@@ -36,17 +31,18 @@ from confman_tui.session.events import (
     NoticeGiven,
     ReadsJudged,
     RunDeferred,
-    ScenarioEnded,
-    SeriesEnded,
     TimeNotObserved,
     VerificationEnded,
     WindowClosed,
     WindowRevised,
 )
+from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui import numbers
-from confman_tui.tui.election_summary import election_duration_s, headline_text, why_text
+from confman_tui.tui.charts.palette import FAULT_UNDONE_GLYPH
+from confman_tui.tui.election_summary import election_duration_s, why_text
 from confman_tui.tui.election_summary import election_summary_text as election_text
 from confman_tui.tui.node_names import name_of
+from confman_tui.tui.state.event_titles import Titles, election_titles, event_titles
 from confman_tui.tui.text import clean
 from confman_tui.wording.finding_text import statements_text
 
@@ -63,8 +59,9 @@ class LogLine(EventLine):
     """Set only for a step of an election, such as a new term: the failed node's base URL, or "" if it names none."""
     source_event: FactObserved | None = None
     """The source event of a line about a node, to reword the line once the member's name is known."""
-    brief: str = ""
-    """The text without the numbers that the verdict line has; empty if it has none of them."""
+    titles: Titles = ()
+    raised_findings: tuple[HealthFinding, ...] = ()
+    """The health findings whose start the line tells of."""
     is_routine: bool = False
     """Whether the line only says that a check has passed."""
     fault: Fault | None = None
@@ -234,12 +231,12 @@ def next_topic(topic: Topic | None) -> Topic | None:
 def election_line(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> LogLine:
     """Return the election's line, which begins with the cause, such as a kill, and so has that cause's time."""
     text = election_text(election, names, ongoing=ongoing)
-    brief = "" if election.stalled else headline_text(election, names, ongoing=ongoing)
+    titles = tuple(map(clean, election_titles(election, names, ongoing=ongoing)))
     level = event_text.election_log_level(election)
     # A fault command's election counts from the leader's last response, which may precede the command.
     at = election.origin if election.fault is None else max(election.origin, election.fault.at)
     explanation = "" if ongoing else why_text(election, names)
-    line = LogLine(at, "◔", text, Topic.CLUSTER, level, election, ongoing, brief=brief, explanation=explanation)
+    line = LogLine(at, "◔", text, Topic.CLUSTER, level, election, ongoing, titles=titles, explanation=explanation)
     return replace(line, may_be_of_restart=election.fault is None)
 
 
@@ -265,46 +262,18 @@ def log_line_for(
         text = line.text if is_worded else shown.resolve(line.text)
     return LogLine(
         line.at,
-        line.glyph,
+        FAULT_UNDONE_GLYPH if isinstance(event, FaultCaused) and event.fault.kind not in ALL_FAULTS else line.glyph,
         clean(text) + way_out,
         line.topic,
         line.level,
         election_step_node=_election_step_node(event),
         source_event=fact,
         fault=event.fault if isinstance(event, FaultCaused) else None,
-        brief=clean(shown.resolve(_text_without_numbers(event))),
+        titles=tuple(clean(shown.resolve(title)) for title in event_titles(event, names)),
+        raised_findings=tuple(event_text.logged_health_changes(event)[0]) if isinstance(event, HealthChanged) else (),
         is_routine=isinstance(event, CheckEnded | VerificationEnded | ReadsJudged) and line.level is Level.INFO,
         may_be_of_restart=_may_be_of_restart(event),
     )
-
-
-def _text_without_numbers(event: Event) -> str:
-    """Word an event without the numbers that the verdict line has; return "" for an event that has none of them."""
-    match event:
-        case WindowClosed(window) if window.reason is not None:
-            return f"writes resumed: {event_text.downtime_reason_text(window)}"
-        case WindowClosed():
-            return "writes resumed"
-        case WindowRevised(is_downtime=True):
-            return "write downtime corrected, now that all its writes are reported"
-        case CheckEnded(scenario, finding) if finding.check in (DOWNTIME_CHECK, STALL_CHECK):
-            return f"{scenario}: {_finding_without_numbers(finding)}"
-        case DrillRoundEnded(ended) if ended.judged and not ended.no_return:
-            return f"drill round {ended.number} of {ended.total} checked"
-        case ScenarioEnded(result):
-            return " · ".join(filter(None, (f"{result.name} ended", result.note)))
-        case DrillEnded():
-            return "drill ended"
-        case SeriesEnded(series) if series.capacity is not None:
-            return f"{series.title} ended"
-        case _:
-            return ""
-
-
-def _finding_without_numbers(finding: Finding) -> str:
-    if finding.status is FindingStatus.PASSED:
-        return f"{finding.check} passed"
-    return label_of(finding.brief) or finding.check
 
 
 def deferred_run_message(event: RunDeferred | DeferredRunDropped, stop_key: str = "") -> str:

@@ -38,6 +38,14 @@ class Frame:
     """The finished run or step that the graphs show because the user has selected it."""
 
     @property
+    def is_before_first_run(self) -> bool:
+        """Whether the user starts the runs, and has yet to start one."""
+        state = self.state
+        if state.is_replay or state.command or state.watch_summary is not None or state.runner is not None:
+            return False
+        return not state.shown_rows and state.step_row is None and state.steps is None
+
+    @property
     def selected_result(self) -> ScenarioResult | None:
         result = None if self.selected is None else self.selected.result
         if isinstance(result, StepResult) and len(result.runs.runs) == 1:

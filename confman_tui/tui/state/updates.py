@@ -138,7 +138,7 @@ def _apply_log_sources(state: UiState, event: LogSourcesChanged) -> None:
     state.own_logs = replace(known, sources=event.sources, saves_lines=event.saves_lines, announced=announced)
     if new and not state.is_replay:
         text = followed_logs_text(new, lambda node: name_of(node, state.names), saves_lines=event.saves_lines)
-        state.log.add(LogLine(event.at, "·", clean(text), Topic.RUNS, Level.INFO))
+        state.log.add(LogLine(event.at, "·", clean(text), Topic.RUNS, Level.INFO, titles=("following the node logs",)))
 
 
 def _add_election_events(state: UiState, election: Election) -> bool:
@@ -366,8 +366,5 @@ def _change_phase(state: UiState, event: PhaseChanged) -> None:
 
 def _record_acknowledged_writes(state: UiState, event: WritesAcknowledged) -> None:
     state.open_downtime = event.open_window
-    state.last_ack_event_at = event.at
     if event.counts:
         state.last_ack = event.counts[-1][0]
-    merged = [*state.ack_slots, *event.counts]
-    state.ack_slots = [slot for slot in merged if slot[0] >= event.at - 2.0]

@@ -1,4 +1,4 @@
-"""The dashboard's node cards: each shows a node's state, term, health, ping latency, metrics and last fault."""
+"""The dashboard's node cards: a node's role and load, then its health, ping latency, metrics and last fault."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from confman_tui.results.formatting import node_display_name
 from confman_tui.settings.faults.kinds import ALL_FAULTS, PAST_TENSE, FaultKind, format_amount
 from confman_tui.settings.values import MB, format_size
 from confman_tui.tui import numbers
-from confman_tui.tui.charts.palette import STATE_GLYPHS
+from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, STATE_GLYPHS
 from confman_tui.tui.colours import STATE_HELP, ThemeStyles
 from confman_tui.tui.layout import CardStyle
 from confman_tui.tui.node_names import name_of
@@ -33,8 +33,7 @@ _STATE_LABEL_OVERRIDES = {NodeState.LEADER: "LEADER"}
 _SHORT_PROBLEMS = {Problem.SLOW_FSYNC: "▲ fsync"}
 HEADING_WIDTH, ALIGNED_WIDTH = 22, 76
 """From `ALIGNED_WIDTH` on, one-line cards pad their heading to `HEADING_WIDTH`, so that the details line up."""
-MIN_SPARKLINE_WIDTH = 8
-"""The node's CPU use is hidden if it would leave the sparkline fewer cells."""
+SPARKLINE_WIDTH = 10
 UNDONE_FAULT_DISPLAY_S = 30.0
 _BORDER_LABEL_MARGIN = 6
 """The cells of a border that its label can't use."""
@@ -168,16 +167,11 @@ class NodeCard(Lines):
         self, frame: Frame, view: NodeView, width: int, height: int, look: ThemeStyles
     ) -> Sequence[Content]:
         first = fit_line(width, _status_parts(frame, view, look), gap=" · ")
-        latency = ping_text(view)
-        cpu = cpu_text(frame, self.node)
-        if cpu and width - len(latency) - len(cpu) - 5 >= MIN_SPARKLINE_WIDTH:
-            latency = f"{latency} · {cpu}"
-        spark = sparkline(frame.history.last_minute_polls(self.node), max(0, width - len(latency) - 2))
-        second = Content.assemble((f"{latency}  ", look.text), (spark, look.state(view.state)))
-        done = _last_fault_text(frame, self.node)
+        second = _cpu_and_ping_line(frame, view, width, look)
         error = failure_text(frame, view)
         third = Content.assemble((fit(error, width), look.dim)) if error else second
-        mark = Content.assemble((fit(f"⚑ {done}", width), f"bold {look.warn}")) if done else None
+        fault = _last_fault_part(frame, self.node, look)
+        mark = Content.assemble((fit(fault.text, width), fault.style)) if fault.text else None
         metrics = None if error else metrics_line(frame.history.metrics, self.node, frame.now, width, look)
         if height < 3:
             return (first, mark if mark is not None else third)
@@ -187,7 +181,6 @@ class NodeCard(Lines):
         return [*lines, Content("")][:height]
 
     def _one_line_card(self, frame: Frame, view: NodeView, width: int, look: ThemeStyles) -> Content:
-        done = _last_fault_text(frame, self.node)
         head = _heading(view, frame)
         if width >= ALIGNED_WIDTH:
             head = pad(head, HEADING_WIDTH)
@@ -195,16 +188,23 @@ class NodeCard(Lines):
         parts += [replace(part, rank=part.rank + 1) for part in _status_parts(frame, view, look)]
         if (notice := frame.state.crashed_nodes.get(view.node)) is not None:
             parts.append(Part(clean(notice.word), look.text, 2))
-        if done:
-            kind = frame.state.last_fault_by_node[self.node].kind
-            short = "losing" if kind is FaultKind.LOSE else PAST_TENSE[kind]
-            parts.append(Part(f"⚑ {done}", f"bold {look.warn}", 3, f"⚑ {short}"))
+        parts.append(_last_fault_part(frame, self.node, look))
         right = []
         if view.state not in FAILED_STATES:
             right = [*usage_parts(frame, self.node, look, 3), Part(cpu_text(frame, self.node), look.dim, 5)]
-            right.append(Part(ping_text(view), look.text, 4))
-            right.append(Part(sparkline(frame.history.last_minute_polls(self.node), 10), look.state(view.state), 6))
+            right.append(Part(ping_text(view), look.dim, 4))
         return fit_line(width, parts, right)
+
+
+def _cpu_and_ping_line(frame: Frame, view: NodeView, width: int, look: ThemeStyles) -> Content:
+    """Return the line in which the ping's sparkline, if it fits, stands between the word and the latest value."""
+    cpu = cpu_text(frame, view.node)
+    start = f"{cpu} · " if cpu and len(cpu) + len(ping_text(view)) + 3 <= width else ""
+    polls = frame.history.last_minute_polls(view.node)
+    bars = sparkline(polls, min(len(polls), SPARKLINE_WIDTH))
+    if not bars or len(start) + len(ping_text(view)) + len(bars) + 1 > width:
+        return Content.assemble((fit(start + ping_text(view), width), look.dim))
+    return Content.assemble((f"{start}ping ", look.dim), (bars, look.disabled), (f" {_ping_ms_text(view)}", look.dim))
 
 
 def failure_text(frame: Frame, view: NodeView) -> str:
@@ -234,7 +234,7 @@ def _heading(view: NodeView, frame: Frame) -> str:
 
 def _status_parts(frame: Frame, view: NodeView, look: ThemeStyles) -> list[Part]:
     parts = []
-    term = Part(f"term {view.term}", look.term(view.term), 1) if view.term is not None else Part("")
+    term = Part(f"term {view.term}", look.dim, 1) if view.term is not None else Part("")
     if view.state in FAILED_STATES | REFUSAL_STATES:
         start = view.last_answer if view.state is NodeState.SILENT and view.last_answer is not None else view.since
         if start is not None:
@@ -245,14 +245,14 @@ def _status_parts(frame: Frame, view: NodeView, look: ThemeStyles) -> list[Part]
         return [*parts, *_load_parts(frame, view, look)]
     if view.state is NodeState.UNKNOWN:
         return [Part("not polled yet", look.dim)]
-    if not view.ready:
-        parts.append(Part("not ready", look.warn, 2))
     load = _load_parts(frame, view, look)
-    parts.append(replace(term, rank=2) if load else term)
+    parts += load
+    if not view.ready and view.state is not NodeState.NOT_READY:
+        parts.append(Part("not ready", look.warn, 2))
     if view.state is NodeState.FOLLOWER_OF_DEAD and view.names_leader:
         parts.append(Part(f"follows {name_of(view.names_leader, frame.state.names)}", look.state(view.state), 1))
+    parts.append(replace(term, rank=2) if load else term)
     parts += _health_parts(frame, view.node, look)
-    parts += load
     if view.since is not None and not load:
         parts.append(Part(f"since {numbers.time_of_day(view.since, 0)}", look.dim, 3))
     return parts
@@ -287,14 +287,18 @@ def _health_parts(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
         *(
             Part(f"▲ {text}", look.warn, 0, _SHORT_PROBLEMS.get(kind), 2)
             if kind in problems
-            else Part(text, look.text, 3)
+            else Part(text, look.dim, 3)
             for kind, text in texts.items()
         ),
     ]
 
 
 def ping_text(view: NodeView) -> str:
-    return "ping —" if view.latency_s is None or view.state in FAILED_STATES else f"ping {view.latency_s * 1000:.1f} ms"
+    return f"ping {_ping_ms_text(view)}"
+
+
+def _ping_ms_text(view: NodeView) -> str:
+    return "—" if view.latency_s is None or view.state in FAILED_STATES else f"{view.latency_s * 1000:.1f} ms"
 
 
 def cpu_text(frame: Frame, node: str) -> str:
@@ -316,18 +320,23 @@ def _steady_size_text(size: int) -> str:
     return format_size(size if size < 10 * MB else round(size / MB) * MB)
 
 
-def _last_fault_text(frame: Frame, node: str) -> str:
+def _last_fault_part(frame: Frame, node: str, look: ThemeStyles) -> Part:
+    """Return a fault that is in effect as a warning, and for a while the undo of one as a dim note."""
     fault = frame.state.last_fault_by_node.get(node)
     if fault is None:
-        return ""
+        return Part("")
     ago = max(0.0, frame.now - fault.at)
-    if fault.kind not in ALL_FAULTS and ago > UNDONE_FAULT_DISPLAY_S:
-        return ""
+    is_in_effect = fault.kind in ALL_FAULTS
+    if not is_in_effect and ago > UNDONE_FAULT_DISPLAY_S:
+        return Part("")
     amount = format_amount(fault.kind, fault.amount)
     if fault.kind is FaultKind.PARTITION:
         amount = f"from {name_of(fault.peer, frame.state.names)}"
     done = PAST_TENSE[fault.kind] + (f" {amount}" if amount else "")
-    return f"{done} by {clean(fault.by, 20)} {numbers.minutes_and_seconds(ago)} ago"
+    glyph = FAULT_GLYPH if is_in_effect else FAULT_UNDONE_GLYPH
+    text = f"{glyph} {done} by {clean(fault.by, 20)} {numbers.minutes_and_seconds(ago)} ago"
+    short = "losing" if fault.kind is FaultKind.LOSE else PAST_TENSE[fault.kind]
+    return Part(text, f"bold {look.warn}" if is_in_effect else look.dim, 3, f"{glyph} {short}")
 
 
 class NodeCards(NodeSelector):
@@ -366,28 +375,27 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
     minute = history.activity(node, now - EVENT_COUNTS_WINDOW_S, now)
     if recent is not None:
         parts += [
-            _mean_and_peak_part("heartbeat", recent.heartbeats, 0, look),
-            _mean_and_peak_part("fsync", recent.flushes, 2, look),
+            _durations_part("heartbeat", recent.heartbeats, 0, look),
+            _durations_part("fsync", recent.flushes, 2, look),
         ]
-        parts.append(Part(f"{recent.pending} pending" if recent.pending else "", look.text, 5))
+        parts.append(Part(f"{recent.pending} pending" if recent.pending else "", look.dim, 5))
     if minute is not None:
-        parts.append(Part(_count_text(minute.to_candidate, "campaign", "campaigns"), look.warn, 1))
-        parts.append(Part(_count_text(minute.pre_votes, "pre-vote", "pre-votes"), look.text, 4))
+        parts.append(Part(_count_text(minute.to_candidate, "campaign", "campaigns"), look.text, 1))
+        parts.append(Part(_count_text(minute.pre_votes, "pre-vote", "pre-votes"), look.dim, 4))
         parts.append(Part("log compaction" if minute.deleted_bytes else "", look.dim, 3))
-    parts.append(Part(_count_text(history.slow_applies[node], "slow apply", "slow applies"), look.warn, 2))
+    parts.append(Part(_count_text(history.slow_applies[node], "slow apply", "slow applies"), look.text, 2))
     return fit_line(width, parts, gap=" · ") if any(part.text for part in parts) else None
 
 
-def _mean_and_peak_part(name: str, durations: Durations, rank: int, look: ThemeStyles) -> Part:
-    """Format the mean and peak of ``durations``. In a narrow card, parts with a higher ``rank`` are dropped first."""
+def _durations_part(name: str, durations: Durations, rank: int, look: ThemeStyles) -> Part:
+    """Return the mean or, if it is slow, the peak. In a narrow card, parts with a higher ``rank`` are dropped first."""
     if durations.mean_ms is None:
         return Part("")
-    label, sign = ("max ", "≤") if durations.p99_ms is None else ("", "p99")
-    mean = f"{name} {_format_ms(durations.mean_ms)} ms"
-    slowest = f"{sign} {_format_ms(durations.peak_ms)}"
-    slow = durations.slowest_over_ms >= SLOW_MS
-    short = f"{name} {slowest} ms" if slow else mean
-    return Part(f"{mean}, {label}{slowest}", look.warn if slow else look.text, rank, short, 5)
+    if durations.slowest_over_ms < SLOW_MS:
+        return Part(f"{name} {_format_ms(durations.mean_ms)} ms", look.dim, rank)
+    if durations.p99_ms is None:
+        return Part(f"▲ {name} over {_format_ms(durations.slowest_over_ms)} ms", look.warn)
+    return Part(f"▲ {name} p99 {_format_ms(durations.p99_ms)} ms", look.warn)
 
 
 def _format_ms(ms: float) -> str:

@@ -88,9 +88,8 @@ def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
         # too short yet to count as write downtime
         return Part(" ▲ writes wait for a leader ", look.badge(look.warn), 0, " ▲ writes wait ", 4)
     if state.running_scenario is None:
-        return Part(" ● probe writes succeed ", look.badge(look.good), 0, " ● probe ok ", 4)
-    per_second = f"{numbers.count(state.ack_rate)}/s"
-    return Part(f" ● writes succeed · {per_second} ", look.badge(look.good), 0, f" ● writes {per_second} ", 4)
+        return Part(" ● writes succeed (idle check) ", look.badge(look.good), 0, " ● writes succeed ", 4)
+    return Part(" ● writes succeed ", look.badge(look.good))
 
 
 def _restart_badge(frame: Frame, look: ThemeStyles) -> Part | None:
@@ -110,8 +109,7 @@ def _reads_badge(state: UiState, look: ThemeStyles) -> Part | None:
         return None
     if not sample.reads_ok:
         return Part(" ✕ ALL READS FAIL ", look.badge(look.alarm), 0)
-    per_second = f"{numbers.rate(sample.reads_ok / max(sample.end - sample.start, 1e-3))}/s"
-    return Part(f" ● reads succeed · {per_second} ", look.badge(look.good), 0, f" ● reads {per_second} ", 4)
+    return Part(" ● reads succeed ", look.badge(look.good))
 
 
 def _load_is_refused(state: UiState) -> bool:
@@ -150,7 +148,7 @@ def election_counts(summary: WatchSummary, look: ThemeStyles) -> Part:
         return Part("")
     text = numbers.counted(total, "election")
     full_text = f"{text}: {causes} · longest without a leader {numbers.short_seconds(summary.longest_leaderless_s)}"
-    return Part(full_text, look.warn, 1, text)
+    return Part(full_text, look.text, 1, text)
 
 
 def leader_status(state: UiState, look: ThemeStyles) -> Part:
@@ -375,7 +373,7 @@ def polling_interval(state: UiState, look: ThemeStyles) -> list[Part]:
         return []
     every = numbers.short_interval(mode.pace.poll_interval_s(mode.alert))
     text = f"polling every {every}"
-    return [Part(text, look.warn, 7) if mode.alert else Part(text, look.dim, 11)]
+    return [Part(text, look.dim, 7 if mode.alert else 11)]
 
 
 def replay_badge(position: ReplayPosition, look: ThemeStyles) -> Part:
@@ -432,7 +430,7 @@ def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
     else:
         parts.append(Part(of_ours, look.dim, 2, "demo", 7) if config.demo else Part(of_ours, look.dim, 7))
     if config.rtt_ms:
-        parts.append(Part(f"RTT {config.rtt_ms} ms", look.warn, 1))
+        parts.append(Part(f"RTT {config.rtt_ms} ms", look.text, 1))
     if timing := timing_text(config.election_timeout_ms, config.heartbeat_ms):
         timeout = timeout_range_text(config.election_timeout_ms)
         parts.append(Part(timing, look.dim, 7, timeout and f"timeout {timeout} ms", 9))
@@ -441,5 +439,5 @@ def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
     if state.verbose or config.tier != DEFAULT_TIER or config.payload_bytes != KB:
         parts.append(_data_part(config, look))
     if changed := _chosen_parameter_texts(config):
-        parts.append(Part(f"next runs: {', '.join(changed)}", look.warn, 4))
+        parts.append(Part(f"next runs: {', '.join(changed)}", look.text, 4))
     return parts

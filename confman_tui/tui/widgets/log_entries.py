@@ -1,10 +1,8 @@
-"""Lays out one entry of the event log."""
+"""Lays out one entry of the event log: in one line, or in full."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import replace
-
+from rich.cells import cell_len
 from textual.content import Content
 
 from confman_tui.elections.election import Election
@@ -12,21 +10,12 @@ from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.event_log import LogLine
+from confman_tui.tui.state.ongoing import present_level
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import MAX_CHARACTERS, wrap, wrap_pieces
+from confman_tui.tui.text import GAP, MAX_CHARACTERS, fit, wrap
 
-MAX_ROWS = 3
-"""The maximum rows per entry, except for the entry under the cursor, which is shown in full."""
-UNLIMITED_ROWS = MAX_CHARACTERS
-_WIDE_PANE = 70
-"""In fewer columns than these, an election has a shorter time and little indent."""
-
-
-def said_once(entry: LogLine, verdict_line_since: float) -> LogLine:
-    """Return the entry without its numbers while the verdict line has them."""
-    if entry.brief and entry.at >= verdict_line_since:
-        return replace(entry, text=entry.brief)
-    return entry
+_MIN_WIDTH_FOR_INDENT = 70
+"""In fewer columns than these, the further rows of an entry don't leave room for its time."""
 
 
 def opening_hint(election: Election | None, state: UiState) -> str:
@@ -36,38 +25,30 @@ def opening_hint(election: Election | None, state: UiState) -> str:
     return f"{shown_key('election', state.keymap)} opens it"
 
 
-def election_lines(
-    entry: LogLine, parts: Sequence[tuple[str, str]], width: int, look: ThemeStyles, max_rows: int, now: float
-) -> list[Content]:
-    """Return an election's ``parts``, as (text, style), and then its explanation in at most ``max_rows`` rows."""
-    clock = numbers.log_time(entry.at, now, 2 if width >= _WIDE_PANE else 0)
-    head = Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {look.level(entry.level)}"))
-    indent = head.cell_length if width >= _WIDE_PANE else 2
+def title_line(entry: LogLine, state: UiState, width: int, look: ThemeStyles, now: float) -> Content:
+    """Return the entry's time to the second, and the longest of its titles that fits."""
+    color = look.level(present_level(entry, state))
+    head = _time_and_glyph(entry, numbers.log_time(entry.at, now, 0), color, look)
     room = width - head.cell_length
-    pieces = [Content.assemble((line, style)) for text, style in parts for line in wrap(text, room, MAX_ROWS)]
-    first, *others = wrap_pieces(pieces, room) or [Content()]
-    others = wrap_pieces(others, width - indent)
-    others += [Content.assemble((line, look.text)) for line in wrap(entry.explanation, width - indent, max_rows)]
-    return [head + first, *(Content.assemble(" " * indent, line) for line in others)]
+    titles = entry.titles or (entry.text,)
+    title = next((title for title in titles if cell_len(title) <= room), None) or fit(titles[-1], room)
+    line = head + Content.assemble((title, color if entry.election is None else look.strong))
+    hint = opening_hint(entry.election, state)
+    has_room_for_hint = hint and cell_len(title + GAP + hint) <= room
+    return line + Content.assemble(GAP, (hint, look.accent)) if has_room_for_hint else line
 
 
-def entry_lines(
-    entry: LogLine,
-    width: int,
-    look: ThemeStyles,
-    pane_height: int = 0,
-    max_rows: int = MAX_ROWS,
-    now: float | None = None,
-) -> list[Content]:
-    """Wrap an entry to at most ``max_rows`` rows. If ``pane_height`` is given, wrap the whole text instead, and indent
-    it less if it would be taller than the pane."""
-    clock = numbers.log_time(entry.at, entry.at if now is None else now, 2 if width >= 34 else 0)
-    indent = len(clock) + 3
-    texts = wrap(entry.text, width - indent, UNLIMITED_ROWS if pane_height else max_rows) or [""]
-    if pane_height and len(texts) > pane_height:
-        indent = 2
-        texts = [texts[0], *wrap(entry.text[len(texts[0]) :].strip(), width - 2, UNLIMITED_ROWS)]
-    color = look.level(entry.level)
-    rows = [Content.assemble((clock, look.dim), (f" {entry.glyph} ", f"bold {color}"), (texts[0], color))]
-    rows.extend(Content.assemble(" " * indent, (text, color)) for text in texts[1:])
-    return rows
+def entry_lines(entry: LogLine, state: UiState, width: int, look: ThemeStyles, now: float) -> list[Content]:
+    """Return the entry's time to a hundredth of a second, its whole text, and an election's explanation."""
+    color = look.level(present_level(entry, state))
+    head = _time_and_glyph(entry, numbers.log_time(entry.at, now), color, look)
+    indent = head.cell_length if width >= _MIN_WIDTH_FOR_INDENT else 2
+    first, *_ = wrap(entry.text, width - head.cell_length, MAX_CHARACTERS) or [""]
+    style = color if entry.election is None else look.strong
+    rest = [(text, style) for text in wrap(entry.text[len(first) :].strip(), width - indent, MAX_CHARACTERS)]
+    rest += [(text, look.text) for text in wrap(entry.explanation, width - indent, MAX_CHARACTERS)]
+    return [head + Content.assemble((first, style)), *(Content.assemble(" " * indent, row) for row in rest)]
+
+
+def _time_and_glyph(entry: LogLine, time: str, color: str, look: ThemeStyles) -> Content:
+    return Content.assemble((time, look.dim), (f" {entry.glyph} ", f"bold {color}"))

@@ -15,22 +15,14 @@ from confman_tui.elections.election import Election
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_messages import ElectionChosen
-from confman_tui.tui.election_summary import cost_text, headline_text
 from confman_tui.tui.keys.border import BorderKeys, border_line
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.event_log import LogLine, Topic, next_topic
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.text import clean, fit
-from confman_tui.tui.widgets.lines import Lines
-from confman_tui.tui.widgets.log_entries import (
-    MAX_ROWS,
-    UNLIMITED_ROWS,
-    election_lines,
-    entry_lines,
-    opening_hint,
-    said_once,
-)
+from confman_tui.tui.widgets.lines import FrameLines, Lines
+from confman_tui.tui.widgets.log_entries import entry_lines, title_line
 from confman_tui.tui.widgets.search_field import has_all_words
 
 
@@ -53,17 +45,27 @@ class EventLogPane(Lines, can_focus=True):
         Binding("pagedown", "move(10)", "Older lines", show=False),
         Binding("home", "newest", "Newest line", show=False),
         Binding("end", "oldest", "Oldest line", show=False),
-        Binding("enter", "open_election", "Open the election", show=False),
+        Binding("enter", "open_selection", "Open the event", show=False),
         Binding("escape", "leave", "Follow the newest line", show=False),
     ]
 
     FOCUS_ON_CLICK = False
     """The focus changes the keys in the border, so it must not come before a click on one of them."""
 
+    @dataclass
+    class EventChosen(Message):
+        """The user wants to see the whole of an event that is not an election."""
+
+        line: LogLine
+        topic: Topic | None
+
     def __init__(self, *, in_full: bool = False, id: str | None = None) -> None:
         """``in_full`` shows every entry, and each as a whole."""
         super().__init__(id=id)
         self._in_full = in_full
+        self.is_maximised = False
+        """Whether the pane has the room to show each entry as a whole."""
+        self._last_conditions: object = None
         self.border_keys: BorderKeys = ()
         self.searched_words = ""
         self._state: UiState | None = None
@@ -87,7 +89,12 @@ class EventLogPane(Lines, can_focus=True):
         stamp = (log.revision, self.topic, self.searched_words)
         self._state = frame.state
         self._now = frame.now
+        conditions = _conditions(frame.state)
+        have_conditions_changed = conditions != self._last_conditions
+        self._last_conditions = conditions
         if stamp == self._last_revision_and_filters:
+            if have_conditions_changed:
+                self.redraw()
             return
         same_filters = stamp[1:] == self._last_revision_and_filters[1:]
         before = self.entries
@@ -129,12 +136,27 @@ class EventLogPane(Lines, can_focus=True):
         line = self.selected_line
         return line.election if line is not None and self.has_focus else None
 
-    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        return action != "open_election" or self.selected_election is not None
+    @property
+    def opens_selection(self) -> bool:
+        """Whether enter has more to show of the selected entry."""
+        if self._in_full:
+            return self.selected_election is not None
+        return self.has_focus and self.selected_line is not None
 
-    def action_open_election(self) -> None:
-        if (election := self.selected_election) is not None:
-            self.post_message(ElectionChosen(election.origin))
+    def select(self, line: LogLine) -> None:
+        self._select_entry(self._index_of(line, 0))
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        return action != "open_selection" or self.opens_selection
+
+    def action_open_selection(self) -> None:
+        line = self.selected_line
+        if line is None or not self.opens_selection:
+            return
+        if line.election is None:
+            self.post_message(self.EventChosen(line, self.topic))
+        else:
+            self.post_message(ElectionChosen(line.election.origin))
 
     def action_move(self, rows: int) -> None:
         if rows > 0 and self._selected_rows_hidden_below:
@@ -176,7 +198,7 @@ class EventLogPane(Lines, can_focus=True):
             return
         if spot.y < len(self._entry_by_row):
             if self._entry_by_row[spot.y] == self.cursor:
-                self.action_open_election()
+                self.action_open_selection()
             else:
                 self._select_entry(self._entry_by_row[spot.y])
         self.focus()
@@ -230,13 +252,14 @@ class EventLogPane(Lines, can_focus=True):
         self._selected_rows_hidden_below = 0
         for index in range(first_entry, len(self.entries)):
             chosen = self.has_focus and index == self.cursor
-            lines = self._entry_rows(self.entries[index], width, height if chosen or self._in_full else 0, look)
             left = height - len(rows)
+            if left <= 0:
+                break
+            lines = self._entry_rows(self.entries[index], width, look)
             if rows and len(lines) > left:
-                if chosen or not left:
+                if chosen:
                     break
-                # older entries are cut off at the pane's edge, so that no row stays empty
-                lines = self._entry_rows(self.entries[index], width, 0, look, min(left, MAX_ROWS))[:left]
+                lines = lines[:left]  # older entries are cut off at the pane's edge, so that no row stays empty
             if chosen:
                 self._selected_rows_hidden_above = min(self._selected_rows_hidden_above, max(0, len(lines) - height))
                 lines = lines[self._selected_rows_hidden_above :]
@@ -245,26 +268,21 @@ class EventLogPane(Lines, can_focus=True):
             rows.extend(_PaneRow(index, content) for content in lines)
         return rows[:height]
 
-    def _entry_rows(
-        self, entry: LogLine, width: int, pane_height: int, look: ThemeStyles, max_rows: int = MAX_ROWS
-    ) -> list[Content]:
-        state = self._state
-        assert state is not None
-        if not pane_height:
-            entry = said_once(entry, state.verdict_line_since)
-        election = entry.election
-        if election is None:
-            return entry_lines(entry, width, look, pane_height, max_rows, self._now)
-        parts = [(headline_text(election, state.names, ongoing=entry.ongoing), look.strong)]
-        if entry.text != entry.brief:
-            parts.append((cost_text(election), look.text))
-        hint = "enter opens it" if election is self.selected_election else opening_hint(election, state)
-        parts.append((hint, look.accent))
-        explanation_rows = UNLIMITED_ROWS if pane_height else max_rows - 1
-        return election_lines(entry, parts, width, look, explanation_rows, self._now)
+    def _entry_rows(self, entry: LogLine, width: int, look: ThemeStyles) -> list[Content]:
+        assert self._state is not None
+        if self._in_full or self.is_maximised:
+            return entry_lines(entry, self._state, width, look, self._now)
+        return [title_line(entry, self._state, width, look, self._now)]
 
 
-class LastEvent(Lines):
+def _conditions(state: UiState) -> object:
+    """Return what `present_level` depends on besides the lines."""
+    nodes = () if state.view is None else tuple(node.state for node in state.view.nodes)
+    findings = () if state.health is None else tuple(finding.key for finding in state.health.findings)
+    return nodes, findings
+
+
+class LastEvent(FrameLines):
     """Shows the newest line of the event log; a click opens the whole log."""
 
     class Opened(Message):
@@ -274,8 +292,6 @@ class LastEvent(Lines):
         super().__init__(id=id)
         self._line: LogLine | None = None
         self._log_revision = -1
-        self._hint = ""
-        self._verdict_line_since = 0.0
 
     def show(self, frame: Frame) -> None:
         state = frame.state
@@ -283,24 +299,16 @@ class LastEvent(Lines):
         if state.log.revision != self._log_revision:
             self._log_revision = state.log.revision
             newest = next((line for line in state.log.newest_first(None) if state.verbose or not line.is_routine), None)
-        self._verdict_line_since = state.verdict_line_since
-        self._hint = "" if newest is None else opening_hint(newest.election, state)
         if newest is not self._line:
             self._line = newest
             # the tooltip has the full text if it does not fit
             self.tooltip = None if newest is None else Content(newest.plain_text)
-        self.redraw()
+        super().show(frame)
 
     def on_click(self) -> None:
         self.post_message(self.Opened())
 
-    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
-        entry = self._line
-        if entry is None:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+        if self._line is None:
             return (Content.assemble(("no event yet", look.dim)),)
-        clock = numbers.time_of_day(entry.at, 0)
-        color = look.level(entry.level)
-        hint = f"  {self._hint}".rstrip()
-        text = fit(said_once(entry, self._verdict_line_since).text, width - len(clock) - 3 - len(hint))
-        glyph = (f" {entry.glyph} ", f"bold {color}")
-        return (Content.assemble((clock, look.dim), glyph, (text, color), (hint, look.accent)),)
+        return (title_line(self._line, frame.state, width, look, frame.now),)

@@ -7,6 +7,7 @@ from confman_tui.session.events import Phase
 from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.outliers import is_outlier
 from confman_tui.tui.state.rows import has_a_rate
 from confman_tui.tui.text import Part
 
@@ -29,13 +30,26 @@ def load_parts(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
     if sample is None or (requests := sample.of_node(node)) is None:
         return []
     per_s = requests.ok / (sample.end - sample.start)
-    style = look.text if requests.ok else look.dim
+    style = look.strong if requests.ok else look.dim
     problems = _problem_parts(requests, look)
     parts = [Part(f"{per_s:,.0f} req/s", style, 1, _short_rate(per_s), _SHORTENED_AT_RANK)]
     if requests.p99_us is not None:
         text = f"p99 {numbers.milliseconds(requests.p99_us)} ms"
         short = _short_duration(requests.p99_us / 1e6)
-        parts.append(Part(text, style, 1 if problems else 0, f"p99 {short}", _SHORTENED_AT_RANK, (short,)))
+        mark = ""
+        if is_outlier(sample, node):
+            mark = "▲"
+            style = f"bold {look.warn}"
+        parts.append(
+            Part(
+                f"{mark} {text}".lstrip(),
+                style,
+                rank=1 if problems else 0,
+                short=f"{mark}p99 {short}",
+                short_rank=_SHORTENED_AT_RANK,
+                terse=(f"{mark}{short}",),
+            )
+        )
     return [*parts, *problems]
 
 

@@ -150,9 +150,9 @@ def verdict_line_parts(frame: Frame, look: ThemeStyles) -> list[Part]:
     if state.running_scenario is not None:
         waiting = Part(f"{state.running_name}: no verdict yet", look.dim, 1, "no verdict yet")
         return [*(incidents or [waiting]), _unchecked_writes_part("not checked yet", look)]
-    if incidents or state.last_result is None:
-        return [*(incidents or [Part("no verdict yet", look.dim)]), _unchecked_writes_part("not checked", look)]
-    return _ended_parts(state, state.last_result, look)
+    if incidents:
+        return [*incidents, _unchecked_writes_part("not checked", look)]
+    return [] if state.last_result is None else _ended_parts(state, state.last_result, look)
 
 
 class VerdictLine(FrameLines):

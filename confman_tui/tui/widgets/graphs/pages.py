@@ -4,13 +4,16 @@ from __future__ import annotations
 
 from itertools import compress
 
+from confman_tui.session.events import Phase
+from confman_tui.tui import numbers
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot, stream_plots
 from confman_tui.tui.charts.health import HEALTH_METRICS, HealthMetricPlot, HealthPlot, HeartbeatPlot
 from confman_tui.tui.charts.inside_nodes import usage_plots
 from confman_tui.tui.state.frame import Frame
+from confman_tui.tui.state.rows import Row
 
 GraphPage = tuple[TimePlot, ...]
-"""The graphs that are shown together. An empty page stands for the scenario table."""
+"""The graphs that are shown together. An empty page stands for the scenario table, or for their menu."""
 
 
 class GraphPages:
@@ -29,8 +32,23 @@ class GraphPages:
         self._has_watchers_and_leases = (False, False)
         self.graphs_per_page = 1
         self.has_table_page = False
+        self.has_menu_page = False
+        """Whether no load has run: the first page is then the menu, and the graphs of the load are left out."""
         self.chosen: GraphPage | None = None
         """The page that the user chose; None for the first page."""
+
+    def show_run(self, row: Row | None, phase: Phase) -> None:
+        """Put the rate and the p99 of the run in view into the titles: the numbers of its row in the table."""
+        rate = None
+        p99_us = None
+        if row is not None and row.result is not None:
+            rate = row.result.outcome.rps
+            p99_us = row.result.outcome.p99_us
+        elif row is not None and (sample := row.last_sample) is not None and phase is not Phase.VERIFYING:
+            rate = sample.ok / max(sample.end - sample.start, 1e-3)
+            p99_us = sample.p99_us
+        self.throughput.rate = "" if rate is None else f"{numbers.rate(rate)} req/s"
+        self.latency.p99 = "" if p99_us is None else f"p99 {numbers.milliseconds(p99_us)} ms"
 
     def find_data(self, frame: Frame, live: Frame) -> None:
         """Find out which graphs have something to show."""
@@ -57,6 +75,8 @@ class GraphPages:
             reported = self._reported_health_plots
             first = [plot for plot in reported if plot.metric.precedes_ping]
             return (*first, self._ping, *(plot for plot in reported if plot not in first), *others)
+        if self.has_menu_page:
+            return (self._ping, *others)
         return (self.throughput, *self._active_stream_plots, self.latency, *others)
 
     @property
@@ -68,9 +88,11 @@ class GraphPages:
         """All pages; the throughput is on each if there is room for two graphs."""
         plots = self.plots
         count = min(self.graphs_per_page, len(plots) - len(self._active_stream_plots))  # a run adds pages, but no pane
-        pinned = plots[:1] if count > 1 and not self._read_only else ()
+        pinned = plots[:1] if count > 1 and self.throughput in plots else ()
         size = count - len(pinned)
         pages = [(*pinned, *plots[first : first + size]) for first in range(len(pinned), len(plots), size)]
+        if self.has_menu_page:
+            return ((), *pages)
         return (*pages, ()) if self.has_table_page else tuple(pages)
 
     @property

@@ -12,29 +12,23 @@ from textual.message import Message
 from confman_tui.cluster.states import STATE_TEXT, NodeState
 from confman_tui.presentation.graphs.gap_reasons import GapReason
 from confman_tui.results.timeline.incident_text import outage_cause
-from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, format_clock
 from confman_tui.tui.charts.columns import Grid
-from confman_tui.tui.charts.gaps import GAP_CELLS, downtimes, has_room_for_seconds
+from confman_tui.tui.charts.gaps import downtimes
 from confman_tui.tui.charts.graphs import TimePlot
-from confman_tui.tui.charts.inside_nodes import mark_look
-from confman_tui.tui.charts.lanes import PROBE_GLYPH, PROBE_TEXT, STALE_GLYPH, Lanes, label_width
-from confman_tui.tui.charts.marks import DOWNTIME_GLYPH, LEADER_LINE, STALL_GLYPH
-from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, LANE_GLYPHS, STATE_GLYPHS
+from confman_tui.tui.charts.lanes import Lanes, label_width
+from confman_tui.tui.charts.palette import FAULT_GLYPH, STATE_GLYPHS
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.charts.stack import TimeStack
 from confman_tui.tui.election_messages import BandClicked
 from confman_tui.tui.node_names import display_names, name_of
-from confman_tui.tui.numbers import short_seconds
+from confman_tui.tui.numbers import counted, short_seconds
 from confman_tui.tui.text import clean
 from confman_tui.tui.time_series.store import History, Moment
 from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
 
-_USUAL_STATES = (NodeState.LEADER, NodeState.FOLLOWER, NodeState.REFUSED)
 _MAX_NAMED_NODES = 2
 """At the cursor, more nodes than these in one state are counted, so that the border has room for all."""
-_LEGEND_MIN_SHARE = 0.01
-"""The legend names a node state only if it covers this share of the axis."""
 
 
 class ClusterTimeline(ChartWidget, can_focus=True):
@@ -199,7 +193,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         assert self._stack.view is not None
         if cursor is None:
             # blanks, since a dot is one of the glyphs
-            parts = [*self._subtitle_for_visible_period(axis, history), *_glyph_legend(self._stack)]
+            parts: Sequence[TitlePart] = self._stack.legend
             gap = "  "
         else:
             moment = history.moment_at(grid.cell_midpoint_time(cursor), axis.now)
@@ -209,29 +203,10 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         title = f"cluster · {self._window.title}"
         if self._window.shows_selection and (missing := history.missing_detail_text(axis.origin or axis.end)):
             title = f"{missing} · {self._window.title}"
-        self.show_picture(picture, [(title, "")], self.parts_that_fit(parts, gap))
-
-    def _subtitle_for_visible_period(self, axis: TimeAxis, history: History) -> list[TitlePart]:
-        changes = len(history.timeline.roles.leader_changes(axis.start, axis.end))
-        parts: list[TitlePart] = []
-        if changes:
-            parts.append((f"{changes} leader change{'s' if changes > 1 else ''}", ""))
-        # the border has a number only if the picture has no room for it
-        assert self._stack.view is not None
-        grid = self._stack.view.grid
-        outages = history.timeline.outages(axis.start, axis.end, axis.now)
-        if outages:
-            longest = max(outages, key=lambda outage: outage.seconds)
-            is_labelled = longest in self.lanes.labelled_outages
-            text = "downtime" if is_labelled else f"max write downtime {short_seconds(longest.seconds)}"
-            parts.append((f"{DOWNTIME_GLYPH} {text}", "alarm"))
-        if stalls := history.timeline.waits.stalls_between(axis.start, min(axis.end, axis.now)):
-            worst = max(stalls, key=lambda stall: stall.seconds)
-            columns = grid.cells_of(worst.start, min(worst.end, axis.now))
-            is_labelled = bool(self.plots) and has_room_for_seconds(worst, columns)
-            text = "stall" if is_labelled else f"stall {short_seconds(worst.seconds)}"
-            parts.append((f"{STALL_GLYPH} {text}", "warn"))
-        return parts
+        titles = [(title, "")]
+        if changes := len(history.timeline.roles.leader_changes(axis.start, axis.end)):
+            titles.append((counted(changes, "leader change"), ""))
+        self.show_picture(picture, self.parts_that_fit(titles, " · ") or titles[:1], self.parts_that_fit(parts, gap))
 
     def _subtitle_at_cursor(self, moment: Moment, gap: GapReason | None, axis: TimeAxis) -> list[TitlePart]:
         when = format_clock(moment.at, tenths=True)
@@ -265,37 +240,3 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             names = [name_of(node, self._names) for node in others if others[node] is state]
             for name in names if len(names) <= _MAX_NAMED_NODES else [f"{len(names)} ×"]:
                 yield f"{STATE_GLYPHS[state]} {name} {STATE_TEXT[state]}"
-
-
-def _state_labels(axis: TimeAxis, history: History) -> list[str]:
-    roles = history.timeline.roles
-    periods = [period for node in history.nodes for period in roles.states(node, axis.start, axis.end)]
-    seen = {state for start, end, (state, _) in periods if end - start >= axis.span * _LEGEND_MIN_SHARE}
-    ranked = dict.fromkeys((*_USUAL_STATES, NodeState.SILENT, *NodeState))
-    return [f"{LANE_GLYPHS[state]} {STATE_TEXT[state]}" for state in ranked if state in seen - {NodeState.UNKNOWN}]
-
-
-def _glyph_legend(stack: TimeStack) -> list[TitlePart]:
-    """Name the glyphs in the picture, first those that don't explain themselves."""
-    assert stack.view is not None
-    axis = stack.view.axis
-    history = stack.view.history
-    account = history.timeline
-    labels = _state_labels(axis, history)
-    labels += dict.fromkeys(
-        f"{FAULT_GLYPH} fault" if fault.kind in ALL_FAULTS else f"{FAULT_UNDONE_GLYPH} fault undone"
-        for fault in account.faults_between(axis.start, axis.end)
-    )
-    if account.roles.leader_changes(axis.start, axis.end):
-        labels.append(f"{LEADER_LINE} new leader")
-    if history.reads.has_reads:
-        labels.insert(len(_USUAL_STATES), f"reads: {STALE_GLYPH} stale, × failed")
-    logged = dict(sorted(map(mark_look, history.inside_nodes.marks(axis.start, axis.end))))
-    labels[:0] = (f"{glyph} {name}" for glyph, name in logged.items())
-    if stack.lanes.shows_probe_writes:
-        labels.append(f"{PROBE_GLYPH} {PROBE_TEXT}")
-    named = {GapReason.DOWNTIME}
-    if history.timeline.waits.stalls_between(axis.start, axis.end):
-        named.add(GapReason.STALL)
-    labels += [f"{GAP_CELLS[reason][0]} {reason}" for reason in GapReason if reason in stack.gap_reasons - named]
-    return [(word, "dim") for word in labels]

@@ -1,0 +1,162 @@
+"""The few words by which the event log lists an event. They leave out its numbers and reasons, which enter opens."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from confman_tui.checks.durability.finding import durability_finding
+from confman_tui.checks.reads.finding import reads_finding
+from confman_tui.cluster.health.model import HealthFinding, Problem
+from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.elections.election import Election
+from confman_tui.faults.node_recovery import NodeRecovery
+from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
+from confman_tui.results.verdict import finding_label, label_of, verdict_of
+from confman_tui.session import event_text, events
+from confman_tui.tui.election_summary import cause_label, headline_text, outcome_text
+from confman_tui.tui.node_names import name_of
+
+Titles = tuple[str, ...]
+"""The forms of one title, the longest first. An event without any is listed by its whole text."""
+
+_PROBLEM_TITLES = {
+    Problem.MEMBER_DOWN: "no response",
+    Problem.MEMBER_NOT_READY: "not ready",
+    Problem.MEMBER_STALLED: "stalled",
+    Problem.QUOTA: "near its quota",
+    Problem.BALANCER: "a load balancer",
+}
+"""The other problems are listed by their names."""
+
+
+def election_titles(election: Election, names: Mapping[str, str], *, ongoing: bool) -> Titles:
+    outcome = outcome_text(replace(election, term_after=None), names, ongoing=ongoing)
+    return (
+        headline_text(election, names, ongoing=ongoing),
+        f"{cause_label(election, names)} {outcome}",
+        f"election {outcome}",
+    )
+
+
+def event_titles(event: events.Event, names: Mapping[str, str]) -> Titles:
+    return _cluster_titles(event, names) or _run_titles(event) or _check_titles(event, names)
+
+
+def _cluster_titles(event: events.Event, names: Mapping[str, str]) -> Titles:
+    match event:
+        case events.FactObserved(fact):
+            return _fact_titles(fact, names)
+        case events.HealthChanged():
+            return _health_titles(event)
+        case events.WindowClosed():
+            return ("writes resumed",)
+        case events.WindowRevised():
+            return ("write downtime corrected",)
+        case events.DowntimeDiagnosed():
+            return ("write downtime diagnosed",)
+        case events.TimeNotObserved(gap):
+            return (f"{name_of(gap.node, names) if gap.node else 'the cluster'} not observed",)
+        case events.ClusterRestarted():
+            return ("the cluster was restarted",)
+        case events.ReturnMeasured(recovery):
+            return _recovery_titles(recovery, name_of(recovery.node, names))
+        case _:
+            return ()
+
+
+def _fact_titles(fact: Fact, names: Mapping[str, str]) -> Titles:
+    if fact.kind.changes_membership:
+        return ()
+    if fact.kind is FactKind.LEADER_ELSEWHERE:
+        return ("leader not among --nodes",)
+    forms = [replace(fact, detail="")]
+    if fact.kind is not FactKind.TERM_ADVANCED:
+        forms.append(replace(fact, detail="", term=None))
+    return tuple(event_text.cluster_change_line(form, lambda node: name_of(node, names)).text for form in forms)
+
+
+def _health_titles(event: events.HealthChanged) -> Titles:
+    raised, cleared = event_text.logged_health_changes(event)
+    first, *others = raised or cleared
+    more = f" +{len(others)}" if others else ""
+    problem = _problem_text(first) + ("" if raised else " cleared")
+    with_subject = f"{first.subject}: {problem}" if first.subject else problem
+    return with_subject + more, problem + more
+
+
+def _problem_text(finding: HealthFinding) -> str:
+    return _PROBLEM_TITLES.get(finding.kind) or finding.kind.replace("_", " ")
+
+
+def _recovery_titles(recovery: NodeRecovery, name: str) -> Titles:
+    if recovery.over:
+        cost = "disturbed writes" if recovery.election_s is None else "cost the leader"
+        return f"recovery of {name} {cost}", f"recovery {cost}"
+    if recovery.caught_up_s is not None:
+        return (f"{name} caught up",)
+    return (f"{name} {'does not follow' if recovery.follows_s is None else 'follows again'}",)
+
+
+def _run_titles(event: events.Event) -> Titles:
+    match event:
+        case events.ScenarioStarted():
+            return (f"{event.name} started",)
+        case events.ScenarioEnded(result):
+            return _verdict_titles(result.name, result)
+        case DrillEnded():
+            return _verdict_titles("drill", event)
+        case events.SeriesEnded(series):
+            return _verdict_titles("capacity" if series.capacity else "series", series)
+        case events.DrillRoundEnded(ended):
+            return (f"round {ended.number} of {ended.total} {_round_text(ended)}",)
+        case events.ThresholdsChanged(scenario):
+            return _of_scenario(scenario, "threshold failed")
+        case events.LeftoversFound():
+            return ("leftovers of an earlier run",)
+        case events.SweepRefused():
+            return ("no sweep: too many keys",)
+        case events.ConfirmationNeeded():
+            return ("waits for confirmation",)
+        case _:
+            return ()
+
+
+def _verdict_titles(name: str, result: ScenarioResult | DrillEnded | RunSeries) -> Titles:
+    state = label_of(verdict_of(result).state)
+    return f"{name} {state}", state
+
+
+def _round_text(ended: DrillRound) -> str:
+    if ended.no_return:
+        return "not recovered"
+    return "checked" if ended.judged else "inconclusive"
+
+
+def _check_titles(event: events.Event, names: Mapping[str, str]) -> Titles:
+    match event:
+        case events.CheckEnded(scenario, finding):
+            return _of_scenario(scenario, _finding_title(finding))
+        case events.VerificationEnded(scenario, result):
+            return _of_scenario(scenario, _finding_title(durability_finding(result)))
+        case events.ReadsJudged(scenario, verdict):
+            return _of_scenario(scenario, _finding_title(reads_finding(verdict, strict=event.strict)))
+        case events.LateWritesFound(scenario):
+            return _of_scenario(scenario, "rejected writes applied")
+        case events.RegistersRead(first=first) if first is not None:
+            return (f"stale read on {name_of(first.node, names)}",)
+        case events.NoticeGiven() if event.node and event.word:
+            return f"{name_of(event.node, names)} {event.word}", f"{name_of(event.node, names)} exited"
+        case _:
+            return ()
+
+
+def _finding_title(finding: Finding) -> str:
+    if finding.status is FindingStatus.PASSED:
+        return f"{finding.check} passed"
+    return finding_label(finding) or f"{finding.check} {finding.status}"
+
+
+def _of_scenario(scenario: str, text: str) -> Titles:
+    return f"{scenario}: {text}", text
