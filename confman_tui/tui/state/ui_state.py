@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
@@ -129,10 +128,6 @@ class UiState:
     """The write downtime that is still going on, or None."""
     last_ack: float | None = None
     """The start time of the latest 50 ms interval in which a write was acknowledged."""
-    ack_slots: list[tuple[float, int]] = field(default_factory=list)
-    """(start time, acknowledged writes) of each 50 ms interval in the last two seconds."""
-    last_ack_event_at: float = 0.0
-    """When the latest report of acknowledged writes was made, even if it had none."""
     last_fault_by_node: dict[str, Fault] = field(default_factory=dict)
     crashed_nodes: dict[str, NoticeGiven] = field(default_factory=dict)
     """Nodes whose process ended by itself, each until it responds again."""
@@ -310,15 +305,6 @@ class UiState:
         )
 
     @property
-    def verdict_line_since(self) -> float:
-        """The time from which the verdict line has the numbers of what happened."""
-        later = [election.origin for election in self.elections[-1:] if election.origin >= self.unjudged_since]
-        if later and self.running_row is None:
-            return math.inf if self.has_failed_verdict else later[0]
-        span = self.last_run_span
-        return self.unjudged_since if span is None else span[0]
-
-    @property
     def drill_is_running(self) -> bool:
         """Whether a drill has begun and has no verdict yet, even if its load has ended."""
         name = self.running_scenario if self.last_result is None else self.last_result.name
@@ -330,11 +316,6 @@ class UiState:
         return (
             self.drill_ended if self.last_result is not None and self.last_result.name == DRILL_SCENARIO.name else None
         )
-
-    @property
-    def ack_rate(self) -> int:
-        """Acknowledged writes in the last second with data."""
-        return sum(acknowledged for start, acknowledged in self.ack_slots if start >= self.last_ack_event_at - 1.0)
 
     def nodes_with_fault(self, *kinds: FaultKind) -> tuple[str, ...]:
         return tuple(node for node, fault in self.last_fault_by_node.items() if fault.kind in kinds)

@@ -14,7 +14,7 @@ from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.state.steps import ListedStep, Steps
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.table.step_lines import cell_parts, progress_parts
-from confman_tui.tui.text import Part, clean, fit_line, wrap_pieces
+from confman_tui.tui.text import Part, clean, fit_line
 from confman_tui.tui.verdict import verdict_style
 from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.row_fields import (
@@ -25,7 +25,6 @@ from confman_tui.tui.widgets.row_fields import (
     shown_users,
     throughput_change_of,
 )
-from confman_tui.tui.widgets.scenario_menu import other_run_menu_entries
 from confman_tui.tui.widgets.scenario_table import ScenarioTable
 from confman_tui.tui.widgets.verdict_line import is_verdict_of_last_run
 
@@ -35,24 +34,15 @@ def running_or_last_row(state: UiState) -> Row | None:
 
 
 class RunningRow(FrameLines):
-    """One line with the selected, current or last run's metrics; before the first run, how to start one."""
-
-    def __init__(self, scenario_keys: str, *, id: str | None = None) -> None:
-        super().__init__(id=id)
-        self.scenario_keys = scenario_keys
-        """The hotkeys that start scenarios, as text to display."""
-        self.lists_scenarios = True
-        """Whether the hotkeys shown before the first run are the scenarios', or those of the other kinds of run."""
+    """One line with the selected, current or last run's metrics."""
 
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
         steps = frame.state.steps
         if steps is not None and (parts := _step_parts(frame, steps, look)):
             return (fit_line(width, parts),)
         row = frame.selected if isinstance(frame.selected, Row) else running_or_last_row(frame.state)
-        if row is None and (frame.state.is_replay or frame.state.command):
-            return (fit_line(width, [Part("no scenario has run yet", look.dim)]),)
         if row is None:
-            return self._start_hotkey_lines(frame.state, width, height, look)
+            return (fit_line(width, [Part("no scenario has run yet", look.dim)]),)
         fields = row_fields(frame, row)
         if row.status is RowStatus.RUNNING and frame.state.phase is Phase.VERIFYING:
             metrics = [Part(f"{fields['requests']} requests; results follow after verification", look.dim)]
@@ -69,17 +59,6 @@ class RunningRow(FrameLines):
 
     async def on_mouse_scroll_down(self) -> None:
         await self.run_action("screen.move(1)")
-
-    def _start_hotkey_lines(self, state: UiState, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
-        scenarios = [(row.scenario.key, row.scenario.name) for row in state.supported_rows]
-        entries = [
-            Content.assemble((key, f"bold {look.accent}"), (f" {name}", look.text))
-            for key, name in (scenarios if self.lists_scenarios else other_run_menu_entries(state))
-        ]
-        lines = wrap_pieces(entries, width)
-        if len(lines) > height or (lines and lines[-1].cell_length > width):
-            return (fit_line(width, [Part(f"{self.scenario_keys} start a scenario", look.text)]),)
-        return lines
 
 
 def _step_parts(frame: Frame, steps: Steps, look: ThemeStyles) -> list[Part]:
@@ -125,7 +104,7 @@ def _count_parts(row: Row, fields: Mapping[str, str], look: ThemeStyles) -> list
 def _metric_parts(state: UiState, row: Row, fields: Mapping[str, str], look: ThemeStyles) -> list[Part]:
     if "req/s" not in fields:
         return []
-    style = f"bold {look.accent}" if row.status is RowStatus.RUNNING else look.text
+    style = look.accent if row.status is RowStatus.RUNNING else look.text
     parts = [Part(f"{fields['req/s']} req/s", style)]
     if row.is_paced_by_think_time:
         pace = pace_text(state, row)

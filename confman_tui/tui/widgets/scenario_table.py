@@ -211,7 +211,7 @@ class ScenarioTable(FrameLines, can_focus=True):
         return line.pad_right(max(0, width - line.cell_length)).stylize("reverse")
 
     def _line_of_keys(self, state: UiState, line: int, width: int, look: ThemeStyles) -> Content:
-        """Return the keys and names of the scenarios without a row, as many as fit, and of the default scenarios."""
+        """Return the key of the default scenarios, and those of the scenarios without a row, as many as fit."""
         listed = {row.scenario.name for row in state.shown_rows}
         others = [row.scenario for row in state.supported_rows if row.scenario.name not in listed]
         keys_and_names = tuple((scenario.key, scenario.name) for scenario in others)
@@ -243,7 +243,7 @@ class ScenarioTable(FrameLines, can_focus=True):
             f"{CURSOR if at_cursor else ' '}{row.scenario.key}",
             *(fields.get(column.title, "") for column in columns),
         )
-        base = f"bold {look.accent}" if running else (look.text if row.status is not RowStatus.NOT_RUN else look.dim)
+        base = look.accent if running else (look.text if row.status is not RowStatus.NOT_RUN else look.dim)
         styles = {"failed": f"bold {look.alarm}"} if row.failures else {}
         if (change := throughput_change_of(row.result)) is not None:
             styles["change"] = change_style(change, look)
@@ -275,16 +275,17 @@ def _fitted_keys(
 ) -> tuple[Content, Sequence[tuple[int, str | None]]]:
     """Return the line of keys, and the (end column, scenario) of each entry."""
     entries = [(key, name, name) for key, name in keys_and_names]
-    last: list[tuple[str, str, str | None]] = [(suite_key, "all defaults", None)]
+    suite = (suite_key, "all defaults", None)
+    last: list[tuple[str, str, str | None]] = []
 
     def ends() -> list[int]:
-        return list(accumulate(cell_len(f"{key} {name}{GAP}") for key, name, _ in (*entries, *last)))
+        return list(accumulate(cell_len(f"{key} {name}{GAP}") for key, name, _ in (suite, *entries, *last)))
 
     if ends()[-1] > width + 1:
         last.append(("…", "more", MORE))
     while entries and ends()[-1] > width + 1:
         entries.pop()
-    shown = (*entries, *last)
+    shown = (suite, *entries, *last)
     spans = []
     for key, label, _ in shown:
         spans += [(f" {key}", f"bold {accent}"), (f" {label} ", dim)]
