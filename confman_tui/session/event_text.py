@@ -144,7 +144,7 @@ def log_line_of(
     start times of the elections already logged. ``now`` is the timestamp for events that have none."""
     match event:
         case FactObserved(fact):
-            return _cluster_change_line(fact, node_name)
+            return cluster_change_line(fact, node_name)
         case HealthChanged():
             return _health_line(event)
         case FaultCaused(fault):
@@ -319,7 +319,7 @@ def sweep_refusal_text(event: SweepRefused) -> str:
     )
 
 
-def _cluster_change_line(fact: Fact, node_name: NodeNamer) -> EventLine:
+def cluster_change_line(fact: Fact, node_name: NodeNamer) -> EventLine:
     if fact.kind.changes_membership:
         return EventLine(fact.at, "±", fact.detail, Topic.CLUSTER, Level.INFO)
     node = node_name(fact.node)
@@ -333,7 +333,7 @@ def _cluster_change_line(fact: Fact, node_name: NodeNamer) -> EventLine:
         FactKind.ELECTED: ("☆", f"{node} elected{term}, not serving yet{detail}", news),
         FactKind.LEADER_SERVING: ("★", f"{node} leads{term}{detail}", news),
         FactKind.ALL_AGREE: ("●", f"all agree on {node}{term}{detail}", news),
-        FactKind.FOLLOWS_DEAD_LEADER: ("◌", f"{node} follows a lost leader{detail}", bad),
+        FactKind.FOLLOWS_DEAD_LEADER: ("◌", f"{node} has not noticed yet{detail}", bad),
         FactKind.FORMER_LEADER: ("◒", f"{node} was leader, not yet a follower{detail}", news),
         FactKind.STALE_LEADER: ("⚠", f"{node} is a stale leader{term}{detail}", bad),
         FactKind.SPLIT_CLAIM: ("⚠", f"two nodes claim to lead{term}{detail}", bad),
@@ -446,7 +446,8 @@ _PROBLEMS_LOGGED_BY_OTHER_EVENTS = (
 )
 
 
-def _health_line(event: HealthChanged) -> EventLine | None:
+def logged_health_changes(event: HealthChanged) -> tuple[list[HealthFinding], list[HealthFinding]]:
+    """Return the findings that the event's line tells of, as (raised, cleared)."""
     unlisted = {member.name for member in event.health.members if member.endpoint is None}
 
     def logged(finding: HealthFinding) -> bool:
@@ -456,14 +457,20 @@ def _health_line(event: HealthChanged) -> EventLine | None:
     raised = [
         one for one in event.raised if logged(one) and not (one.severity is Severity.WARNING and one in event.recurring)
     ]
-    texts = [f"{'; '.join(finding.shown_text for finding in raised)}. {raised[0].advice}"] if raised else []
     # What a member reported ends when it goes down, but is not thereby fixed.
     down = {member.name for member in event.health.members if member.role is Role.DOWN}
-    texts += [
-        f"Cleared: {one.shown_text}."
-        for one in event.cleared
-        if logged(one) and one.subject not in down and one.severity is not Severity.WARNING
+    cleared = [
+        finding
+        for finding in event.cleared
+        if logged(finding) and finding.subject not in down and finding.severity is not Severity.WARNING
     ]
+    return raised, cleared
+
+
+def _health_line(event: HealthChanged) -> EventLine | None:
+    raised, cleared = logged_health_changes(event)
+    texts = [f"{'; '.join(finding.shown_text for finding in raised)}. {raised[0].advice}"] if raised else []
+    texts += [f"Cleared: {finding.shown_text}." for finding in cleared]
     if not raised or raised[0].severity is Severity.INFO:
         return EventLine(event.health.at, "·", " ".join(texts), Topic.CLUSTER) if texts else None
     glyph, level = ("✗", Level.ERROR) if raised[0].severity is Severity.CRITICAL else ("▲", Level.WARNING)

@@ -186,7 +186,7 @@ class BaseApp(GuardedApp):
             live=self.window.live,
             quitting=self.quit_started_at is not None,
             event_selected=dashboard.log_pane.opens_selection,
-            menu_shown=dashboard.menu.display,
+            menu_shown=dashboard.menu.shows_all_entries,
             selected_node=self.selected_node,
             focused_pane=dashboard.focused_pane,
             next_pane=dashboard.adjacent_pane(1),

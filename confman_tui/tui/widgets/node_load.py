@@ -32,7 +32,7 @@ def load_parts(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
     per_s = requests.ok / (sample.end - sample.start)
     style = look.strong if requests.ok else look.dim
     problems = _problem_parts(requests, look)
-    parts = [Part(f"{per_s:,.0f} req/s", style, 1, _short_rate(per_s), _SHORTENED_AT_RANK)]
+    parts = [Part(f"{numbers.rate(per_s) if per_s else 0} req/s", style, 1, _short_rate(per_s), _SHORTENED_AT_RANK)]
     if requests.p99_us is not None:
         text = f"p99 {numbers.milliseconds(requests.p99_us)} ms"
         short = _short_duration(requests.p99_us / 1e6)

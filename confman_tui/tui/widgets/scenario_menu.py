@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from math import ceil
 
@@ -36,21 +36,14 @@ class MenuEntry:
     """The scenario or action that a click starts; None stands for the default scenarios."""
 
 
-def menu_sections(state: UiState) -> list[list[MenuEntry]]:
-    """Return the default scenarios as one entry, then each scenario, then the other kinds of run."""
-    keys = [state.rows[scenario.name].scenario.key for scenario in default_scenarios()]
-    suite = MenuEntry(shown_key("suite", state.keymap), "all defaults", f"{' '.join(keys)} in turn: start here", None)
-    scenarios = [row.scenario for row in state.supported_rows]
-    has_workload_file = any(scenario.key == shown_key("workload", state.keymap) for scenario in scenarios)
-    return [
-        [suite],
-        [_scenario_entry(scenario, state) for scenario in scenarios],
-        [
-            MenuEntry(shown_key(action, state.keymap), name, description, action)
-            for action, name, description in _OTHER_RUNS
-            if not (action == "workload" and has_workload_file)
-        ],
-    ]
+def menu_entries(state: UiState) -> tuple[MenuEntry, list[MenuEntry], list[MenuEntry]]:
+    """Return (the entry of the default scenarios, those of each scenario, those of the other kinds of run)."""
+    keys = " ".join(state.rows[scenario.name].scenario.key for scenario in default_scenarios())
+    suite = MenuEntry(shown_key("suite", state.keymap), "all defaults", f"start here: runs {keys} in turn", None)
+    scenarios = [_scenario_entry(row.scenario, state) for row in state.supported_rows]
+    others = [MenuEntry(shown_key(action, state.keymap), name, text, action) for action, name, text in _OTHER_RUNS]
+    has_workload_file = any(entry.key == others[-1].key for entry in scenarios)
+    return suite, scenarios, others[:-1] if has_workload_file else others
 
 
 def _scenario_entry(scenario: Scenario, state: UiState) -> MenuEntry:
@@ -61,15 +54,23 @@ def _scenario_entry(scenario: Scenario, state: UiState) -> MenuEntry:
     return MenuEntry(scenario.key, clean(scenario.name, 40), description, scenario.name)
 
 
-class ScenarioMenu(FrameLines):
-    """A line per entry if there is room, else columns of keys and names."""
+@dataclass(frozen=True, slots=True)
+class _MenuLine:
+    entries: Sequence[MenuEntry]
+    columns: int = 1
+    """Only a line of one column has room for a description."""
 
+
+class ScenarioMenu(FrameLines):
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id)
         self.border_title = "scenarios"
         self._last_drawn_inputs: object = None
-        self._entries_by_line: list[Sequence[MenuEntry]] = []
-        self._column_width = 1
+        self._lines: list[_MenuLine] = []
+
+    @property
+    def shows_all_entries(self) -> bool:
+        return self.display and len(self._lines) <= self.content_size.height
 
     def show(self, frame: Frame) -> None:
         if (inputs := (frame.state.config, len(frame.state.rows))) != self._last_drawn_inputs:
@@ -78,40 +79,44 @@ class ScenarioMenu(FrameLines):
 
     def on_click(self, event: Click) -> None:
         spot = event.get_content_offset(self)
-        if spot is not None and spot.y < len(self._entries_by_line):
-            entries = self._entries_by_line[spot.y]
-            if (column := spot.x // self._column_width) < len(entries):
-                self.post_message(ScenarioTable.RowStarted(entries[column].starts))
+        if spot is not None and spot.y < len(self._lines):
+            line = self._lines[spot.y]
+            if (column := spot.x * line.columns // self.content_size.width) < len(line.entries):
+                self.post_message(ScenarioTable.RowStarted(line.entries[column].starts))
 
     def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
-        sections = menu_sections(frame.state)
-        entries = [entry for section in sections for entry in section]
-        key_width = max(cell_len(entry.key) for entry in entries)
-        name_width = max(cell_len(entry.name) for entry in entries)
-        self._entries_by_line = _arranged(sections, height, width // (key_width + name_width + 2 * len(GAP)))
-        self._column_width = max(width // max(map(len, self._entries_by_line)), 1)
-        has_descriptions = self._column_width == width
+        suite, scenarios, others = menu_entries(frame.state)
+        entries = (suite, *scenarios, *others)
+        key_width = max(cell_len(entry.key) for entry in entries) + len(GAP)
+        name_width = max(cell_len(entry.name) for entry in entries) + len(GAP)
+        max_columns = max(width // (key_width + name_width), 1)
+        layouts = list(_layouts(suite, scenarios, others, max_columns))
+        self._lines = next((lines for lines in layouts if len(lines) <= height), layouts[-1])
 
-        def cell(entry: MenuEntry) -> Content:
-            is_suite = entry.starts is None
-            head = Content.assemble(
-                (pad(entry.key, key_width) + GAP, f"bold {look.accent}"),
-                (pad(entry.name, name_width) + GAP, look.strong if is_suite else look.text),
+        def cell(entry: MenuEntry, columns: int) -> Content:
+            room = max(width // columns - key_width - name_width, 0)
+            return Content.assemble(
+                (pad(entry.key, key_width), f"bold {look.accent}"),
+                (pad(entry.name, name_width), look.strong if entry is suite else look.text),
+                (pad(fit(entry.description, room) if columns == 1 else "", room), look.dim),
             )
-            room = max((width if is_suite else self._column_width) - head.cell_length, 0)
-            description = fit(entry.description, room) if has_descriptions or is_suite else ""
-            return head + Content.assemble((pad(description, room), look.dim))
 
-        return [Content.assemble(*map(cell, line)) for line in self._entries_by_line]
+        return [Content.assemble(*(cell(entry, line.columns) for entry in line.entries)) for line in self._lines]
 
 
-def _arranged(sections: Sequence[Sequence[MenuEntry]], height: int, max_columns: int) -> list[Sequence[MenuEntry]]:
-    """Return the entries of each line: one each, if possible with an empty line between sections, or else the first
-    entry above the others in as few columns as fit the height."""
-    spaced = [line for section in sections for line in ([], *([entry] for entry in section))][1:]
-    if len(spaced) <= height:
-        return list(spaced)
-    first, *others = (entry for section in sections for entry in section)
-    columns = max(min(ceil(len(others) / max(height - 1, 1)), max_columns), 1)
-    lines = ceil(len(others) / columns)
-    return [[first], *(others[line::lines] for line in range(lines))]
+def _layouts(
+    suite: MenuEntry, scenarios: Sequence[MenuEntry], others: Sequence[MenuEntry], max_columns: int
+) -> Iterator[list[_MenuLine]]:
+    """Yield the ways to arrange the entries, the one with the most lines first."""
+    first = _MenuLine([suite])
+    blank = _MenuLine([])
+    yield [first, blank, *_in_columns(scenarios, 1), blank, *_in_columns(others, 1)]
+    yield [first, *_in_columns([*scenarios, *others], 1)]
+    yield [first, *_in_columns(scenarios, 1), *_in_columns(others, min(len(others), max_columns))]
+    for columns in range(2, max_columns + 1):
+        yield [first, *_in_columns([*scenarios, *others], columns)]
+
+
+def _in_columns(entries: Sequence[MenuEntry], columns: int) -> list[_MenuLine]:
+    lines = ceil(len(entries) / columns)
+    return [_MenuLine(entries[line::lines], columns) for line in range(lines)]

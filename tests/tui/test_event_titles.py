@@ -1,0 +1,84 @@
+"""The event log has one short line for each event, and enter opens the rest."""
+
+import re
+from dataclasses import replace
+from types import SimpleNamespace
+
+import pytest
+
+from confman_tui.cluster.health.model import HealthFinding, Problem, Severity
+from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.session import events
+from confman_tui.tui.state.event_log import log_line_for
+from confman_tui.tui.state.ongoing import present_level
+from confman_tui.tui.state.ui_state import initial_state
+from tests.support import screen_story as story
+from tests.support.screen import open_screen
+
+NAMES = {node: f"node-{number}" for number, node in enumerate(story.NODES, 1)}
+ROOM_AT_120_COLUMNS = 29
+STALE = events.FactObserved(
+    Fact(
+        FactKind.STALE_LEADER, story.START + 57, story.NODES[0], 6, "no majority follows it, and it may serve old data"
+    )
+)
+
+
+def story_events():
+    yield from (event for _, event in story.election_run(story.START))
+    yield from story.drill(story.START, rounds=4)
+    for kind in FactKind:
+        if not kind.changes_membership:
+            yield events.FactObserved(Fact(kind, story.START, story.NODES[0], 12, "a detail of some length"))
+
+
+def test_each_event_has_a_title_that_fits_a_narrow_log():
+    lines = [line for event in story_events() if (line := log_line_for(event, NAMES, (), story.START))]
+    assert len(lines) > 30
+    shortest = [line.titles[-1] if line.titles else line.text for line in lines]
+    assert [title for title in shortest if len(title) > ROOM_AT_120_COLUMNS] == []
+
+
+def test_a_run_that_lost_writes_is_not_listed_as_passed_and_stays_red():
+    result = story.result("write-10u", 10, story.START, story.START + 15)
+    lost = replace(result, verification=replace(result.verification, lost=3))
+    line = log_line_for(events.ScenarioEnded(lost), NAMES, (), story.START)
+    assert line.titles[0] == "write-10u failed"
+    assert present_level(line, initial_state(())) is events.Level.ERROR
+
+
+def test_a_health_finding_is_amber_for_as_long_as_it_lasts():
+    slow = HealthFinding(Problem.SLOW_FSYNC, Severity.WARNING, "node-2 takes 80 ms to fsync", "Use an SSD.", "node-2")
+    health = SimpleNamespace(at=story.START, findings=(slow,), members=())
+    line = log_line_for(events.HealthChanged(health, raised=(slow,)), NAMES, (), story.START)
+    assert line.titles[0] == "node-2: slow fsync"
+    state = initial_state(())
+    state.health = health
+    assert present_level(line, state) is events.Level.WARNING
+    state.health = SimpleNamespace(findings=())
+    assert present_level(line, state) is events.Level.INFO
+
+
+@pytest.mark.heavy
+@pytest.mark.parametrize("size", [(120, 40), (200, 50)], ids=str)
+async def test_each_event_has_one_line_to_the_second_and_enter_opens_the_rest(tmp_path, size):
+    async with open_screen(tmp_path, size, found=False) as board:
+        await board.play(story.election_run(story.START))
+        await board.emit(STALE)
+        await board.drawn()
+        box = board.app.dashboard.log_pane.content_region
+        rows = [row for line in board.lines()[box.y : box.bottom] if (row := line[box.x : box.right].strip())]
+        assert len(rows) >= 5
+        assert all(re.fullmatch(r"\d\d:\d\d:\d\d . [^…]+", row) for row in rows), rows
+        assert "no majority" not in board.text()
+
+        await board.press("shift+tab", "enter")
+        await board.drawn()
+        assert STALE.fact.detail in board.text()
+        assert board.app.screen.pane.selected_line.source_event == STALE
+        await board.press("enter")
+        assert board.at_home()
+
+        await board.press("M")
+        await board.drawn()
+        assert STALE.fact.detail in board.text()
