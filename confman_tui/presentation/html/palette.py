@@ -113,5 +113,17 @@ def ink_on(shade: str) -> str | None:
     """Return the colour of a label on this one; None for the page's text colour."""
     if is_translucent(shade):
         return None
+    return "#000000" if _brightness(shade) > 130 else "#ffffff"
+
+
+def hatching_on(shade: str) -> str:
+    """Return the colour of a texture's lines, with which a dark colour stays dark and a light one light."""
+    if is_translucent(shade):
+        return shade[: len("#rrggbb")]
+    return "#000000" if _brightness(shade) < 105 else "#ffffff"
+
+
+def _brightness(shade: str) -> float:
+    """Return the luma, from 0 to 255."""
     red, green, blue = bytes.fromhex(shade[1:])
-    return "#000000" if 0.3 * red + 0.59 * green + 0.11 * blue > 130 else "#ffffff"
+    return 0.3 * red + 0.59 * green + 0.11 * blue

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from markupsafe import Markup
 
-from confman_tui.presentation.html.palette import CAUSES, MEMBERS, PHASES, STATES, ink_on
+from confman_tui.presentation.html.palette import CAUSES, MEMBERS, PHASES, STATES, hatching_on
 from confman_tui.presentation.html.svg import colour, format_coordinate, tag
 
 BAND_OPACITY = 0.2
@@ -71,8 +71,7 @@ def texture_definitions() -> Markup:
     for role, (tile, size) in _TEXTURES.items():
         shade = colour(role)
         ground = tag("rect", width=8, height=8, fill=shade)
-        ink = ink_on(shade) or shade[: len("#rrggbb")]
-        lines = tag("path", d=tile, fill="none", stroke=ink, stroke_opacity=0.35, stroke_width=1.2)
+        lines = tag("path", d=tile, fill="none", stroke=hatching_on(shade), stroke_opacity=0.4, stroke_width=1.2)
         geometry = {"viewBox": "0 0 8 8", "patternUnits": "userSpaceOnUse"}
         patterns.append(tag("pattern", ground, lines, id=f"texture-{role}", width=size, height=size, **geometry))
     return tag("svg", tag("defs", *patterns), class_="textures", width=0, height=0, aria_hidden="true")
