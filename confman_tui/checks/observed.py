@@ -18,6 +18,8 @@ class ClusterNotObserved(Statement, frozen=True):
     seconds: float
     total_s: float
     why: str
+    was_starved: bool = False
+    """Whether all of that time the polling process waited for a core."""
 
 
 def unobserved_finding(intervals: Sequence[Unobserved], duration_s: float) -> Finding | None:
@@ -28,5 +30,6 @@ def unobserved_finding(intervals: Sequence[Unobserved], duration_s: float) -> Fi
     seconds = sum(gap.seconds for gap in gaps)
     total_s = duration_s + sum(gap.asleep_s for gap in gaps)
     causes = "; ".join(dict.fromkeys(gap.cause_text for gap in gaps))
-    statement = ClusterNotObserved(seconds=seconds, total_s=max(seconds, total_s), why=causes)
+    was_starved = all(gap.stalled_by for gap in gaps)
+    statement = ClusterNotObserved(seconds=seconds, total_s=max(seconds, total_s), why=causes, was_starved=was_starved)
     return Finding.of_check(CHECK, FindingStatus.WARNING, statement, metrics={"unobserved_s": seconds})

@@ -28,7 +28,7 @@ from confman_tui.core import event_loop as loops
 from confman_tui.core.child_process.inside import STDIN, end_with_program, reserve_stdout_for_messages
 from confman_tui.core.child_process.pipes import MessagePipe, receive, send
 from confman_tui.core.clock import Clock
-from confman_tui.core.secret import hide_in_message
+from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.shared_times import SharedWriteTimes
 from confman_tui.core.text.secret_forms import remember_inherited
 from confman_tui.observer.connection_checks import ConnectionChecker
@@ -355,7 +355,7 @@ def main() -> None:
     except EOFError:
         pass  # the program has ended before it sent its first message
     except Exception as error:
-        send(crash_sink, ObserverCrashed(hide_in_message(f"{type(error).__name__}: {error}")))
+        send(crash_sink, ObserverCrashed(exit_reason_of(error).text))
         os._exit(EXIT_CRASHED)
     # Abandon whatever still runs, such as a write to a silent node: its result is no longer needed.
     os._exit(0)

@@ -23,7 +23,17 @@ from confman_tui.results.timeline.between_runs import (
     RestartBetweenRuns,
 )
 from confman_tui.results.timeline.long_outages import LongDowntime, TimeWithoutLeader
-from confman_tui.wording.base import AT_RUN_END, Advice, NoteWording, Wording, in_brackets, is_text, look_at, nodes_text
+from confman_tui.wording.base import (
+    AT_RUN_END,
+    Advice,
+    AdviceContext,
+    NoteWording,
+    Wording,
+    in_brackets,
+    is_text,
+    look_at,
+    nodes_text,
+)
 
 _CRASH_BY_PHASE = {
     CrashPhase.START: "crashed while the cluster started",
@@ -102,9 +112,13 @@ def _others_text(times: int) -> str:
 
 class ClusterNotObservedWording(Wording[ClusterNotObserved]):
     advice = Advice(Reason.NOT_OBSERVED, "run it again from a machine that stays awake and connected")
+    starved = advice.unless("this program got no CPU", "run it again on a machine with a free core")
 
     def sentence(self, found: ClusterNotObserved, names: NodeNames) -> str:
         return f"{found.seconds:.1f} s of {found.total_s:.1f} s were not observed: {found.why}"
+
+    def advice_on(self, found: ClusterNotObserved, context: AdviceContext) -> Advice:
+        return self.starved if found.was_starved else self.advice
 
 
 class ClusterWasRestartedWording(Wording[ClusterWasRestarted]):

@@ -44,8 +44,13 @@ class GeneratorUse:
     @property
     def strains(self) -> list[GeneratorStrain]:
         """Of the load's thread, and of the busiest worker."""
-        threads = (("engine_cpu", "engine_wait"), ("worker_cpu_max", "worker_wait_max"))
-        return [GeneratorStrain(self._mean(cpu) or 0.0, self._mean(wait) or 0.0, self.machine) for cpu, wait in threads]
+        machine = self.machine
+        has_computed = machine is not None and machine.program >= (self._mean("hub_lag_ms") or 0.0) / 1000
+        lags_behind_dashboard = "screen_lag_ms" in self.gauges and not self.worker_cpu and has_computed
+        return [
+            GeneratorStrain(self._mean(cpu) or 0.0, self._mean(wait) or 0.0, machine, lags_behind_dashboard)
+            for cpu, wait in (("engine_cpu", "engine_wait"), ("worker_cpu_max", "worker_wait_max"))
+        ]
 
     def _mean(self, gauge: str) -> float | None:
         return self.gauges[gauge].mean if gauge in self.gauges else None

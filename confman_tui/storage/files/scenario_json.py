@@ -149,6 +149,7 @@ def unobserved_document(interval: Unobserved) -> dict[str, Any]:
         "cause": str(interval.cause),
         "node": interval.node or None,
         "asleep_s": round(interval.asleep_s, 3),
+        "stalled_by": str(interval.stalled_by),
     }
 
 

@@ -9,6 +9,7 @@ import pytest
 from confman_tui.core.errors import UsageError
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import LatencyCounts, encode
+from confman_tui.results.comparison.comparability import same_settings
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import ComparisonVerdict, NotComparableError
 from confman_tui.results.comparison.text import summary_line
@@ -268,3 +269,12 @@ def test_each_metric_has_a_verdict(tmp_path):
     found = compare_runs(runs(tmp_path, "old", range(5)), runs(tmp_path, "new", range(10, 15)))
     assert found.metrics_with_verdict(ComparisonVerdict.NO_DIFFERENCE) == found.metrics
     assert all(one.old is not None and one.new is not None and one.p is not None for one in found.metrics)
+
+
+def test_either_spelling_of_downtime_is_the_same_objective(tmp_path):
+    def manifest(metric):
+        return keep(tmp_path, metric, result_of_seed(1), objective=f"{metric}.max < 1 s").manifest
+
+    downtime = manifest("downtime")
+    assert same_settings(downtime, manifest("unavailable"))
+    assert not same_settings(downtime, manifest("stall"))

@@ -1,17 +1,19 @@
 """The generator's watch on real processes: whose CPU is whose, also after a node came back under another pid."""
 
 import asyncio
+import socket
 import subprocess
 import sys
 import threading
 import time
 from contextlib import contextmanager
+from types import SimpleNamespace
 
 import psutil
 import pytest
 
 from confman_tui.core.machine.core_wait import run_queue_wait_s
-from confman_tui.faults.local_nodes import local_nodes, processes_of
+from confman_tui.faults.local_nodes import bridged_nodes, local_nodes, processes_of
 from confman_tui.session.events import Event, GeneratorWatched
 from confman_tui.session.monitors import cpu_monitor
 from confman_tui.session.monitors.cpu_monitor import MIN_NODE_SEARCH_INTERVAL_S, CpuMeter, GeneratorMonitor
@@ -275,3 +277,13 @@ async def test_the_nodes_processes_are_found_before_a_run_begins(monkeypatch):
             await watch.stop()
         # a share takes two readings of a process
         assert node in measure.read().nodes
+
+
+def test_a_node_in_the_subnet_of_a_container_bridge_is_on_this_machine(monkeypatch):
+    def interface(address):
+        return [SimpleNamespace(family=socket.AF_INET, address=address, netmask="255.255.255.0")]
+
+    monkeypatch.setattr(
+        psutil, "net_if_addrs", lambda: {"docker0": interface("192.0.2.1"), "eth0": interface("198.51.100.1")}
+    )
+    assert bridged_nodes(["http://192.0.2.7:2379", "http://198.51.100.7:2379"]) == ("http://192.0.2.7:2379",)

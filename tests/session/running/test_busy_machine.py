@@ -8,9 +8,13 @@ import pytest
 
 from confman_tui import cli
 from confman_tui.core.errors import EXIT_GENERATOR_BOUND, Bottleneck
+from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.presentation.commands.report_files import HTML, JUNIT, MARKDOWN, report_text
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
+from confman_tui.results.model import RunSeries, SeriesKind, SeriesPoint
+from confman_tui.storage.runs.early_elections import EarlyElections
 from confman_tui.storage.runs.run_store import RunStore
+from tests.support import result_samples
 from tests.support.hunts import simulated_runner
 from tests.support.limited_cluster import Limited
 from tests.support.machines import CORES_FREE, NODES_FILL, OTHERS_FILL
@@ -112,3 +116,15 @@ async def test_a_hunt_warns_after_its_first_trial_on_a_busy_machine(plant, machi
     async with SimulatedCluster() as cluster:
         await simulated_runner("--pattern isolated-leader", cluster, steps.append).run()
     assert [step.trial.number for step in steps if f"{BUSY}, so trials may not count" in step.warning] == warned
+
+
+async def test_a_search_of_an_earlier_release_no_longer_advises_workers_on_a_busy_machine(tmp_path):
+    gauges = {"engine_wait": 0.3, "machine_cpu": 1.0, "program_cpu": 0.2}
+    use = GeneratorUse({name: MeanAndMax(mean, 1.0) for name, mean in gauges.items()}, others_cpu=1.8)
+    points = tuple(SeriesPoint(rate, (result_samples.result(generator=use),)) for rate in (200, 30))
+    blamed = Trial(30, TrialOutcome.GENERATOR, "the generator was the limit: try --workers 2")
+    found = Capacity("p99 < 50 ms", "writes/s", (Trial(200, TrialOutcome.SUSTAINED), blamed))
+    series = RunSeries(SeriesKind.CAPACITY, ("write-10u",), "small", 15.0, (200, 30), points, capacity=found)
+    found = EarlyElections(tmp_path).in_series(series).capacity
+    assert found.trials[1].reason == f"{BUSY}: try an idle machine"
+    assert found.result_text.startswith("unreliable: ")

@@ -81,7 +81,7 @@ _KEYS = {
         "start seconds uncertainty_s start_uncertainty_s end_uncertainty_s fault cause lasting reason parts "
         "diagnosis had_election"
     ),
-    "unobserved": "start end seconds cause node asleep_s",
+    "unobserved": "start end seconds cause node asleep_s stalled_by",
     "outages.fault": "kind node at by amount command peer power_cut",
     "generator": (
         "engine_cpu engine_wait worker_cpu_max worker_wait_max program_cpu machine_cpu hub_lag_ms "
