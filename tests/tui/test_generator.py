@@ -16,6 +16,7 @@ from confman_tui.session.events import (
     ScenarioStarted,
 )
 from tests.support import screen_story
+from tests.support.machines import NODES_FILL, OTHERS_FILL
 from tests.support.screen import open_screen
 from tests.support.waiting import until
 
@@ -66,7 +67,7 @@ async def test_a_generator_bottleneck_is_shown_at_once(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await saturated(board)
         header = board.lines()[0]
-        assert "generator ▲ limit" in header
+        assert "▲ load generator at its limit" in header
         if size[0] >= 120:
             assert "for 5 s" in header
         if size[0] >= 200:
@@ -85,13 +86,17 @@ async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
         await board.emit(*started(now), second(now, engine_cpu=0.2, hub_lag_s=0.004))
         assert "generator ● ok  cpu 20 %  event-loop lag 4.0 ms" in board.lines()[0]
         await board.emit(second(now, engine_cpu=0.97))
-        assert "generator ● busy  cpu 97 %" in board.lines()[0]
+        assert "● load generator at its limit  cpu 97 %" in board.lines()[0]
         await board.emit(second(now, hub_lag_s=0.2))
-        assert "generator ● busy  event-loop lag 200 ms" in board.lines()[0]
+        assert "● limited by this machine  event-loop lag 200 ms" in board.lines()[0]
         await board.emit(second(now, engine_cpu=0.2, worker_cpu={"w1": 0.99, "w2": 0.1}))
-        assert "generator ● busy  cpu 99 %" in board.lines()[0]
-        await board.emit(GeneratorWatched(watched(now, engine_wait=0.5)), second(now, engine_cpu=0.45))
-        assert "generator ● busy  no free core" in board.lines()[0]
+        assert "● load generator at its limit  cpu 99 %" in board.lines()[0]
+        await board.emit(
+            GeneratorWatched(watched(now, engine_wait=0.5, usable_cpu=OTHERS_FILL)), second(now, engine_cpu=0.45)
+        )
+        assert "● this machine is busy  no free core" in board.lines()[0]
+        await board.emit(GeneratorWatched(watched(now, usable_cpu=NODES_FILL)), second(now))
+        assert "● the nodes fill this machine" in board.lines()[0]
         await board.emit(GeneratorWatched(watched(now)), second(now))
         assert "generator ● ok" in board.lines()[0]
 
@@ -99,7 +104,7 @@ async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
 async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path):
     async with open_screen(tmp_path, verbose=True) as board:
         await saturated(board)
-        assert "▲ load generator at its limit" not in board.text(), "the header's badge says it"
+        assert "▲ load generator at its limit" not in "".join(board.lines()[1:])  # the header says it
         now = board.clock.now
         result = replace(screen_story.result("read-10u", 10, now, now + 15), generator=USE, generator_bound=BOUND)
         await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, now))

@@ -60,10 +60,6 @@ class GeneratorSample:
     """None where it is not known, and in the events of earlier releases."""
 
     @property
-    def full_machine(self) -> CpuUse | None:
-        return self.machine if self.machine is not None and self.machine.filled_by is Bottleneck.NODES else None
-
-    @property
     def machine(self) -> CpuUse | None:
         nodes = sum(self.node_cpu.values())
         return self.usable_cpu or CpuUse.of_all_cores(self.machine_cpu, self.program_cpu, nodes, self.others_cpu)

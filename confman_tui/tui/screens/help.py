@@ -45,7 +45,7 @@ _METRIC_HELP = (
     ("within the noise", "a difference no larger than the spread of repeated runs explains"),
     ("reads", "▁ fresh, ▓ stale (an overwritten value, with its age), also in its node's lane, × no node answers"),
     ("thresholds", "✔ passed, ✖ failed or unknown, … not yet, with the present value (--threshold)"),
-    ("load generator", "▲ when this program, not the cluster, limits throughput; the run gets a warning"),
+    ("load generator", "▲ when this program or a busy machine, not the cluster, limits throughput: a warning"),
 )
 
 FirstSteps = tuple[tuple[str, str], ...]

@@ -13,7 +13,8 @@ from confman_tui.cluster.states import (
     NodeState,
 )
 from confman_tui.core.text.plural import plural_s
-from confman_tui.load.metrics.saturation import CPU_LIMIT, GeneratorLimit, exceeded_limit
+from confman_tui.load.metrics.bottleneck import CPU_LIMIT
+from confman_tui.load.metrics.saturation import GeneratorLimit, bottleneck_of_second, exceeded_limit
 from confman_tui.load.run_model import REFUSAL_CAUSES, SecondSample
 from confman_tui.presentation.tables.result_notes import read_routing_text
 from confman_tui.results.formatting import name_list
@@ -319,21 +320,22 @@ def _run_progress_parts(frame: Frame, row: Row, look: ThemeStyles, width: int) -
 
 
 def generator_status(frame: Frame, look: ThemeStyles) -> list[Part]:
-    """Return the load generator's status if it is busy (overloaded in the last second) or the run's bottleneck."""
+    """Return what limits the run, as a badge; or else what filled the machine or the generator in the last second."""
     sample: SecondSample | None = frame.state.sample
     limit = frame.state.generator_bound
     used = frame.state.generator_sample
-    if sample is not None and not sample.unsent and used is not None and (full := used.full_machine):
-        style = look.warn if limit is None else look.badge(look.warn)
-        return [Part(" machine ▲ full ", style, 4 if limit is None else 2), Part(full.users_text, look.warn, 7)]
     if limit is not None:
-        parts = [Part(f" generator ▲ limit for {limit.seconds} s ", look.badge(look.warn), 2, " generator ▲ limit ", 4)]
-        parts.append(Part(clean(limit.reason, 120), look.warn, 7, _generator_overload_reason(frame)))
-        if limit.advice:
-            parts.append(Part(f"try {clean(limit.advice, 80)}", f"bold {look.warn}", 8))
+        label = limit.bottleneck.label
+        parts = [Part(f" ▲ {label} for {limit.seconds} s ", look.badge(look.warn), 2, f" ▲ {label} ", 4)]
+        parts.append(Part(clean(limit.reason, 160), look.warn, 7, _generator_overload_reason(frame)))
+        if limit.fitting_advice:
+            parts.append(Part(f"try {clean(limit.fitting_advice, 80)}", f"bold {look.warn}", 8))
         return parts
-    if sample is not None and exceeded_limit(sample, frame.state.generator_sample) is not None:
-        return [Part("generator ● busy", look.warn, 4), Part(_generator_overload_reason(frame), look.warn, 7)]
+    if sample is not None and (bottleneck := bottleneck_of_second(sample, used)) is not None:
+        return [Part(f"● {bottleneck.label}", look.warn, 4), Part(_generator_overload_reason(frame), look.warn, 7)]
+    machine = None if sample is None or used is None else used.machine
+    if machine is not None and machine.filled_by is not None:
+        return [Part(f"● {machine.filled_by.label}", look.warn, 4), Part(machine.users_text, look.warn, 7)]
     return _generator_diagnostics(frame, look) if frame.state.verbose else []
 
 
