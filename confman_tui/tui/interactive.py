@@ -30,6 +30,7 @@ from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.first_frame import FirstApp, LazySession, create_session
 from confman_tui.tui.keys.table import binding_ids
 from confman_tui.tui.run_app import print_exit_reasons, print_summary, run_and_report
+from confman_tui.tui.runners.earlier_results import carry_over
 from confman_tui.tui.runners.outcomes import StageOutcome, overall_verdict, print_results
 from confman_tui.tui.start_options import QUIT_TIMEOUT_S, PlanExperiment, PlanHunt, UiOptions, runs_check_reads
 from confman_tui.tui.terminal.restoring import terminal_restorer
@@ -144,7 +145,7 @@ class _Stages:
 
 
 def _app_after(runner_app: RunnerApp, before: ConfmanApp, session: SessionThread, options: UiOptions) -> ConfmanApp:
-    """Return the dashboard that shows the runner's result, or why it has none, with the choices made in ``before``."""
+    """Return the dashboard that shows the runner's result, or why it has none, with what ``before`` had."""
     from confman_tui.tui.runners.app import ReturnedApp
 
     options = replace(options, theme=runner_app.theme)
@@ -155,6 +156,7 @@ def _app_after(runner_app: RunnerApp, before: ConfmanApp, session: SessionThread
     else:
         app = ConfmanApp(session, options)
         app.mailbox.put(NoticeGiven(Level.ERROR, f"the {follower.status.name} could not run: {error}", options.clock()))
+    carry_over(before.state, before.history, app.state, follower.status.name, options.clock())
     app.needs_cluster = False
     app.drill_plan = before.drill_plan
     app.sweep_sizes = before.sweep_sizes
@@ -222,10 +224,11 @@ def _run_session(
     session = lazy_session.get()
     result = session.conclude([*app.findings(), *_findings_on_the_session(app, session, has_ended=has_ended)])
     verdict = result.verdict
+    earlier_runs = sum(outcome.run_count for outcome in earlier)
     has_answer = result.parts or any(reason.finding != INTERRUPTION for reason in verdict.reasons)
 
     def print_result() -> None:
-        print_summary(app, result, session.watch_page)
+        print_summary(app, result, session.watch_page, earlier_runs)
         print_command_result()
         _print_how_the_session_ended(app, session, has_ended=has_ended)
         if not has_ended:
@@ -239,6 +242,7 @@ def _run_session(
         NodeNames(app.state.chosen_names),
         ends_program=app.quit_without_waiting or app.has_failed or _ends_program(verdict, app),
         is_abandoned=not has_ended,
+        run_count=len(result.results),
     )
 
 

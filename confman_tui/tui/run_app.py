@@ -26,13 +26,15 @@ def run_and_report(app: ConfmanApp) -> None:
             sys.stderr.write("confman-tui: the dashboard has failed; stopping, checking and cleaning up\n")
 
 
-def print_summary(app: ConfmanApp, result: CommandResult, watch_page: ResultPage | None = None) -> None:
+def print_summary(
+    app: ConfmanApp, result: CommandResult, watch_page: ResultPage | None = None, earlier_runs: int = 0
+) -> None:
     """Print the result of a session that has ended, and what went wrong in ending it. ``watch_page`` is the result of
     a watch that was closed in order."""
     summarized = CommandResult()
     if app.state.command:
         app.shutdown_problems.clear()  # the command prints them, and its result
-    elif summary := app.summary(result, watch_page):
+    elif summary := app.summary(result, watch_page, earlier_runs):
         try_print(summary)
         summarized = result
     if message := app.exit_message(summarized, has_verdict=watch_page is not None):

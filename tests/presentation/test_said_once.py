@@ -66,6 +66,11 @@ def test_a_long_session_fits_a_terminal():
     assert "#9 capacity of read-10u, stopped ≥ 100 9.00" in unwrapped(text)
 
 
+def test_the_runs_after_a_hunt_are_numbered_after_those_before_it():
+    text = session_text(session_page(CommandResult((run(500), run(500))), earlier_runs=3), "", TERMINAL)
+    assert re.findall(r"#\d", text) == ["#4", "#5"]
+
+
 def test_a_session_of_any_length_keeps_its_violations_and_ends_with_the_verdict():
     lossy = result(verification=Verification(acknowledged=9, checked=9, lost=3))
     text = summary(lossy, *[run(500)] * 40, drill(replace(STALE, promised=True)))

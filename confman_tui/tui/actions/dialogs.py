@@ -83,7 +83,7 @@ class DialogActions(BaseApp):
 
     def open_step(self, step: ListedStep) -> None:
         if isinstance(step.result, DrillRound):
-            self.push_screen(RoundDetailsDialog(step, step.result, self.state.names, self.renderer))
+            self.push_screen(RoundDetailsDialog(step, step.result, self.state.known_names, self.renderer))
         elif isinstance(step.result, ScenarioResult):
             self._open_row(row_of_result(step.result), ": ".join(filter(None, (step.name, step.summary))))
         elif step.is_running and (row := self.state.running_row) is not None:
@@ -95,11 +95,11 @@ class DialogActions(BaseApp):
 
     def _open_row(self, row: Row, step_name: str = "") -> None:
         dialog = DetailsDialog if self.state.is_replay else SessionDetailsDialog
-        self.push_screen(dialog(row, self.state.names, self.renderer, step_name))
+        self.push_screen(dialog(row, self.state.known_names, self.renderer, step_name))
 
     def action_failures(self) -> None:
         if (row := self.key_context().failures_row) is not None:
-            self.push_screen(FailuresDialog(row, self.state.names))
+            self.push_screen(FailuresDialog(row, self.state.known_names))
 
     def action_help(self) -> None:
         unavailable = {action.id for action in self.KEY_TABLE.actions if self.why_unavailable(action.id)}

@@ -56,7 +56,7 @@ class QuitActions(BaseApp):
         super().__init__(session, options, lag=lag)
         self.shutdown_problems: list[NoticeGiven] = []
 
-    def summary(self, result: CommandResult, watch_page: ResultPage | None = None) -> str:
+    def summary(self, result: CommandResult, watch_page: ResultPage | None = None, earlier_runs: int = 0) -> str:
         """Return a row for each run; of a single run, what it would print headless; or the verdict of a watch."""
         terminal = terminal_of(sys.stdout) or PLAIN
         if watch_page is not None:
@@ -66,7 +66,7 @@ class QuitActions(BaseApp):
         run_id = result.id_to_show
         details_in = command_line(RUNS, "show", run_id, output_dir=self.options.output_dir) if run_id else ""
         if len(result.parts) > 1:
-            return session_text(session_page(result), details_in, terminal)
+            return session_text(session_page(result, earlier_runs), details_in, terminal)
         pages = command_pages(result)
         text = brief_text(pages, details_in, terminal)
         return with_verdict_in_view(text, pages[0], terminal) if pages and terminal is not PLAIN else text

@@ -150,7 +150,10 @@ class ElectionScreen(Dialog[None]):
         self._last_drawn_inputs = inputs
         is_update = self.election is not None and self.election.origin == election.origin
         self.election = state.own_logs.with_lines(election)
-        picture = election_picture(self.election, number, count, NodeNames(state.names), ongoing_until)
+        picture = election_picture(self.election, number, count, NodeNames(state.known_names), ongoing_until)
+        if state.earlier is not None and election.origin < state.earlier.until:
+            first, *others = picture.title_parts
+            picture = replace(picture, title_parts=(f"{first}, {state.earlier.label}", *others))
         if ongoing_until is not None:
             lanes = (with_present_state(lane, election, state.view, state.open_downtime) for lane in picture.lanes)
             picture = replace(picture, lanes=tuple(lanes))

@@ -67,6 +67,11 @@ class KeyContext:
         return self.state.can_change_endpoints and self.selected_node is None and self.selected_row is None
 
     @property
+    def is_drill_selected(self) -> bool:
+        """Whether the user has selected the drill's row; the cursor may also be there by itself."""
+        return self.selected_row is self.state.drill_row and not self.live
+
+    @property
     def failures_row(self) -> Row | None:
         """The run whose failed requests are listed: the selected one, or else the running or the last one."""
         if isinstance(self.selected_row, ListedStep) and isinstance(self.selected_row.result, ScenarioResult):
@@ -85,7 +90,7 @@ class KeyContext:
             return self.selected_row.result.run_id
         if state.step_row is not None and state.series is not None:
             return state.series.run_id
-        row = state.last_ended_row
+        row = state.last_row_of_any_session
         return None if row is None or row.result is None else row.result.run_id
 
 

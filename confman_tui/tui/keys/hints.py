@@ -69,7 +69,7 @@ def _label_for_view(action: str, context: KeyContext) -> str | None:
     match action:
         case "details" if context.opens_endpoints:
             return "change endpoints"
-        case "rounds" if state.runner is not None:
+        case "rounds" if state.runner is not None and not context.is_drill_selected:
             return f"{state.runner.name} result" if state.runner.has_ended else "result so far"
         case "filter" if not context.log_shown:
             return "events"

@@ -93,7 +93,7 @@ class AppWithRunner(ConfmanApp):
         selected = context.selected_row
         if action == "failures" and isinstance(selected, ListedStep) and isinstance(selected.result, StepResult):
             return f"The failures of {selected.name} are in its details: {self.shown_key('details')} opens them."
-        if action == "rounds" and state.runner is not None and not context.quitting:
+        if action == "rounds" and self._shows_runners_result(context) and not context.quitting:
             return None
         if state.is_step_of_runner:
             if action == "stop" or (action == "forward" and self.follower.compares_sides):
@@ -102,8 +102,15 @@ class AppWithRunner(ConfmanApp):
                 return f"Not during the {self.follower.status.name}; {self.shown_key('stop')} stops it."
         return why_unavailable(action, context)
 
+    def _shows_runners_result(self, context: KeyContext) -> bool:
+        """Return whether the key for rounds opens the runner's result, and not that of a drill."""
+        selected = context.selected_row
+        if isinstance(selected, ListedStep) and isinstance(selected.result, StepResult):
+            return True
+        return context.state.runner is not None and not context.is_drill_selected
+
     def action_rounds(self) -> None:
-        if self.state.runner is None:
+        if not self._shows_runners_result(self.key_context()):
             super().action_rounds()
         elif self.screen is self.dashboard:
             self.push_screen(self.follower.result_dialog(self.renderer))

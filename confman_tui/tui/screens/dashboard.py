@@ -34,7 +34,6 @@ from confman_tui.tui.pane_focus import ScreenWithPanes
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row, RowStatus, row_of_result
-from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.table.selection import TableEntry, TableSelection
 from confman_tui.tui.widgets import offline
@@ -327,7 +326,7 @@ class Dashboard(ScreenWithPanes):
 
     def show_timeline(self, frame: Frame, axis: TimeAxis) -> None:
         if self.timeline.display:
-            own_history = frame.selected.history if isinstance(frame.selected, ListedStep) else None
+            own_history = None if frame.selected is None else frame.selected.history
             self.graphs.show_run(_run_in_view(frame, self._window), frame.state.phase)
             self.timeline.show(axis, own_history or frame.history)
 

@@ -55,7 +55,7 @@ class RoundsDialog(ResultWithElections):
     def update_content(self) -> None:
         state = self._state
         done = state.drill_rounds
-        names = NodeNames(state.names)
+        names = NodeNames(state.known_names)
         if any(round_.rolling for round_ in done):
             self.query_one(Box).border_title = "rolling restart"
         elif faults := dict.fromkeys(round_.fault.name for round_ in done if round_.fault):
@@ -70,7 +70,7 @@ class RoundsDialog(ResultWithElections):
             self.write("rest")
         else:
             load = state.drill_ended.load
-            named_load = load and replace(load, node_names=load.node_names or state.names)
+            named_load = load and replace(load, node_names=load.node_names or state.known_names)
             page = self.as_shown(drill_page(replace(state.drill_ended, load=named_load)))
             self.write("verdict", head_block(page))
             self.write("rounds", *sections_in(page, "wide"), bars)

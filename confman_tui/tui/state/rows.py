@@ -18,6 +18,7 @@ from confman_tui.settings.scenarios import PRESETS, Scenario, Target, scenario_f
 from confman_tui.tui.state.latency_buckets import LatencyBuckets
 from confman_tui.tui.text import clean
 from confman_tui.tui.time_series.samples import has_a_rate as has_a_rate
+from confman_tui.tui.time_series.store import History
 
 DRILL_SCENARIO = Scenario("e", "drill", 10, 0.0, Target.LEADER, 1.0, (0.05, 0.1))
 """The load of an election drill, shown as a row while the drill is running."""
@@ -61,6 +62,8 @@ class Row:
     thresholds: tuple[ThresholdOutcome, ...] = ()
     generator_bound: GeneratorBound | None = None
     """Why the load generator was the bottleneck of the current or last run; None if it was not."""
+    history: History | None = field(default=None, compare=False)
+    """The data of its lanes and graphs, if the run is of a session before a hunt or an experiment."""
 
     def start(self, event: ScenarioStarted) -> None:
         self.status = RowStatus.RUNNING
@@ -83,6 +86,7 @@ class Row:
         self.changed_users = None
         self.generator_bound = None
         self.thresholds = ()
+        self.history = None
 
     def add(self, sample: SecondSample) -> None:
         if self.last_sample is None and self.result is None:

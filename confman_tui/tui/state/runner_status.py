@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 from confman_tui.presentation.page import Headline
@@ -14,6 +15,21 @@ class StepResult:
 
     aim: str
     runs: CommandResult
+
+
+@dataclass(frozen=True, slots=True)
+class EarlierSessions:
+    """The sessions before the last hunt or experiment, whose results and elections the dashboard still has."""
+
+    runner_name: str
+    until: float
+    """When the present session began, in epoch seconds."""
+    names: Mapping[str, str]
+    """Their nodes' display names."""
+
+    @property
+    def label(self) -> str:
+        return f"before the {self.runner_name}"
 
 
 @dataclass(frozen=True, slots=True)

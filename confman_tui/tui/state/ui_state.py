@@ -33,7 +33,7 @@ from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.event_log import EventLog
 from confman_tui.tui.state.node_logs import OwnLogsState
 from confman_tui.tui.state.rows import DRILL_SCENARIO, Row, RowStatus
-from confman_tui.tui.state.runner_status import RunnerStatus
+from confman_tui.tui.state.runner_status import EarlierSessions, RunnerStatus
 from confman_tui.tui.state.steps import Steps
 
 BUSY_PHASES = frozenset(
@@ -153,6 +153,7 @@ class UiState:
     """The rounds, trials or samples of the running or last long command."""
     runner: RunnerStatus | None = None
     """The running hunt or experiment, or the one that ended before this session until something else runs."""
+    earlier: EarlierSessions | None = None
     has_lost_keys_in_restart: bool = False
     """Whether the latest restart has lost keys, which no run's verdict shows."""
     leftovers: tuple[str, ...] = ()
@@ -183,6 +184,11 @@ class UiState:
     def is_offline(self) -> bool:
         """Whether there is no cluster to use: it was lost, or has not been found yet."""
         return self.phase is Phase.OFFLINE or (not self.cluster_found and self.phase in (Phase.STARTING, Phase.FINDING))
+
+    @property
+    def known_names(self) -> dict[str, str]:
+        """The `names`, and those of the nodes in earlier sessions' results and elections."""
+        return self.names if self.earlier is None else {**self.earlier.names, **self.names}
 
     @property
     def all_elections(self) -> list[Election]:
@@ -274,6 +280,12 @@ class UiState:
 
     @property
     def last_ended_row(self) -> Row | None:
+        """The last run of this session."""
+        row = self.last_row_of_any_session
+        return row if row is not None and row.history is None else None
+
+    @property
+    def last_row_of_any_session(self) -> Row | None:
         done = [row for row in (*self.shown_rows, self.step_row) if row is not None and row.result is not None]
         return max(done, key=lambda row: row.result.outcome.ended if row.result else 0.0, default=None)
 

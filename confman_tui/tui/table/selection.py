@@ -32,8 +32,8 @@ def _present_key(state: UiState) -> EntryKey | None:
     steps = state.steps
     if steps is None or not steps.entries:
         return last_row
-    if steps.has_ended and last_start > steps.entries[-1].start:
-        return last_row
+    if steps.has_ended and last_row is not None and (last_start > steps.entries[-1].start or not steps.are_of_session):
+        return last_row  # a hunt or an experiment returns to the results that the dashboard had
     return steps.started_at, len(steps.entries) - 1 if steps.answer_index is None else steps.answer_index
 
 

@@ -96,6 +96,8 @@ class ScenarioTable(FrameLines, can_focus=True):
         state = frame.state
         row = self._selection.at_cursor(state)
         parts = _warning_parts(state, row) if isinstance(row, Row) else []
+        if isinstance(row, Row) and row.history is not None and state.earlier is not None:
+            parts.insert(0, Part(state.earlier.label))
         if isinstance(row, Row) and (baseline := baseline_text(row.result, frame.now)):
             parts.append(Part(baseline, rank=1))
         if isinstance(row, Row) and row.is_paced_by_think_time:
@@ -243,7 +245,8 @@ class ScenarioTable(FrameLines, can_focus=True):
             f"{CURSOR if at_cursor else ' '}{row.scenario.key}",
             *(fields.get(column.title, "") for column in columns),
         )
-        base = look.accent if running else (look.text if row.status is not RowStatus.NOT_RUN else look.dim)
+        is_current = row.status is not RowStatus.NOT_RUN and row.history is None
+        base = look.accent if running else (look.text if is_current else look.dim)
         styles = {"failed": f"bold {look.alarm}"} if row.failures else {}
         if (change := throughput_change_of(row.result)) is not None:
             styles["change"] = change_style(change, look)

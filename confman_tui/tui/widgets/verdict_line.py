@@ -138,7 +138,10 @@ def _runner_parts(runner: RunnerStatus, look: ThemeStyles) -> list[Part]:
 
 def verdict_line_parts(frame: Frame, look: ThemeStyles) -> list[Part]:
     if frame.selected is not None:
-        return _selected_parts(frame, frame.selected, look)
+        parts = _selected_parts(frame, frame.selected, look)
+        if isinstance(frame.selected, Row) and frame.selected.history is not None and frame.state.earlier is not None:
+            parts.insert(0, Part(frame.state.earlier.label, look.dim, 1))
+        return parts
     state = frame.state
     incidents = incident_parts(frame, look)
     if state.watch_summary is not None:

@@ -7,16 +7,22 @@ import pytest
 
 from confman_tui.cli import make_demo
 from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged
+from confman_tui.session.running.drill import run_drill
+from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.tui.keys.availability import LOAD_AND_FAULT_ACTIONS
 from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.runners.app import ReturnedApp
+from confman_tui.tui.runners.earlier_results import carry_over
 from confman_tui.tui.runners.hunt_follower import HuntFollower
 from confman_tui.tui.runners.run import make_runner_app
+from confman_tui.tui.saved_runs.comparison import ComparisonDialog
 from confman_tui.tui.start_options import UiOptions
+from confman_tui.tui.widgets.so_far import incidents_since
 from tests.support import experiments, hunts, screen_story
 from tests.support.fake_session import FakeSession
 from tests.support.runner_steps import begin_sample, begin_trial, end_trial, take_samples
-from tests.support.screen import ScreenUnderTest, TestClock, draw_in_process
+from tests.support.screen import ScreenUnderTest, TestClock, draw_in_process, open_screen
+from tests.support.simulation.stories import simulated_story
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.heavy
@@ -127,7 +133,8 @@ async def test_events_during_a_sample_cause_no_drawing_of_their_own():
         assert (drawings, board.toasts(), app.draws_once_per_second) == ([], [], True)
 
 
-async def test_the_next_session_opens_with_the_result_and_can_run_scenarios(tmp_path):
+@asynccontextmanager
+async def after_a_hunt(folder, before=None):
     hunt = hunts.found_and_shrunk().hunt
     follower = HuntFollower(hunts.plan_of(HUNT_FLAGS), make_demo)
     for number in (1, 2):
@@ -137,10 +144,60 @@ async def test_the_next_session_opens_with_the_result_and_can_run_scenarios(tmp_
     follower.steps = follower.steps.ended()
     session = FakeSession()
     clock = TestClock()
-    app = ReturnedApp(session, UiOptions(tmp_path, clock=clock), follower)
+    app = ReturnedApp(session, UiOptions(folder, clock=clock), follower)
+    if before is not None:
+        clock.now = before.clock.now + 60
+        carry_over(before.app.state, before.app.history, app.state, "hunt", clock.now)
     draw_in_process(app.renderer)
     async with app.run_test(size=(120, 40)) as pilot:
-        board = ScreenUnderTest(app, session, clock, pilot)
+        yield ScreenUnderTest(app, session, clock, pilot)
+
+
+@pytest.fixture
+def earlier_session(tmp_path):
+    async def activity(session):
+        for _ in range(2):
+            await run_scenarios_in_turn(session, ["write-10u"])
+        session.settings = replace(session.settings, rounds=2)
+        await run_drill(session)
+
+    return simulated_story(tmp_path, "--duration 1 --fresh", activity)
+
+
+async def test_the_earlier_results_and_elections_open_after_a_hunt(tmp_path, earlier_session):
+    async with open_screen(tmp_path, found=False) as before:
+        await before.play(earlier_session)
+    async with after_a_hunt(tmp_path, before) as board:
+        await board.emit(*screen_story.found())
+        await shows(board, "Not shrunk")
+        await board.press("escape")
+        await shows(board, "✗ hunt: failed")
+        assert board.app.state.last_ended_row is None
+        assert not incidents_since(board.app.current_frame())
+        assert set(before.app.state.log.lines) & set(board.app.state.log.lines)
+        await board.press("W")
+        await shows(board, "Election 2 of 2, before the hunt")
+        await board.press("escape")
+        await shows(board, "↓ trials")
+        await board.press("down", "up", "v")
+        await shows(board, "2 of 2 rounds checked")
+        await board.press("escape", "up")
+        await shows(board, "before the hunt · ✓ write-10u passed")
+        await shows(board, "throughput")
+        assert "no longer kept" not in board.text()
+        await board.press("enter")
+        await shows(board, "C compare")
+        await board.press("escape", "C")
+        await until(lambda: isinstance(board.app.screen, ComparisonDialog))
+        await board.press("escape", "escape")
+        await board.play(screen_story.election_run(board.clock.now + 1))
+        assert board.app.state.last_ended_row.result is board.app.state.last_result
+        await board.press("W")
+        await shows(board, "Election 3 of 3 · ")
+
+
+async def test_the_next_session_opens_with_the_result_and_can_run_scenarios(tmp_path):
+    async with after_a_hunt(tmp_path) as board:
         await board.emit(*screen_story.found())
         await shows(board, "Not shrunk")
         await board.press("escape")
