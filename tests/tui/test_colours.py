@@ -7,7 +7,6 @@ import pytest
 from rich.color import ColorSystem
 
 from confman_tui.cluster.states import NodeState
-from confman_tui.tui.charts.palette import term_color
 from confman_tui.tui.colours import ThemeStyles
 from tests.support import screen_story
 from tests.support.colour_vision import EYES, GROUNDS, contrast, distance

@@ -2,11 +2,10 @@
 
 import re
 from dataclasses import replace
-from types import SimpleNamespace
 
 import pytest
 
-from confman_tui.cluster.health.model import HealthFinding, Problem, Severity
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Severity
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.session import events
 from confman_tui.tui.state.event_log import log_line_for
@@ -49,13 +48,13 @@ def test_a_run_that_lost_writes_is_not_listed_as_passed_and_stays_red():
 
 def test_a_health_finding_is_amber_for_as_long_as_it_lasts():
     slow = HealthFinding(Problem.SLOW_FSYNC, Severity.WARNING, "node-2 takes 80 ms to fsync", "Use an SSD.", "node-2")
-    health = SimpleNamespace(at=story.START, findings=(slow,), members=())
+    health = ClusterHealth(story.START, (), (slow,))
     line = log_line_for(events.HealthChanged(health, raised=(slow,)), NAMES, (), story.START)
     assert line.titles[0] == "node-2: slow fsync"
     state = initial_state(())
     state.health = health
     assert present_level(line, state) is events.Level.WARNING
-    state.health = SimpleNamespace(findings=())
+    state.health = replace(health, findings=())
     assert present_level(line, state) is events.Level.INFO
 
 

@@ -27,7 +27,7 @@ from confman_tui.tui.charts.axis import ZOOM_SPANS_S, TimeAxis, TimeWindow
 from confman_tui.tui.charts.columns import Grid, RequestColumns
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot
 from confman_tui.tui.charts.lanes import fit_label
-from confman_tui.tui.charts.palette import CAUSE_ROLES, LANE_GLYPHS, STATE_GLYPHS, role_colors, term_color
+from confman_tui.tui.charts.palette import CAUSE_ROLES, LANE_GLYPHS, STATE_GLYPHS, role_colors
 from confman_tui.tui.charts.rendering.drawing import ansi_to_rows
 from confman_tui.tui.charts.strips import Row, StripCache, changed_spans, row_of
 from confman_tui.tui.charts.ticks import LinearScale, LogScale, RowScale, linear_top_and_step, time_ticks
