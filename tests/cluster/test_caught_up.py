@@ -39,7 +39,7 @@ FOLLOWS = view().node(C)
         (replace(FOLLOWS, term=8), "in another term than the leader"),
         (replace(FOLLOWS, names_leader=B), "naming another leader"),
         (replace(FOLLOWS, state=NodeState.STALE_LEADER), "stale leader"),
-        (replace(FOLLOWS, state=NodeState.FOLLOWER_OF_DEAD), "follows a lost leader"),
+        (replace(FOLLOWS, state=NodeState.FOLLOWER_OF_DEAD), "has not noticed yet"),
         (replace(FOLLOWS, state=NodeState.ELECTED), "elected, not serving"),
         (replace(FOLLOWS, state=NodeState.REFUSED, ready=False), "down"),
         (replace(FOLLOWS, state=NodeState.SILENT, ready=False), "unresponsive"),

@@ -82,7 +82,7 @@ def test_quitting_the_dashboard_waits_for_a_slow_cleanup(store, tmp_path):
     store.delete_s = 0.07  # 7 s for the seeded keys, which is more than quitting usually takes
     screen = TerminalProgram([*plugin_flags(tmp_path, MINIMAL, store.urls), "--duration", "0.5s"], tmp_path)
     try:
-        screen.wait_shows("no verdict yet")
+        screen.wait_shows("all defaults")
         screen.press("3")
         wait_for(lambda: list(tmp_path.glob("results/*_summary.json")), "the end of the run")
         assert screen.leave() == 0

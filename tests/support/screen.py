@@ -10,7 +10,7 @@ from pathlib import Path
 
 from textual.pilot import Pilot
 
-from confman_tui.session.events import Event
+from confman_tui.session.events import Event, Phase, PhaseChanged, ScenarioEnded, ScenarioStarted
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.base_app import Panes
 from confman_tui.tui.charts.rendering.drawing import draw
@@ -70,6 +70,15 @@ class ScreenUnderTest:
             self.session.emit(event)
             self.app.on_events_arrived(EventsArrived())
         await self.pilot.pause()
+
+    async def after_a_run(self) -> None:
+        """Let a scenario run and end, so that graphs and table replace the menu."""
+        now = self.clock.now
+        started = ScenarioStarted("write-1u", now - 1, 1, 1.0, 100, 1024)
+        await self.emit(
+            started, ScenarioEnded(screen_story.result("write-1u", 1, now - 1, now)), PhaseChanged(Phase.IDLE, now)
+        )
+        await self.drawn()
 
     async def press(self, *keys: str) -> None:
         """Press keys and let their effects happen."""

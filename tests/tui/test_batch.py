@@ -65,6 +65,7 @@ async def test_the_dashboard_offers_only_what_the_system_can_run(tmp_path):
         await board.emit(replace(screen_story.configuration(), unsupported=unsupported_scenarios(CONFMAN)))
         await board.drawn()
         assert "cas-10u" not in board.text()
+        await board.after_a_run()
         assert "1–6" in board.lines()[-1]
         await board.pilot.press("7")
         assert board.app.state.queued_scenarios == []

@@ -19,7 +19,7 @@ def panes(board):
     every = (
         dashboard.header, *dashboard.cards.children, dashboard.timeline,
         dashboard.table, dashboard.log_pane, dashboard.running_row, dashboard.last_event, dashboard.key_bar,
-        dashboard.offline, dashboard.histogram, dashboard.verdict,
+        dashboard.offline, dashboard.histogram, dashboard.verdict, dashboard.menu,
     )  # fmt: skip
     return {str(pane.id or f"card{index}"): pane for index, pane in enumerate(every) if shown(pane)}
 
@@ -45,9 +45,9 @@ def check_boxes(board, width, height, nodes):
         for other in names[at + 1 :]:
             assert not boxes[name].overlaps(boxes[other]), f"{name} and {other} overlap at {width}×{height}"
     wanted = {"header", "timeline", "verdict-line", "keys"}
-    wanted |= {"table"} if made.table else {"running"}
+    wanted |= {"table"} if made.table else {"running"} if made.running_row else {"menu"}
     wanted |= {"log"} if made.log else {"last-event"}
-    for title in ("throughput · ", "latency · ms, log")[: made.graph_count]:
+    for title in ("throughput ", "latency p99")[: 0 if "menu" in wanted else made.graph_count]:
         assert title in board.text()
     assert wanted <= set(boxes)
     assert len([name for name in boxes if name.startswith("card")]) == nodes

@@ -34,12 +34,18 @@ def places(board):
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("size", [(80, 24), (120, 40), (200, 50)], ids=str)
-async def test_no_pane_moves_when_a_run_starts_loses_its_leader_and_ends(tmp_path, size):
+async def test_no_pane_moves_when_a_run_follows_another_loses_its_leader_and_ends(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await board.drawn()
+        lanes = board.app.dashboard.timeline.region.offset
+        *running, idle = killed_run()
+        start = next(at for at, event in running if isinstance(event, events.ScenarioStarted))
+        await board.play(running, until=start)
+        await board.drawn()
+        assert board.app.dashboard.timeline.region.offset == lanes
         first = places(board)
         assert len(first[1]) == 3
-        *running, idle = killed_run()
+        running = [(at, event) for at, event in running if at > start]
         for at, event in running:
             await board.play([(at, event)])
             if not isinstance(event, events.SampleRecorded | events.WritesAcknowledged | events.ClusterChanged):
@@ -66,8 +72,9 @@ def test_a_new_session_fills_its_axis_from_the_left():
 
 async def test_the_line_of_scenarios_has_names_and_then_more(tmp_path):
     async with open_screen(tmp_path, (120, 40)) as board:
+        await board.after_a_run()
         y, line = next((y, line) for y, line in enumerate(board.lines()) if "… more" in line)
-        assert "1 write-1u  2 write-10u  3 read-1u  4 read-10u  a all defaults  … more" in line
+        assert "a all defaults  2 write-10u  3 read-1u  4 read-10u  5 mixed-10u  … more" in line
         await board.pilot.click(offset=(line.index("more"), y))
         await board.pilot.pause()
         assert not board.at_home()

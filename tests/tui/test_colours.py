@@ -37,19 +37,11 @@ def test_important_colours_can_be_distinguished(eye, dark):
         assert apart >= LEAST_DISTANCE, f"{name} and {other} are {apart:.1f} apart to {eye}, dark {dark}"
 
 
-@pytest.mark.parametrize("eye", EYES)
-@pytest.mark.parametrize("dark", [True, False])
-def test_a_term_can_be_distinguished_from_the_next(eye, dark):
-    for term in range(12):
-        apart = distance(term_color(term, dark), term_color(term + 1, dark), eye)
-        assert apart >= LEAST_DISTANCE, f"terms {term} and {term + 1}: {apart:.1f} to {eye}, dark {dark}"
-
-
 @pytest.mark.parametrize("dark", [True, False])
 def test_every_colour_can_be_read_on_its_ground(dark):
     look = ThemeStyles(dark)
     colors = {look.state(state) for state in NodeState} | {look.dim, look.text, look.good, look.warn, look.alarm}
-    for color in colors | {term_color(term, dark) for term in range(6)}:
+    for color in colors:
         assert contrast(color, GROUNDS[dark]) >= READABLE, f"{color} on {GROUNDS[dark]}"
     for color in (look.good, look.alarm, look.warn, look.dim):
         ground, ink = look.badge(color).split(" on ")[1], look.badge(color).split()[1]

@@ -116,6 +116,7 @@ async def test_space_holds_the_view_while_collecting_goes_on(tmp_path):
 
 async def test_t_switches_the_graph_on_a_small_screen_only(tmp_path):
     async with open_screen(tmp_path, (80, 24)) as board:
+        await board.after_a_run()
         assert "throughput" in board.text()
         await board.press("t")
         assert "latency" in board.text()
@@ -321,8 +322,10 @@ _SIGNALS = (FaultKind.KILL, FaultKind.PAUSE, FaultKind.STOP)
 )
 async def test_the_drill_is_not_offered_where_it_is_refused(change, why, tmp_path):
     async with open_screen(tmp_path) as board:
-        assert "e election drill" in board.text()
+        assert "measures failover" in board.text()
         await board.emit(change)
+        assert "election drill    not possible now" in board.text()
+        await board.after_a_run()
         assert "e election drill" not in board.text()
         await board.press("e")
         assert board.at_home()
@@ -331,6 +334,7 @@ async def test_the_drill_is_not_offered_where_it_is_refused(change, why, tmp_pat
 
 async def test_a_click_on_the_keys_of_all_scenarios_starts_nothing_by_itself(tmp_path):
     async with open_screen(tmp_path) as board:
+        await board.after_a_run()
         place = board.lines()[-1].index("1–9 run")
         await board.pilot.click(board.app.dashboard.key_bar, offset=(place, 0))
         await board.pilot.pause()
@@ -342,16 +346,14 @@ async def test_a_click_on_the_keys_of_all_scenarios_starts_nothing_by_itself(tmp
 
 @pytest.mark.heavy
 @pytest.mark.parametrize("size", [(60, 20), (120, 40)])
-async def test_enter_opens_the_details_unless_an_election_is_selected(size, tmp_path):
+async def test_enter_opens_the_details_unless_a_node_or_an_event_is_selected(size, tmp_path):
     async with open_screen(tmp_path, size) as board:
         assert "enter details" not in board.text(), "nothing has run"
         await board.play(screen_story.election_run(screen_story.START))
         assert "enter details" in board.text() or size == (60, 20)
         for _ in range(4):
-            if board.app.selected_node is not None:
+            while board.app.selected_node is not None or board.app.dashboard.log_pane.opens_selection:
                 await board.press("tab")
-            if board.app.dashboard.log_pane.selected_election is not None:
-                await board.press("down")
             await board.press("enter")
             assert isinstance(board.app.screen, DetailsDialog)
             assert str(board.app.screen.query_one(Box).border_title) == "write-10u", "what runs is selected"
@@ -416,6 +418,7 @@ async def test_zoom_and_time_move_the_one_axis(tmp_path):
 
 async def test_tab_goes_through_the_panes(tmp_path):
     async with open_screen(tmp_path) as board:
+        await board.after_a_run()
         seen = []
         for _ in range(4):
             await board.press("tab")
@@ -427,7 +430,7 @@ async def test_tab_goes_through_the_panes(tmp_path):
 @pytest.mark.heavy
 async def test_enter_opens_the_details_of_a_row(tmp_path):
     async with open_screen(tmp_path) as board:
-        await board.press("tab", "tab", "tab", "enter")
+        await board.press("enter")
         assert board.toasts() == ["No scenario has run yet, so there are no details."]
         await board.play(screen_story.election_run(screen_story.START))
         await board.press("up", "enter")
@@ -500,7 +503,7 @@ async def test_x_removes_announced_leftovers(tmp_path):
         await board.press("x")
         assert board.toasts() == ["No leftovers of an earlier run were found."]
         await board.emit(LeftoversFound(("bench-small-000", "bench-small-001")))
-        assert "2 namespaces" in board.text()
+        assert "leftovers of an earlier run" in board.text()
         assert "x remove leftovers" in board.text()
         await board.press("x")
         assert board.asked("remove_leftovers") == [("remove_leftovers",)]
@@ -554,7 +557,7 @@ async def test_keys_are_remapped_by_id_and_shown_so(tmp_path):
 async def test_keys_and_rows_are_clicked(tmp_path):
     async with open_screen(tmp_path) as board:
         table = board.app.dashboard.table
-        await board.pilot.click(table, offset=(16, 2))
+        await board.click_on("write-10u")
         await board.pilot.pause()
         assert board.asked("run_scenarios") == [("run_scenarios", ("write-10u",))]
         await board.pilot.click(table, offset=(20, 2))
@@ -787,8 +790,8 @@ async def test_remapped_keys_are_the_ones_that_are_named(tmp_path):
     keymap = {"stop": "f9", "suite": "z", "run.write-10u": "j", "hold": "m", "quit": "Q"}
     async with open_screen(tmp_path, keymap=keymap) as board:
         lines = "\n".join(board.lines())
-        assert "  j write-10u" in lines
-        assert "  z all defaults" in lines
+        assert " j  write-10u" in lines
+        assert " z  all defaults      start here: runs 1 j 3 4 5 in turn" in lines
         await board.press("m")
         assert "m resumes" in board.text()
         await board.press("m", "j")

@@ -55,7 +55,7 @@ def test_a_resumed_node_is_back_when_it_answers_and_not_when_it_was_asked():
         said = log_line_for(event, {}, (), 101.0)
         assert said is not None
         log.add(said)
-    assert [entry.glyph for entry in log.lines] == ["⚑", "○"]
+    assert [entry.glyph for entry in log.lines] == ["⚐", "○"]
 
 
 def test_text_from_a_server_is_made_safe_and_the_way_out_is_a_key():
@@ -86,7 +86,7 @@ def test_a_kill_comes_before_the_faults_that_follow_while_its_election_is_measur
     second_kill = Fault(FaultKind.KILL, kill.node, 52.5)
     election = replace(screen_story.election(kill, 0.0), recover90_s=7.0)
     lines = shown(*map(FaultCaused, (seen_kill, restart, second_kill)), ElectionMeasured(election))
-    assert lines == [(50.3, "◔"), (52.0, "⚑"), (52.5, "⚑")]
+    assert lines == [(50.3, "◔"), (52.0, "⚐"), (52.5, "⚑")]
 
 
 def test_a_corrected_downtime_has_the_time_of_its_end():

@@ -35,6 +35,7 @@ def reports(at):
 @pytest.mark.heavy
 async def test_a_card_shows_what_its_node_reports_and_t_the_graph(tmp_path):
     async with open_screen(tmp_path, (120, 40)) as board:
+        await board.after_a_run()
         await board.press("t")
         assert board.toasts() == ["All graphs are shown."]
         rows = board.app.dashboard.cards.size.height
@@ -42,7 +43,7 @@ async def test_a_card_shows_what_its_node_reports_and_t_the_graph(tmp_path):
         await board.emit(*reports(board.clock.now - 5))
         assert board.app.dashboard.cards.size.height == rows + 1
         text = board.text()
-        assert "heartbeat ≤ 750 ms · fsync 12 ms" in text, "how slow the slowest was, not the mean"
+        assert "▲ heartbeat over 500 ms" in text, "how slow the slowest was, not the mean"
         assert "fsync 7.0 ms · 1 campaign" in text
         assert "no metrics: answers 404" in text
         await board.press("t")
@@ -73,6 +74,7 @@ def test_the_graph_has_a_level_for_each_span():
 @pytest.mark.heavy
 async def test_the_chosen_page_stays_when_pages_are_added_or_the_size_changes(tmp_path):
     async with open_screen(tmp_path, (80, 24)) as board:
+        await board.after_a_run()
         await board.press("t")
         assert "scenarios · latency in ms" in board.text()
         board.clock.now += 6

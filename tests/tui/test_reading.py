@@ -49,14 +49,13 @@ async def test_the_log_shows_the_newest_again_when_it_loses_the_focus(tmp_path):
 
 @pytest.mark.heavy
 async def test_an_event_longer_than_the_pane_is_read_on_before_the_next_one(tmp_path):
-    words = [f"word{number:03d}" for number in range(110)]
-    async with open_screen(tmp_path) as board:
+    words = [f"word{number:03d}" for number in range(240)]
+    async with open_screen(tmp_path, (80, 24)) as board:
         await board.emit(
             NoticeGiven(Level.INFO, "an older line", T + 4), NoticeGiven(Level.INFO, " ".join(words), T + 5)
         )
         pane = board.app.dashboard.log_pane
-        pane.focus()
-        await board.pilot.pause()
+        await board.press("M")
         seen: list[str] = []
 
         def read():
@@ -146,13 +145,16 @@ async def test_an_idle_screen_shows_what_can_be_run_and_how_fast_the_nodes_answe
         await board.drawn()
         text = board.text()
         assert "2  write-10u         10 users, writes, 15 s" in text
-        assert "e  drill   z  capacity" in text
+        assert "e  election drill" in text
+        await board.press("t")
+        await board.drawn()
+        text = board.text()
         assert "health check latency" in text
         assert re.search(r"★ :6100 [\d.]+  ⠒ :6200 [\d.]+  ⠒ :6300 [\d.]+", text)
         await board.play(story for story in screen_story.election_run(T) if story[0] > T + 29)
         await board.drawn()
         assert "health check latency" not in board.text()
-        assert "latency · ms, log" in board.text()
+        assert "latency p99" in board.text()
 
 
 @pytest.mark.heavy

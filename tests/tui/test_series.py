@@ -168,7 +168,7 @@ async def test_the_graphs_open_at_the_end_and_again_with_g(tmp_path):
         assert "knee 10" in text, "on the graph"
         await board.press("escape")
         assert board.at_home()
-        assert "series passed: knee" in board.text()
+        assert "◆ series passed" in board.text()
         await board.press("g")
         assert isinstance(board.app.screen, SeriesDialog)
 

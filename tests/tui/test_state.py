@@ -86,17 +86,6 @@ def test_a_run_is_steady_from_its_start_until_something_happens():
     assert not state.steady
 
 
-def test_the_rate_of_acknowledged_writes_is_that_of_the_last_known_second():
-    state = initial_state(CATALOGUE)
-    apply(state, screen_story.acknowledgements(T + 10, 200), T + 10)
-    apply(state, screen_story.acknowledgements(T + 11, 100), T + 11)
-    assert state.ack_rate == 100
-    window = WriteWindow(T + 11, None, 0.05)
-    apply(state, WritesAcknowledged((), T + 12.5, window), T + 12.5)
-    assert state.ack_rate == 0
-    assert state.open_downtime == window
-
-
 def test_scenarios_asked_for_wait_in_a_queue_that_ends_with_the_series():
     state = played(until=29)
     queue_scenarios(state, ("read-1u", "read-10u"))

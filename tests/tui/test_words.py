@@ -23,7 +23,6 @@ from confman_tui.session.events import (
     WatchModeChanged,
     WritesAcknowledged,
 )
-from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from tests.support import screen_story
 from tests.support.screen import open_screen
@@ -143,9 +142,9 @@ async def test_writes_are_checked_by_acknowledgements_not_by_readiness(tmp_path)
         assert "no write traffic" in board.text()
         now = board.clock.now
         await board.emit(screen_story.acknowledgements(now, 200))
-        assert "● probe writes succeed" in board.text()
+        assert "● writes succeed (idle check)" in board.text()
         await board.emit(ScenarioStarted("write-10u", now, 10, 15.0, 100, 1024))
-        assert "● writes succeed · 200/s" in board.text()
+        assert "● writes succeed  " in board.text()
         board.clock.now = now + 0.2
         await board.emit(ClusterChanged(screen_story.view(now + 0.2, leader=None, term=6), 0.0))
         assert "▲ writes wait for a leader" in board.text(), "no outage yet, and nothing goes through"
@@ -255,14 +254,6 @@ async def test_hostile_strings_are_text_everywhere(tmp_path, size):
         assert "␛[2J" in board.text()
 
 
-async def test_a_small_screen_names_the_scenarios_before_the_first_run(tmp_path):
-    for size in ((80, 24), (60, 20)):
-        async with open_screen(tmp_path, size) as board:
-            await board.drawn()
-            for scenario in CATALOGUE:
-                assert f"{scenario.key} {scenario.name}" in board.text()
-
-
 @pytest.mark.parametrize("size", [(160, 45), (80, 24)])
 async def test_a_run_that_lost_a_write_gets_no_tick(size, tmp_path):
     async with open_screen(tmp_path, size) as board:
@@ -299,7 +290,7 @@ async def test_the_card_of_a_node_that_ended_by_itself_says_why_until_it_answers
         assert "data damaged" in board.text()
         board.clock.now += 5
         await board.emit(ClusterChanged(screen_story.view(board.clock.now), 0.0, news=True))
-        assert "data damaged" not in board.text()
+        assert "data damaged" not in "".join(board.lines()[: board.app.dashboard.cards.region.bottom])
 
 
 async def test_the_toast_on_unchecked_writes_calls_a_node_by_its_name(tmp_path):

@@ -233,10 +233,10 @@ def _why_load_action_unavailable(action: str, state: UiState) -> str | None:
     if state.phase is not Phase.IDLE:
         what = state.running_name or str(state.phase)
         return f"Not while this is running: {what}; {shown_key('stop', state.keymap)} stops it."
-    return _why_drill_unavailable(state) if action == "drill" else None
+    return why_drill_unavailable(state) if action == "drill" else None
 
 
-def _why_drill_unavailable(state: UiState) -> str | None:
+def why_drill_unavailable(state: UiState) -> str | None:
     config = state.config
     if config is not None and not config.faults:
         return f"A drill injects faults. {FAULTS_NOT_ALLOWED_TEXT}"

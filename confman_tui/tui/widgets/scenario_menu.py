@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from math import ceil
 
 from rich.cells import cell_len
@@ -12,6 +12,7 @@ from textual.events import Click
 
 from confman_tui.settings.scenarios import Scenario, default_scenarios
 from confman_tui.tui.colours import ThemeStyles
+from confman_tui.tui.keys.availability import why_drill_unavailable
 from confman_tui.tui.keys.table import describe_load, describe_mix, shown_key
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
@@ -34,6 +35,7 @@ class MenuEntry:
     description: str
     starts: str | None
     """The scenario or action that a click starts; None stands for the default scenarios."""
+    is_available: bool = True
 
 
 def menu_entries(state: UiState) -> tuple[MenuEntry, list[MenuEntry], list[MenuEntry]]:
@@ -42,6 +44,8 @@ def menu_entries(state: UiState) -> tuple[MenuEntry, list[MenuEntry], list[MenuE
     suite = MenuEntry(shown_key("suite", state.keymap), "all defaults", f"start here: runs {keys} in turn", None)
     scenarios = [_scenario_entry(row.scenario, state) for row in state.supported_rows]
     others = [MenuEntry(shown_key(action, state.keymap), name, text, action) for action, name, text in _OTHER_RUNS]
+    if why_drill_unavailable(state):
+        others[0] = replace(others[0], description="not possible now; its key says why", is_available=False)
     has_workload_file = any(entry.key == others[-1].key for entry in scenarios)
     return suite, scenarios, others[:-1] if has_workload_file else others
 
@@ -73,7 +77,7 @@ class ScenarioMenu(FrameLines):
         return self.display and len(self._lines) <= self.content_size.height
 
     def show(self, frame: Frame) -> None:
-        if (inputs := (frame.state.config, len(frame.state.rows))) != self._last_drawn_inputs:
+        if (inputs := (frame.state.config, why_drill_unavailable(frame.state))) != self._last_drawn_inputs:
             self._last_drawn_inputs = inputs
             super().show(frame)
 
@@ -95,11 +99,12 @@ class ScenarioMenu(FrameLines):
 
         def cell(entry: MenuEntry, columns: int) -> Content:
             room = max(width // columns - key_width - name_width, 0)
-            return Content.assemble(
+            line = Content.assemble(
                 (pad(entry.key, key_width), f"bold {look.accent}"),
                 (pad(entry.name, name_width), look.strong if entry is suite else look.text),
                 (pad(fit(entry.description, room) if columns == 1 else "", room), look.dim),
             )
+            return line if entry.is_available else Content.assemble((line.plain, look.disabled))
 
         return [Content.assemble(*(cell(entry, line.columns) for entry in line.entries)) for line in self._lines]
 

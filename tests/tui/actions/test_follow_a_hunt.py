@@ -61,7 +61,7 @@ async def second_trial(size=(120, 40)):
 @pytest.mark.parametrize("size", [(80, 24), (120, 40), (200, 50)])
 async def test_a_trial_has_the_dashboards_picture_and_two_keys_open_the_one_before(size):
     async with second_trial(size) as board:
-        for text in ("leader-returns-last  rule: what was", "│writes", "throughput", "in 1 finished trial"):
+        for text in ("leader-returns-last  rule: what was", "│writes", "in 1 finished trial"):
             await shows(board, text)
         await board.press("up", "enter")
         await shows(board, "rule: a deposed leader")

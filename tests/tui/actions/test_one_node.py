@@ -75,7 +75,7 @@ async def test_the_cards_show_which_node_is_slow_fails_or_hangs(tmp_path, size):
     async with open_screen(tmp_path, size) as board:
         await board.emit(FaultCaused(Fault(FaultKind.SLOW, B, board.clock.now, "you")))
         await run_a_second(board, by_node={A: FAST, B: SLOW})
-        fast, slow, unused = (text.replace(" req/s", "/s") for text in card_texts(board))
+        fast, slow, unused = (text.replace(" req/s", "/s").replace(".0/s", "/s") for text in card_texts(board))
         assert "800/s" in fast
         assert "p99 2.5" in fast
         assert "7/s" in slow

@@ -20,7 +20,7 @@ NOTICES = [NoticeGiven(Level.INFO, f"notice {number}", story.START + 3) for numb
 async def test_all_five_results_are_visible_after_a(tmp_path, size, nodes):
     async with open_screen(tmp_path, size, found=False) as board:
         await board.emit(*story.found(story.nodes_of(nodes)))
-        await board.click_on("a all")
+        await board.click_on("all defaults")
         for one in default_scenarios():
             await board.emit(ScenarioEnded(story.result(one.name, one.users, story.START, story.START + 3)))
         await board.emit(PhaseChanged(Phase.IDLE, story.START + 3))
@@ -71,6 +71,7 @@ async def test_the_mouse_maximises_the_events(tmp_path):
 async def test_tab_reaches_each_pane_and_the_key_bar_follows(tmp_path):
     offered = ("f fault on :6100", "+ − zoom", "↑ ↓ select", "c copy line")
     async with open_screen(tmp_path) as board:
+        await board.after_a_run()
         for pane, key in zip(Pane, offered, strict=True):
             await board.click_on(f"tab {pane}")
             assert key in board.lines()[-1]

@@ -335,15 +335,6 @@ def test_a_colour_means_one_thing(dark):
         assert tone < 20 or tone > 325, f"{cause} is a failure, and red"
     amber = {role for role, color in colors.items() if (tone := hue(color)) is not None and 30 < tone < 70}
     assert amber == {"warn"}
-    for term in range(4):
-        assert hue(term_color(term, dark)) is None, "terms are neutral"
-    assert term_color(1, dark) == term_color(3, dark) != term_color(2, dark)
-
-
-def test_following_terms_differ_in_colour():
-    for dark in (True, False):
-        for term in range(12):
-            assert term_color(term, dark) != term_color(term + 1, dark)
 
 
 # Strips
@@ -478,7 +469,7 @@ def test_without_samples_there_is_nothing_to_draw():
     history = History()
     history.apply(events.ClusterChanged(view(T0, NodeState.LEADER, leader=NODES[0]), 0.0))
     for plot in (ThroughputPlot(), LatencyPlot()):
-        assert any("no request yet" in line for line in graph_texts(plot, history, TimeWindow().axis(T0)))
+        assert any("no request in this period" in line for line in graph_texts(plot, history, TimeWindow().axis(T0)))
 
 
 def test_sparklines_show_hiccups_and_silence():

@@ -94,7 +94,7 @@ def test_an_export_holds_to_the_format(tmp_path, monkeypatch, capsys):
     shown = terminal([text for _, code, text in events if code == "o"], 120, 40)
     assert "■ REPLAY 00:57 of 00:57" in shown[0]
     assert "★ :6200 leads, term 7" in shown[1]
-    assert any("throughput · requests/s" in line for line in shown)
+    assert any("│throughput 2" in line for line in shown)
     assert "█" in "".join(shown[13:28]), "graphs have pixels"
 
 

@@ -31,9 +31,7 @@ what can be started.)"""
 
 
 def comparable(lines):
-    lines = [
-        re.sub(r"(?<=^│) +(\d \S.*)?a all defaults(  … more)?", lambda keys: " " * len(keys[0]), line) for line in lines
-    ]
+    lines = [re.sub(r"(?<=^│) +a all defaults[^│]*", lambda keys: " " * len(keys[0]), line) for line in lines]
     """The screen without what must differ: the line that says that it is a replay, the line of keys, and and the
     keys that start or stop something live."""
     lines = [re.sub(r"─+ (req/s: paced by think time)(; z finds the limit)?", r" \1", line) for line in lines]
