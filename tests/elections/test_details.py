@@ -43,6 +43,13 @@ def test_a_stopped_node_is_down_only_after_its_vote():
     ]
 
 
+def test_a_node_is_told_to_stop_only_after_the_fault():
+    seen = voted("stop")
+    seen.log(0.02, A, "shutdown")
+    election = seen.election(1.2, fault=Fault(FaultKind.STOP, A, ORIGIN + 0.03))
+    assert rows_of(election)[:2] == ["0.03 s a is stopped", "0.03 s a is told to stop"]
+
+
 def test_a_node_that_runs_on_with_its_port_closed_is_not_called_down():
     seen = voted("stop")
     seen.poll(0.05, A, "refused")

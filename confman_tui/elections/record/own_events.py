@@ -169,8 +169,9 @@ def _with_own_fault(election: Election, events: list[ElectionEvent]) -> list[Ele
             own = replace(event, at_s=own.at_s)
             events = [*events[:position], *events[position + 1 :]]
             break
-    # a poll that was sent just before the fault can be the first to fail
-    return [own, *(_not_before(own.at_s, event) if event.kind in _FAILURES else event for event in events)]
+    # a poll that was sent just before the fault can be the first to fail, and a signal can act before it is recorded
+    effects = _FAILURES | {ElectionEventKind.SHUTDOWN}
+    return [own, *(_not_before(own.at_s, event) if event.kind in effects else event for event in events)]
 
 
 def _not_before(earliest_s: float, event: ElectionEvent) -> ElectionEvent:

@@ -18,6 +18,7 @@ from confman_tui.settings.faults.kinds import FaultKind, format_fault
 _ADVICE_ON_DELAY = {
     DelayKind.TIMEOUT: "try a shorter election timeout, if a busy leader can still keep it",
     DelayKind.SPLIT_VOTE: "if split votes are frequent, try a wider range of election timeouts",
+    DelayKind.NO_WINNER: "a lost term costs an election timeout: try a shorter one, or look for rejections",
     DelayKind.OLDER_LOG: "find out why the rejected candidate's log was behind",
     DelayKind.SILENT_NODE: "try a shorter RPC timeout",
     DelayKind.SLOW_LEADER: "read the winner's log for what it did before it served",
@@ -40,10 +41,10 @@ def detail_sentences(election: Election, name_of: NodeNamer) -> list[str]:
 
 
 def what_to_try_text(election: Election) -> str:
-    """Return the advice on the cause or, without any, on the longest delay; and on a long client stall."""
+    """Return the advice on the cause or else on the longest delay that has some, and on a long client stall."""
     advice = election_advice_text(election)
-    if not advice and (delays := delays_of(election)):
-        advice = _ADVICE_ON_DELAY.get(max(delays, key=lambda delay: delay.seconds).kind, "")
+    if not advice and (delays := [delay for delay in delays_of(election) if delay.kind in _ADVICE_ON_DELAY]):
+        advice = _ADVICE_ON_DELAY[max(delays, key=lambda delay: delay.seconds).kind]
     downtime_s = election.without_writes_s or 0.0
     has_long_stall = election.stuck_writes and (election.own_stall_s or 0.0) > downtime_s + _LONG_STALL_S
     return "; ".join(filter(None, (advice, _ADVICE_ON_STALL if has_long_stall else "")))

@@ -35,7 +35,7 @@ class Stall:
 
     @property
     def text(self) -> str:
-        return f"{self.users:,} user{plural_s(self.users)} stalled, {self.seconds:.1f} s"
+        return f"{self.users:,} user{plural_s(self.users)} stalled, {self.seconds:.2f} s"
 
 
 class FailedWait(NamedTuple):

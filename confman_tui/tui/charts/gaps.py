@@ -101,7 +101,7 @@ def draw_stall(rows: Sequence[Cells], stall: Stall, columns: range) -> None:
     if not rows:
         return
     shade(rows, columns, GAP_CELLS[GapReason.STALL])
-    texts = (f" {stall.text} ", stall.text, f"stall {stall.seconds:.1f} s", f"stall {stall.seconds:.1f}s", STALL_LABEL)
+    texts = (f" {stall.text} ", stall.text, f"stall {stall.seconds:.2f} s", f"stall {stall.seconds:.1f}s", STALL_LABEL)
     after_downtime = next((at for at in columns if not rows[0][at][1].endswith(" on downtime")), columns.stop)
     role = "warn bold on stall"
     if not write_label(rows[0], range(after_downtime, columns.stop), texts[:2], role):

@@ -13,7 +13,7 @@ from confman_tui.checks.reads.finding import format_age
 from confman_tui.cluster.polling_mode import PROBE_IDLE_S
 from confman_tui.cluster.states import ALARMING_STATES, NodeState
 from confman_tui.presentation.graphs.gap_reasons import GapReason, unpolled_periods
-from confman_tui.results.formatting import short_seconds
+from confman_tui.results.formatting import seconds
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cells, text_cells
 from confman_tui.tui.charts.columns import Grid
@@ -127,7 +127,7 @@ class Lanes:
                 cells[cell] = " "
         _mark_probe_writes(cells, roles, view)
         for outage in outages:
-            length = short_seconds(outage.seconds)
+            length = seconds(outage.seconds)
             texts = (f" write downtime {length} ", f" downtime {length} ", length, f"{outage.seconds:.1f}s")
             inside = grid.cells_of(outage.start, outage.end)
             _label_cells(cells, roles, inside.start, inside.stop, texts, "downtime-label bold")

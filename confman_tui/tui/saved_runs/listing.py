@@ -295,7 +295,7 @@ def details_line(row: RunRow) -> str:
     if metrics.longest_without_writes_s is not None:
         pieces.append(f"{metric_text(run, 'downtime')} write downtime")
     if metrics.client_stall_s is not None:
-        pieces.append(f"client stall {numbers.short_seconds(metrics.client_stall_s)}")
+        pieces.append(f"client stall {metrics.client_stall_s:.2f} s")
     pieces += _setup_texts(run)
     if run.has_newer_schema:
         pieces.insert(0, "written by a newer version of this program: what is understood is shown")

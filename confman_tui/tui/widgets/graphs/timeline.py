@@ -11,6 +11,7 @@ from textual.message import Message
 
 from confman_tui.cluster.states import STATE_TEXT, NodeState
 from confman_tui.presentation.graphs.gap_reasons import GapReason
+from confman_tui.results.formatting import seconds
 from confman_tui.results.timeline.incident_text import outage_cause
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, format_clock
 from confman_tui.tui.charts.columns import Grid
@@ -22,7 +23,7 @@ from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.charts.stack import TimeStack
 from confman_tui.tui.election_messages import BandClicked
 from confman_tui.tui.node_names import display_names, name_of
-from confman_tui.tui.numbers import counted, short_seconds
+from confman_tui.tui.numbers import counted
 from confman_tui.tui.text import clean
 from confman_tui.tui.time_series.store import History, Moment
 from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
@@ -221,7 +222,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             term = "" if moment.term is None else f", term {moment.term}"
             parts.append((leads + term, "alarm" if moment.leader is None else "leader"))
         if moment.outage is not None:
-            parts.append((f"write downtime {short_seconds(moment.outage.seconds)}", "alarm"))
+            parts.append((f"write downtime {seconds(moment.outage.seconds)}", "alarm"))
             if len(moment.outage.parts) > 1:
                 parts.append((moment.outage.why, "warn"))
             if cause := outage_cause(moment.outage, lambda node: name_of(node, self._names)):
