@@ -191,7 +191,7 @@ async def test_the_earlier_results_and_elections_open_after_a_hunt(tmp_path, ear
         await until(lambda: isinstance(board.app.screen, ComparisonDialog))
         await board.press("escape", "escape")
         await board.play(screen_story.election_run(board.clock.now + 1))
-        assert board.app.state.last_ended_row.result is board.app.state.last_result
+        assert board.app.state.rows["write-10u"].history is None
         await board.press("W")
         await shows(board, "Election 3 of 3 · ")
 
