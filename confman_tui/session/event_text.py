@@ -118,8 +118,8 @@ def _election_line(
             return None  # the downtime has a line of its own
         case ElectionMeasured(election) if election.is_restart:
             return None  # so has the restart
-        case ElectionMeasured(election, stall_ended=True) if election.has_others_stall:
-            return None
+        case ElectionMeasured(election) if election.has_others_stall and (event.stall_ended or event.freed):
+            return None  # those users and writes waited for something else
         case ElectionMeasured(election, stall_ended=True):
             level = Level.WARNING if election.stalled_users else Level.INFO
             return EventLine(now, "…", str(worst_stall([election])), Topic.CLUSTER, level)

@@ -72,6 +72,16 @@ def test_a_stall_counts_to_its_end_for_the_period_it_began_in():
     assert (log.all_stalls_over(1.5), log.all_stalls_over(5.5)) == (True, False)
 
 
+def test_a_request_that_has_waited_for_less_than_a_second_keeps_a_short_elections_stall_open():
+    log = StallLog()
+    totals = RunTotals(0)
+    log.add(totals.add(second_of(0, 1, users=5, client_stall_s=0.9, oldest_in_flight_s=0.9)))
+    assert not log.all_stalls_over(0.9)
+    log.add(totals.add(second_of(1, 2, users=5, client_stall_s=1.8, stalled=[0])))
+    assert log.all_stalls_over(0.9)
+    assert log.stall_between(0.1, 0.9) == (1.8, 1)
+
+
 @pytest.mark.parametrize(("origin", "is_others"), [(1.0, False), (4.0, True)])
 def test_a_stall_is_that_of_the_election_with_which_it_began(origin, is_others):
     log = StallLog()

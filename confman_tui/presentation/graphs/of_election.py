@@ -211,7 +211,7 @@ def _notes(election: Election, explanation: str, name_of: NodeNames) -> Iterator
         yield f"{start}."
     if election.has_others_stall and election.stalled_users:
         yield "Users were stalled meanwhile, but their longest stall did not begin with this election."
-    if election.stuck_writes:
+    elif election.stuck_writes:
         yield _sentence(stalled_writes_text(election, name_of))
     if election.recover90_s is not None and election.recover90_s > (election.first_write_s or 0.0) + _USUAL_RAMP_S:
         missed = round(election.writes_missed or 0.0)

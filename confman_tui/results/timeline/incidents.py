@@ -182,7 +182,7 @@ def _election_incidents(election: Election, name_of: NodeNamer) -> Iterator[Inci
     if election.fault is not None and not election.events:
         text = election_outcome_text(election, name_of)  # the fault has a line of its own
     yield Incident(shown_elected_at(election), IncidentKind.ELECTION, text, election_cost_s(election), election.fault)
-    if election.stuck_writes:
+    if election.stuck_writes and not election.has_others_stall:
         resumed_at = election.origin + (election.first_write_s or 0.0)
         yield Incident(resumed_at, IncidentKind.OTHER, stalled_writes_text(election, name_of))
 

@@ -26,6 +26,11 @@ class _StallsInSecond(NamedTuple):
     user_mask: int
     settled: bool
     """Whether no stall continues past the end of this second."""
+    oldest_sent_at: float
+    """When the oldest request in flight was sent. It may be a stall that is still too short to count."""
+
+    def ends_stalls_up_to(self, at: float) -> bool:
+        return self.settled and self.oldest_sent_at >= at
 
 
 class StallLog:
@@ -45,16 +50,18 @@ class StallLog:
             1 << self._bit_index_by_user.setdefault(user, len(self._bit_index_by_user)) for user in set(sample.stalled)
         )
         settled = sample.users > 0 and not sample.still_stalled  # without users, no worker reported in time
-        self._seconds.append(_StallsInSecond(sample.start, sample.end, sample.client_stall_s or 0.0, mask, settled))
+        sent_at = sample.end - sample.oldest_in_flight_s
+        longest_s = sample.client_stall_s or 0.0
+        self._seconds.append(_StallsInSecond(sample.start, sample.end, longest_s, mask, settled, sent_at))
 
     def mark_load_ended(self) -> None:
         self.idle = True
         if self._seconds:
-            self._seconds[-1] = self._seconds[-1]._replace(settled=True)
+            self._seconds[-1] = self._seconds[-1]._replace(settled=True, oldest_sent_at=self._seconds[-1].end)
 
     def all_stalls_over(self, at: float) -> bool:
         """Return whether all stalls that began up to ``at`` are over."""
-        return any(second.settled and second.end >= at for second in reversed(self._seconds))
+        return any(second.ends_stalls_up_to(at) for second in reversed(self._seconds))
 
     def stall_between(self, start: float, end: float) -> ClientStall | None:
         """Return this period's longest stall and number of stalled users; None if no load ran. A stall that continues
@@ -68,7 +75,7 @@ class StallLog:
     def _seconds_of_stalls(self, start: float, end: float) -> list[_StallsInSecond]:
         seconds: list[_StallsInSecond] = []
         for second in self._seconds:
-            if second.start >= end and (not seconds or seconds[-1].settled):
+            if second.start >= end and (not seconds or seconds[-1].ends_stalls_up_to(min(end, seconds[-1].end))):
                 break
             if second.end > start:
                 seconds.append(second)
