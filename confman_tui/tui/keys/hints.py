@@ -131,7 +131,7 @@ def _rank_without_focus(action: Action, context: KeyContext) -> int:
             return 1
         case "history" if state.last_result is not None:
             return 3
-        case "graphs" if context.table_is_a_page and state.last_result is not None:
+        case "graphs" if context.menu_shown or (context.table_is_a_page and state.last_result is not None):
             return 3
         case _:
             return action.rank
