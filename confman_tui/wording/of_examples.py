@@ -129,7 +129,7 @@ def event_text(step: ExampleStep, names: NodeNames) -> str:
     if step.kind is StepKind.LOG:
         return f"{nodes} logs: {step.text}"
     if step.kind is StepKind.ELECTION:
-        return f"{nodes} is elected" + ("" if step.term is None else f" in term {step.term}")
+        return f"{nodes} leads" + ("" if step.term is None else f" in term {step.term}")
     if step.was_leader:
         nodes += " (the leader)"
     if step.fault not in _FAULT_KINDS:  # a later version has saved it

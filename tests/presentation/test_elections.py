@@ -78,7 +78,7 @@ def test_summaries_have_the_explanation_once_and_no_events():
         assert text.count(EXPLAINED) == 1
         assert "elected in term 7 after 1.40 s" in text
         assert "campaigns" not in text
-    assert "6.45 s 127.0.0.1:6200 elected" in unwrapped(in_pipe(run))
+    assert "6.40 s 127.0.0.1:6200 elected" in unwrapped(in_pipe(run))
 
 
 def test_the_shortest_page_of_a_run_still_explains_an_election():

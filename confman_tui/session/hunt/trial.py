@@ -127,9 +127,7 @@ def _happenings(run: ScenarioResult, violation: Finding, names: NodeNames) -> tu
     for election in run.elections:
         if election.new_leader is not None and not election.stalled:
             term = "" if election.term_after is None else f" in term {election.term_after}"
-            happenings.append(
-                Happening(elected_at(election) - started, f"{names(election.new_leader)} is elected{term}")
-            )
+            happenings.append(Happening(elected_at(election) - started, f"{names(election.new_leader)} leads{term}"))
     bars = [bar for bar in violation.evidence.bars if bar.violation]
     happenings += (Happening(bar.start - started, f"✗ {bar.lane}: {bar.label}") for bar in bars[:_MAX_VIOLATION_TIMES])
     return tuple(sorted(happenings, key=lambda happening: happening.at_s))

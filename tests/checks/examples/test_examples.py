@@ -71,7 +71,7 @@ def test_a_key_that_a_node_kept_after_its_delete():
         "  Key ns/key",
         "  2.00 s   put v1  acknowledged by node-1",
         "  3.00 s   isolate node-1 (the leader)",
-        "  4.50 s   node-2 is elected in term 2",
+        "  4.50 s   node-2 leads in term 2",
         "  7.00 s   delete  acknowledged by node-2",
         "  8.00 s   heal node-1",
         "  8.90 s   node-1 logs: installed snapshot",
