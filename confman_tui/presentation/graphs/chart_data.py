@@ -189,7 +189,7 @@ def _leader_term_and_node_lanes(roles: Roles, origin: float, end: float, name_of
 
     def leads(node: str | None) -> tuple[str, str, str]:
         name = name_of(node)
-        return ("state-leader", name, f"{name} leads") if node else ("no-leader", "", "no leader known")
+        return (f"state-{NodeState.LEADER}", name, f"{name} leads") if node else ("no-leader", "", "no leader known")
 
     def was(name: str, value: tuple[NodeState, int | None]) -> tuple[str, str, str]:
         return f"state-{value[0]}", STATE_TEXT[value[0]], f"{name}: {STATE_TEXT[value[0]]}"
