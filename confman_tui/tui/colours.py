@@ -5,7 +5,7 @@ from __future__ import annotations
 from confman_tui.cluster.states import NodeState
 from confman_tui.presentation.tables.table import Tone
 from confman_tui.session.events import Level
-from confman_tui.tui.charts.palette import role_colors
+from confman_tui.tui.charts.palette import faint_colors, role_colors
 
 _COLORS_BY_IS_DARK: dict[bool, dict[str, str]] = {
     True: {
@@ -80,6 +80,7 @@ class ThemeStyles:
         self.dark = dark
         self.dim = roles["dim"]
         self.disabled = roles["axis"]
+        self.faint = faint_colors(dark)["sparkline"]
         self.text = roles["text"]
         self.strong = "bold $foreground"
         self.good = _COLORS_BY_IS_DARK[dark]["serves"]

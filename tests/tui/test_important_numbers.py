@@ -118,6 +118,7 @@ async def test_a_slow_nodes_card_is_marked_by_a_glyph_and_starts_with_its_load(t
     async with open_screen(tmp_path, size) as board:
         now = board.clock.now
         await board.emit(
+            *(events.ClusterChanged(story.view(now - ago), 0.0) for ago in (0.9, 0.0, -1.0)),
             events.PhaseChanged(events.Phase.RUNNING, now),
             events.ScenarioStarted("read-10u", now, 10, 15.0, 100, 1024),
             events.SampleRecorded("read-10u", second_with_p99s(13, 210, 12, at=now - 1), A, 6),
@@ -127,8 +128,8 @@ async def test_a_slow_nodes_card_is_marked_by_a_glyph_and_starts_with_its_load(t
         assert marked.replace(" ", "") == "▲p99210ms"
         if size != (80, 24):
             assert board.lines()[3].startswith("│ 50.0 req/s · p99 13.0 ms")
-            bars = [part for part in segments(board, board.app.dashboard.cards) if "▂" in part.text]
-            assert {part.style.color.name for part in bars} <= {LOOK.disabled}
+            bars = [part for part in segments(board, board.app.dashboard.cards) if set(part.text) & set("▁▂▃▄")]
+            assert {part.style.color.name for part in bars} == {LOOK.faint}
 
 
 @pytest.mark.parametrize("kind", [FaultKind.KILL, FaultKind.PAUSE, FaultKind.ISOLATE])

@@ -126,8 +126,9 @@ _DARK_AND_LIGHT_FAINT_COLORS = {
     "stall-shade": ("#54451a", "#eddda0"),
     "reign": ("#12604a", "#7fdcb9"),
     "rule": ("#343a43", "#c0c4ca"),
+    "sparkline": ("#4a515c", "#aab0b9"),
 }
-"""Backgrounds and rules, which are not meant to be read."""
+"""Backgrounds, rules and sparklines, which are not meant to be read."""
 
 
 def faint_colors(dark: bool = True) -> dict[str, str]:

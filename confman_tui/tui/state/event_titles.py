@@ -12,6 +12,7 @@ from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
+from confman_tui.results.formatting import name_list
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.verdict import finding_label, label_of, verdict_of
 from confman_tui.session import event_text, events
@@ -79,11 +80,14 @@ def _fact_titles(fact: Fact, names: Mapping[str, str]) -> Titles:
 
 def _health_titles(event: events.HealthChanged) -> Titles:
     raised, cleared = event_text.logged_health_changes(event)
-    first, *others = raised or cleared
-    more = f" +{len(others)}" if others else ""
-    problem = _problem_text(first) + ("" if raised else " cleared")
-    with_subject = f"{first.subject}: {problem}" if first.subject else problem
-    return with_subject + more, problem + more
+    findings = raised or cleared
+    ending = "" if raised else " cleared"
+    problems = dict.fromkeys(map(_problem_text, findings))
+    subjects = name_list(dict.fromkeys(finding.subject for finding in findings if finding.subject))
+    if len(problems) > 1:
+        return ", ".join(problems) + ending, f"{len(findings)} health findings{ending}"
+    problem = _problem_text(findings[0]) + ending
+    return f"{subjects}: {problem}" if subjects else problem, problem
 
 
 def _problem_text(finding: HealthFinding) -> str:
@@ -113,6 +117,8 @@ def _run_titles(event: events.Event) -> Titles:
             return (f"round {ended.number} of {ended.total} {_round_text(ended)}",)
         case events.ThresholdsChanged(scenario):
             return _of_scenario(scenario, "threshold failed")
+        case events.GeneratorLimitReached(scenario, _, bound):
+            return _of_scenario(scenario, bound.bottleneck.label)
         case events.LeftoversFound():
             return ("leftovers of an earlier run",)
         case events.SweepRefused():

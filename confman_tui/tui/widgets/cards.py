@@ -204,7 +204,7 @@ def _cpu_and_ping_line(frame: Frame, view: NodeView, width: int, look: ThemeStyl
     bars = sparkline(polls, min(len(polls), SPARKLINE_WIDTH))
     if not bars or len(start) + len(ping_text(view)) + len(bars) + 1 > width:
         return Content.assemble((fit(start + ping_text(view), width), look.dim))
-    return Content.assemble((f"{start}ping ", look.dim), (bars, look.disabled), (f" {_ping_ms_text(view)}", look.dim))
+    return Content.assemble((f"{start}ping ", look.dim), (bars, look.faint), (f" {_ping_ms_text(view)}", look.dim))
 
 
 def failure_text(frame: Frame, view: NodeView) -> str:
