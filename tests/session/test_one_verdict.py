@@ -137,7 +137,7 @@ async def run_and_compare_views(parent):
         ended = await run_command(f"{PARENTS[parent][0]} --check-reads off --json {reports}", cluster)
     document, command, store = ended.document, ended.session.result, RunStore(RESULTS)
     assert document["exit_code"] == ended.exit_code
-    words = [f" ({label_of(reason['word'])}" for reason in document["reasons"]]
+    words = [f" ({label_of(reason['word'], command.verdict.bottleneck)}" for reason in document["reasons"]]
     opening = label_of(document["state"]) + "".join(words[:1])
 
     listed = json.loads(runs_output("list", json=True))["runs"]
