@@ -30,6 +30,11 @@ _PROBLEM_TITLES = {
     Problem.BALANCER: "a load balancer",
 }
 """The other problems are listed by their names."""
+_SHORT_FACT_TEXTS = {
+    FactKind.LEADER_LOST: "no longer leads",
+    FactKind.ELECTED: "elected, not serving",
+    FactKind.FORMER_LEADER: "stepped down",
+}
 
 
 def election_titles(election: Election, names: Mapping[str, str], *, ongoing: bool) -> Titles:
@@ -72,6 +77,8 @@ def _fact_titles(fact: Fact, names: Mapping[str, str]) -> Titles:
         return ()
     if fact.kind is FactKind.LEADER_ELSEWHERE:
         return ("leader not among --nodes",)
+    if fact.kind in _SHORT_FACT_TEXTS:
+        return (f"{name_of(fact.node, names)} {_SHORT_FACT_TEXTS[fact.kind]}",)
     forms = [replace(fact, detail="")]
     if fact.kind is not FactKind.TERM_ADVANCED:
         forms.append(replace(fact, detail="", term=None))
