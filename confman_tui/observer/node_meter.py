@@ -15,8 +15,8 @@ from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.machine.processes import PROCESS_ERRORS
 from confman_tui.core.text.log_lines import LOG_FILE
 
-_CHILD_SEARCH_INTERVAL_S = 3.0
-_MAX_ADDRESS_SEARCH_INTERVAL_S = 30.0
+_MIN_CHILD_SEARCH_INTERVAL_S = 3.0
+_MAX_SEARCH_INTERVAL_S = 30.0
 _MAX_WALK_CPU_SHARE = 0.02
 """A folder with very many files is measured less often, so that it takes at most this share of a core."""
 _BLOCK_BYTES = 512
@@ -65,18 +65,19 @@ class NodeMeter:
             self._walk_due_at = time.monotonic() + (time.process_time() - began) / _MAX_WALK_CPU_SHARE
         if pid is None:
             return NodeUsage(self._node, None, self._disk_bytes)
-        self._find_processes(pid)
+        self._find_processes(pid, at_once=exactly)
         self._find_addresses()
         return NodeUsage(self._node, self._memory_bytes(), self._disk_bytes)
 
-    def _find_processes(self, pid: int) -> None:
+    def _find_processes(self, pid: int, *, at_once: bool) -> None:
+        """Search less often as the node gets older, since a search reads about every process of the machine."""
         now = time.monotonic()
         if not self._processes or self._processes[0].pid != pid:
             self._found_at = now
             self._addresses_due_at = now
-        elif now < self._search_due_at:
+        elif now < self._search_due_at and not at_once:
             return
-        self._search_due_at = now + _CHILD_SEARCH_INTERVAL_S
+        self._search_due_at = now + min(max(now - self._found_at, _MIN_CHILD_SEARCH_INTERVAL_S), _MAX_SEARCH_INTERVAL_S)
         self._processes = []
         with suppress(*PROCESS_ERRORS):
             self._processes = [psutil.Process(pid)]
@@ -87,7 +88,7 @@ class NodeMeter:
         now = time.monotonic()
         if now < self._addresses_due_at:
             return
-        self._addresses_due_at = now + min(now - self._found_at, _MAX_ADDRESS_SEARCH_INTERVAL_S)
+        self._addresses_due_at = now + min(now - self._found_at, _MAX_SEARCH_INTERVAL_S)
         found: set[str] = set()
         for process in self._processes:
             with suppress(*PROCESS_ERRORS):
@@ -108,6 +109,8 @@ class NodeMeter:
     def _memory_bytes(self) -> int | None:
         total = 0
         for process in self._processes:
-            with suppress(*PROCESS_ERRORS):
+            try:
                 total += process.memory_info().rss
+            except PROCESS_ERRORS:  # a wrapper may have started its server again
+                self._search_due_at = min(self._search_due_at, time.monotonic() + _MIN_CHILD_SEARCH_INTERVAL_S)
         return total or None

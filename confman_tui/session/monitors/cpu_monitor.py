@@ -8,7 +8,7 @@ import math
 import os
 import time
 from collections import defaultdict
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import TypeVar
@@ -166,16 +166,13 @@ class CpuMeter:
         self._last_node_search_at = -math.inf
 
     def _find_child_processes(self) -> None:
+        """Search once for this program's processes and the launched nodes' own, which descend from it too."""
         with suppress(*PROCESS_ERRORS):
-            self._children_of_nodes = {
-                (node, child.pid): child
-                for node, process in (self._node_processes if self._get_demo_pids is not None else {}).items()
-                for child in process.children(recursive=True)
-            }
-            nodes = {process.pid for process in (*self._node_processes.values(), *self._children_of_nodes.values())}
-            found = {
-                each.pid: each for each in psutil.Process(self._pid).children(recursive=True) if each.pid not in nodes
-            }
+            found = {child.pid: child for child in psutil.Process(self._pid).children(recursive=True)}
+            launched = self._node_processes if self._get_demo_pids is not None else {}
+            self._children_of_nodes = _descendants_by_node(launched, found.values())
+            for process in (*self._node_processes.values(), *self._children_of_nodes.values()):
+                found.pop(process.pid, None)
             self._children = {pid: self._children.get(pid, child) for pid, child in found.items()}
 
     def _find_node_processes(self, at: float) -> None:
@@ -202,6 +199,20 @@ class CpuMeter:
             self._last_node_search_at = at
             self._node_search_interval_s = min(MAX_NODE_SEARCH_INTERVAL_S, 2 * self._node_search_interval_s)
             self._node_processes.update(processes_of(missing))
+
+
+def _descendants_by_node(
+    nodes: Mapping[str, psutil.Process], candidates: Iterable[psutil.Process]
+) -> dict[tuple[str, int], psutil.Process]:
+    """Return the candidates that descend from a node, by (node, pid). Each must come after its parent."""
+    node_by_pid = {process.pid: node for node, process in nodes.items()}
+    found = {}
+    for process in candidates:
+        with suppress(*PROCESS_ERRORS):
+            if (node := node_by_pid.get(process.ppid())) is not None:
+                node_by_pid[process.pid] = node
+                found[node, process.pid] = process
+    return found
 
 
 def _start_times(processes: Mapping[str, psutil.Process]) -> dict[str, float]:

@@ -115,6 +115,19 @@ def test_the_demos_nodes_are_not_counted_as_the_program():
     assert reading.program * reading.seconds < spent
 
 
+def test_a_launched_nodes_own_processes_count_for_that_node():
+    burner = "import sys, select\nwhile not select.select([sys.stdin], [], [], 0)[0]: pass"
+    start = f"subprocess.Popen([sys.executable, '-c', {burner!r}])"
+    wrapper = f"import subprocess, sys\nprint({start}.pid, flush=True)\ninput()"
+    with child(wrapper) as (process, burner_pid):
+        measure = meter("http://n1", own_pids=lambda: {"http://n1": process.pid})
+        measure.read()
+        before = _cpu(int(burner_pid))
+        wait_for(lambda: _cpu(int(burner_pid)) >= before + 0.2, "it burns")
+        reading = measure.read()
+    assert reading.nodes["http://n1"] * reading.seconds >= 0.2 - TICKS_S
+
+
 def test_an_external_node_is_found_by_its_port_and_again_under_another_pid():
     clock = Ahead()
     with child(LISTEN, "0", "idle") as (process, port):
