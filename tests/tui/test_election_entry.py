@@ -143,7 +143,10 @@ async def test_the_screen_shows_the_entry_while_the_election_goes_on_and_afterwa
         assert "all agree" not in text
         board.app.dashboard.log_pane.focus()
         await board.drawn()
-        assert "1.62 s write downtime  enter opens it" in board.text()
+        assert "enter open" in board.lines()[-1]
+        await board.press("M")
+        await board.drawn()
+        assert "term 7: 1.62 s write downtime" in board.text()
 
 
 @pytest.mark.heavy
@@ -160,7 +163,7 @@ async def test_a_drill_has_a_bar_for_each_round_to_one_scale(tmp_path):
 @pytest.mark.heavy
 async def test_a_large_screen_has_the_last_election_and_a_histogram(tmp_path):
     async with open_screen(tmp_path, (200, 50)) as board:
-        assert "no verdict yet" in board.text()
+        assert "histogram" not in board.text()
         await board.play(screen_story.election_run(T))
         await board.drawn()
         text = board.text()

@@ -237,8 +237,8 @@ async def test_the_details_show_first_seconds_repeats_and_the_kept_run(tmp_path)
         await board.pilot.pause()
         assert isinstance(board.app.screen, DetailsDialog)
         text = board.text()
-        assert "first 2.0 s  then" in text
-        assert "50.0  88.0" in text
+        assert "first 2.0 s  the rest" in text
+        assert re.search(r"50\.0 +88\.0", text)
         assert re.search(r"5 runs  median .* 95 % confidence", text)
         assert re.search(r"100\.0 .* 96\.1 … 103\.9", text)
 

@@ -101,7 +101,10 @@ class RowScale:
             one for one in _ROWS_PER_DECADE if (one != 1.5 or rows >= 6) and edges(one)[1] - edges(one)[0] <= rows
         )
         per_decade = next(fitting, _ROWS_PER_DECADE[-1])
-        first, every = edges(per_decade)[0], per_decade // 2 if per_decade >= 4 else max(per_decade, 1)
+        first, last = edges(per_decade)
+        if per_decade <= 1 and last - first + 2 <= rows:
+            first -= 1  # or the lowest values would be too flat to see, below rows that stay empty
+        every = per_decade // 2 if per_decade >= 4 else max(per_decade, 1)
         shift = origin(per_decade)
         exponents = {row: shift + (first + row) / per_decade for row in range(rows) if (first + row) % every == 0}
         labels = {row: milliseconds_label(10.0 ** (at // 1) * (3 if at % 1 else 1)) for row, at in exponents.items()}

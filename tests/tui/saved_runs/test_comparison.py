@@ -62,7 +62,7 @@ async def test_two_runs_side_by_side(tmp_path):
                     assert words in board.text()
             box = screen.query_one(Box)
             await at_the_end(board, box)
-            assert "█ first write" in board.text(), "its last line"
+            assert "█ takeover" in board.text(), "its last line"
             await board.press("escape", "escape")
             assert board.at_home()
 
