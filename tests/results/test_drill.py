@@ -148,7 +148,7 @@ def test_twenty_rounds_have_a_95th_percentile_of_their_own():
 def test_a_round_in_which_the_leader_stalled_names_one_term():
     stall = result_samples.election(new_leader=result_samples.NODES[0], term_before=1, term_after=1)
     table = rounds_table([DrillRound(1, 1, stall.fault, True, "", stall)]).text()
-    assert table.splitlines()[1].endswith("  1"), "and not 1→1, as if there had been an election"
+    assert table.splitlines()[1].split()[-2] == "1", "and not 1→1, as if there had been an election"
 
 
 @given(st.floats(0, 9), st.floats(0, 3))

@@ -104,7 +104,7 @@ class TimePlot:
 class ThroughputPlot(TimePlot):
     """Plots requests per second: successful writes, the reads on top of them, and failures with a glyph per cause."""
 
-    placeholders: Sequence[str] = ("no request in this period",)
+    placeholders: Sequence[str] = ("no request yet",)
     rate = ""
     """The requests per second of the run in view, with their unit; empty without such a run."""
 
@@ -133,7 +133,7 @@ class LatencyPlot(TimePlot):
     """Plots the percentiles of successful requests, the age of the oldest open request, and how long failed requests
     waited. A column that covers several steps shows their highest."""
 
-    placeholders: Sequence[str] = ("no request in this period",)
+    placeholders: Sequence[str] = ("no request yet",)
     all_percentiles = False
     """Whether p95 and the maximum are drawn in addition to p50 and p99."""
     p99 = ""

@@ -191,7 +191,7 @@ class LaneDrawing:
         return [Content.assemble((text.rstrip(), self._look.text))] if text else []
 
     def legend(self) -> list[Content]:
-        """Name the glyphs that are drawn."""
+        """Name the glyphs that are drawn and don't explain themselves."""
         look = self._look
         kinds = {mark.symbol: mark.kind for marks in self._marks for _, mark in marks.values()}
         entries = [
@@ -206,7 +206,7 @@ class LaneDrawing:
         entries += [
             (SPAN_GLYPHS[state].strip() or "blank:", _span_style(state, look), state.value)
             for state in self._picture.legend_states
-            if state in drawn and state is not LaneState.WRITES
+            if state in drawn and state not in (LaneState.WRITES, LaneState.LEADER, LaneState.FOLLOWER)
         ]
         pieces = (Content.assemble((glyph, style), (f" {label}", look.dim)) for glyph, style, label in entries)
         return wrap_pieces(pieces, self._width)

@@ -113,7 +113,9 @@ def _recovery_titles(recovery: NodeRecovery, name: str) -> Titles:
 def _run_titles(event: events.Event) -> Titles:
     match event:
         case events.ScenarioStarted():
-            return (f"{event.name} started",)
+            return (f"{event.step or event.name} started",)
+        case events.ScenarioEnded(result) if result.is_trial:
+            return _verdict_titles("trial", result) if verdict_of(result).exit_code else ("trial ended",)
         case events.ScenarioEnded(result):
             return _verdict_titles(result.name, result)
         case DrillEnded():
