@@ -32,6 +32,8 @@ class NoticeGiven:
     """A short reason for the exit of ``node``."""
     statement: SavedStatement | None = None
     """What ``text`` says, as data, for a front end that shows nodes by their names."""
+    title: str = ""
+    """A few words that stand for a long ``text`` in the dashboard's list of events."""
 
 
 @dataclass(frozen=True, slots=True)

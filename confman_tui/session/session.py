@@ -212,8 +212,8 @@ class Session:
     def report_phase(self, phase: Phase, detail: str = "") -> None:
         self.emit(PhaseChanged(phase, self.clock(), detail))
 
-    def notice(self, text: str, level: Level = Level.INFO) -> None:
-        self.emit(NoticeGiven(level, text, self.clock()))
+    def notice(self, text: str, level: Level = Level.INFO, *, title: str = "") -> None:
+        self.emit(NoticeGiven(level, text, self.clock(), title=title))
 
     def report_finding(self, finding: Finding) -> None:
         """Tell the user of a finding, which is the command's own until one of its parts has it."""

@@ -46,6 +46,11 @@ def test_a_run_that_lost_writes_is_not_listed_as_passed_and_stays_red():
     assert present_level(line, initial_state(())) is events.Level.ERROR
 
 
+def test_the_end_of_a_drills_load_does_not_say_that_the_drill_passed():
+    ended = events.ScenarioEnded(story.result("drill", 10, story.START, story.START + 15))
+    assert log_line_for(ended, NAMES, (), story.START).titles == ("the drill's load ended",)
+
+
 def test_a_health_finding_is_amber_for_as_long_as_it_lasts():
     slow = HealthFinding(Problem.SLOW_FSYNC, Severity.WARNING, "node-2 takes 80 ms to fsync", "Use an SSD.", "node-2")
     health = ClusterHealth(story.START, (), (slow,))

@@ -12,7 +12,7 @@ from statistics import median
 
 from confman_tui.clients.errors import RETRYABLE, ThrottledError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
-from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_WORKER_FAILED, ConfmanTuiError
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_WORKER_FAILED, Bottleneck, ConfmanTuiError
 from confman_tui.results.capacity import MAX_TRIALS, MAX_TRIALS_WITH_ELECTION, RESOLUTION, Capacity, TrialOutcome
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint, ThresholdState
 from confman_tui.results.shown_names import NodeNames
@@ -21,7 +21,7 @@ from confman_tui.results.thresholds.selection import configured_thresholds
 from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.cluster_access.existing_data import refuse_writes
-from confman_tui.session.events import Level, NoticeGiven, SeriesStepEnded
+from confman_tui.session.events import Level, SeriesStepEnded
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import SeriesStep, plan_for, planned_writes, run_scenario
 from confman_tui.session.running.series import SeriesSaver, step_file_stem
@@ -148,7 +148,8 @@ class _CapacitySearch:
             )
             saver.series = replace(series, wanted=(*series.wanted, rate), points=points, capacity=found)
             if found.trials[-1].on_busy_machine and not any(trial.on_busy_machine for trial in found.trials[:-1]):
-                session.emit(NoticeGiven(Level.WARNING, busy_machine_warning(result.machine), session.clock()))
+                title = Bottleneck.OTHER_PROGRAMS.label
+                session.notice(busy_machine_warning(result.machine), Level.WARNING, title=title)
             if session.stopping():
                 raise StoppedError
             if why := _reason_to_end_search(result, found):

@@ -19,7 +19,7 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.nodes.faults import faults_in_effect
 from confman_tui.tui.nodes.grid import MIN_NAME_WIDTH, grid_lines
-from confman_tui.tui.nodes.values import NodeValues
+from confman_tui.tui.nodes.grid_values import NodeValues
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.text import clean, fit, pad, wrap

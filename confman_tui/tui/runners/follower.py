@@ -60,7 +60,7 @@ class RunnerFollower(ABC):
         self._mailbox = Mailbox(self.post)
         self._notices: tuple[NoticeGiven, ...] = ()
         runner.event_sink = self._pass_on
-        self.note(announcement)
+        self.note(announcement, title=f"{status.name} started")
 
     @abstractmethod
     def final_page(self) -> ResultPage: ...
@@ -73,8 +73,8 @@ class RunnerFollower(ABC):
     def result_dialog(self, renderer: ChartRenderer) -> ResultDialog:
         """Return the dialog of the result, which follows a runner that has not ended."""
 
-    def note(self, text: str, tone: Tone = "plain") -> None:
-        notice = NoticeGiven(_LEVEL_BY_TONE.get(tone, Level.INFO), text, now())
+    def note(self, text: str, tone: Tone = "plain", *, title: str = "") -> None:
+        notice = NoticeGiven(_LEVEL_BY_TONE.get(tone, Level.INFO), text, now(), title=title)
         self._notices = (*self._notices, notice)[-MAX_NOTICES:]
 
     def begin_step(self, title: str, aim: str, cells: dict[str, str]) -> None:
@@ -95,7 +95,7 @@ class RunnerFollower(ABC):
             result=StepResult(self.status.aim, runs),
         )
         self.steps = self.steps.with_step(ended)
-        self.note(f"{step.name}: {summary}", tone)
+        self.note(f"{step.name}: {summary}", tone, title=f"{step.name}: {cells.get('outcome', 'ended')}")
         oldest = len(self.steps.entries) - STEPS_WITH_GRAPHS - 1
         if oldest >= 0 and self.steps.entries[oldest].tone != "bad":
             self._drop_graphs(oldest)

@@ -7,6 +7,7 @@ from math import ceil
 from statistics import fmean
 
 from confman_tui.core.clock import now
+from confman_tui.core.errors import Bottleneck
 from confman_tui.headless import report_hunt
 from confman_tui.presentation.building.hunt_page import hunt_page, page_so_far, trial_tone
 from confman_tui.presentation.page import ResultPage
@@ -54,7 +55,7 @@ class HuntFollower(RunnerFollower):
         else:
             self._end_trial(trial, progress.ended_runs)
             if progress.warning:
-                self.note(progress.warning, "warn")
+                self.note(progress.warning, "warn", title=Bottleneck.OTHER_PROGRAMS.label)
             self.status = replace(self.status, answer=self._page.head)
         self.publish()
 

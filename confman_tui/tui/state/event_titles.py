@@ -16,6 +16,7 @@ from confman_tui.results.formatting import name_list
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.verdict import finding_label, label_of, verdict_of
 from confman_tui.session import event_text, events
+from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.tui.election_summary import cause_label, headline_text, outcome_text
 from confman_tui.tui.node_names import name_of
 
@@ -114,8 +115,10 @@ def _run_titles(event: events.Event) -> Titles:
     match event:
         case events.ScenarioStarted():
             return (f"{event.step or event.name} started",)
-        case events.ScenarioEnded(result) if result.is_trial:
-            return _verdict_titles("trial", result) if verdict_of(result).exit_code else ("trial ended",)
+        case events.ScenarioEnded(result) if result.is_trial or result.catalogue_name == DRILL_NAME:
+            # a load that passed is not yet a sustained trial, or a drill that passed
+            name = "trial" if result.is_trial else "the drill's load"
+            return _verdict_titles(name, result) if verdict_of(result).exit_code else (f"{name} ended",)
         case events.ScenarioEnded(result):
             return _verdict_titles(result.name, result)
         case DrillEnded():
@@ -161,6 +164,8 @@ def _check_titles(event: events.Event, names: Mapping[str, str]) -> Titles:
             return _of_scenario(scenario, "rejected writes applied")
         case events.RegistersRead(first=first) if first is not None:
             return (f"stale read on {name_of(first.node, names)}",)
+        case events.NoticeGiven() if event.title:
+            return (event.title,)
         case events.NoticeGiven() if event.node and event.word:
             return f"{name_of(event.node, names)} {event.word}", f"{name_of(event.node, names)} exited"
         case _:
