@@ -1,10 +1,11 @@
 """Elections in reports, summaries and a drill's table."""
 
 from dataclasses import replace
+from itertools import groupby
 
 import pytest
 
-from confman_tui.presentation.building.election_sections import MAX_PICTURES, election_gallery
+from confman_tui.presentation.building.election_sections import MAX_PICTURES, election_gallery, elections_section
 from confman_tui.presentation.building.saved import watch_page
 from confman_tui.presentation.html.rendering import render_html
 from confman_tui.presentation.printed_summary import MAX_LINES, brief_text
@@ -132,3 +133,18 @@ def test_a_round_names_its_winner(table_of, rolling, width):
     rounds = [replace(round_, rolling=rolling) for round_ in rounds_of(plain_election())]
     heading, row, *_ = table_of(rounds, NodeNames({OLD: "node-1", WINNER: "node-2"})).lines(width)
     assert heading.index("winner") == row.index("node-2")
+
+
+def test_a_narrow_table_has_all_phases_or_none_and_then_uses_their_room():
+    table = elections_section([plain_election()], NO_NAMES).table
+    headings = [table.lines(width)[0] for width in range(130, 79, -1)]
+    shown = [tuple(word for word in ("term", "detection", "voting", "takeover") if word in line) for line in headings]
+    phases = ("detection", "voting", "takeover")
+    assert [words for words, _ in groupby(shown)] == [("term", *phases), phases, ("term",), ()]
+
+
+def test_what_holds_for_all_elections_is_said_once_below_their_table():
+    first = plain_election()
+    first = replace(first, context=replace(first.context, election_timeout_ms=(1000, 3000)))
+    notes = " ".join(elections_section([first, replace(first, origin=first.origin + 9)], NO_NAMES).table.notes)
+    assert notes.count("1000–3000 ms") == notes.count("try a shorter election timeout") == 1

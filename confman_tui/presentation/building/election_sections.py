@@ -30,10 +30,17 @@ def elections_section(elections: Sequence[Election], names: NodeNames) -> Sectio
     """Return the table of the elections, with the details and advice that a report's pictures have, for the longest."""
     table = elections_table(elections, names)
     notes = list(table.notes)
-    for index in sorted(_longest_first(elections)[:_BRIEF_EXPLANATIONS]):
-        election = elections[index]
-        if text := with_advice(" ".join(detail_sentences(election, names)), what_to_try_text(election)).strip():
+    longest = [elections[index] for index in sorted(_longest_first(elections)[:_BRIEF_EXPLANATIONS])]
+    details = [detail_sentences(election, names) for election in longest]
+    advice = [what_to_try_text(election) for election in longest]
+    # what holds for all of them is said once, at the end
+    shared = [sentence for sentence in details[0] if all(sentence in own for own in details)] if longest[1:] else []
+    shared_advice = advice[0] if longest[1:] and len(set(advice)) == 1 else ""
+    for election, sentences, own_advice in zip(longest, details, advice, strict=True):
+        text = " ".join(sentence for sentence in sentences if sentence not in shared)
+        if text := with_advice(text, "" if shared_advice else own_advice).strip():
             notes.append(f"{start_time_text(election)}: {text}")
+    notes.append(with_advice(" ".join(shared), shared_advice).strip())
     return Section(replace(table, notes=notes), place="wide", in_html=False)
 
 

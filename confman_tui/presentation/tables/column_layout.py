@@ -24,7 +24,7 @@ class ColumnLayout:
         long: Sequence[int] = (),
         summands: Sequence[int] = (),
     ) -> None:
-        """The first of ``rows`` is the heading. The columns of ``summands`` are dropped together."""
+        """The first of ``rows`` is the heading. The optional columns of ``summands`` are dropped together."""
         self._width = width
         self._left_aligned = left_aligned
         self._long = [index for index in long if index not in optional]
@@ -34,10 +34,14 @@ class ColumnLayout:
         for index in self._long:
             room = max(columns[index][0], self._widths[index] - self._excess(required))
             self._widths[index] = max(size for size in columns[index] if size <= room)
+        # if the summands must go, they go first, since they leave room for the columns that would go before them
+        needed_with_summands = optional[min(map(optional.index, summands)) :] if summands else ()
+        if self._excess({*required, *needed_with_summands}) > 0:
+            for index in summands:
+                del self._widths[index]
         for index in (*optional, *reversed(required[1:])):
             if index in self._widths and self._excess(self._widths) > 0:
-                for dropped in summands if index in summands else [index]:
-                    del self._widths[dropped]
+                del self._widths[index]
 
     def _excess(self, indexes: Iterable[int]) -> int:
         return sum(self._widths[index] + len(_GAP) for index in indexes) - len(_GAP) - self._width

@@ -98,6 +98,6 @@ def elections_table(elections: Sequence[Election], name_of: NodeNames) -> Table:
     if earlier := [seconds(-start_s) for election in elections if (start_s := downtime_start_s(election) or 0.0) < 0]:
         notes.append(f"Write downtime that is longer than its election had begun before it, by {name_list(earlier)}.")
     heading = ("at", "cause", "new leader", "term", *columns, "write downtime", "client stall", "writes missed")
-    spare = ("writes missed", "at", RATE_TITLE, *PHASE_TITLES, TOTAL_TITLE, "term")
+    spare = ("writes missed", "at", RATE_TITLE, "term", *PHASE_TITLES, TOTAL_TITLE)
     table = Table("Elections", heading, rows, notes, texts=4, optional_columns=spare, summand_columns=PHASE_TITLES)
     return table if rows else NO_TABLE
