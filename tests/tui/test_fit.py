@@ -40,7 +40,7 @@ async def test_zooming_leaves_the_fitted_axis_and_escape_returns(tmp_path):
         for expected in (["p50", "p95", "p99", "max"], ["p50", "p99"]):
             await board.press("j")
             await board.drawn()
-            (title,) = [line for line in board.lines() if "latency · ms, log" in line]
+            (title,) = [line for line in board.lines() if "│latency p99" in line]
             assert re.findall(r"[■⠒] (\w+)", title) == expected
 
 

@@ -213,7 +213,7 @@ async def test_keys_move_a_cursor_that_shows_past_metrics():
         await pilot.press("escape")
         await pilot.pause()
         assert cursor_clock(timeline) is None
-        assert "leader change" in str(timeline.border_subtitle)
+        assert "write downtime" in str(timeline.border_subtitle)
 
 
 async def test_the_mouse_is_a_cursor_too():
@@ -247,7 +247,7 @@ async def test_zoom_and_scroll_change_all_panes():
         await until(lambda: lines(timeline)[-1].count(":") >= 2)
         await pilot.press("end")
         await pilot.pause()
-        assert str(timeline.border_title) == "cluster · last 30 s"
+        assert str(timeline.border_title) == "cluster · last 30 s · 1 leader change"
         assert app.window.live
 
 
