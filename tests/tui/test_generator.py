@@ -104,7 +104,9 @@ async def test_a_second_over_a_limit_makes_it_busy(tmp_path):
 async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path):
     async with open_screen(tmp_path, verbose=True) as board:
         await saturated(board)
-        assert "▲ load generator at its limit" not in board.app.dashboard.table.border_subtitle  # the header says it
+        assert "▲ load generator at its limit" not in str(
+            board.app.dashboard.table.border_subtitle
+        )  # the header says it
         now = board.clock.now
         result = replace(screen_story.result("read-10u", 10, now, now + 15), generator=USE, generator_bound=BOUND)
         await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, now))
@@ -113,7 +115,9 @@ async def test_the_mark_stays_with_the_row_when_the_run_is_over(tmp_path):
         assert "▲ load generator at its limit: enter for details" in board.text()
         assert "passed with warnings (load generator at its limit)" in board.app.state.log.newest_first(None)[0].text
         await board.emit(*started(now + 20))
-        assert "▲ load generator at its limit" not in board.app.dashboard.table.border_subtitle, "a new run has no mark"
+        assert "▲ load generator at its limit" not in str(board.app.dashboard.table.border_subtitle), (
+            "a new run has no mark"
+        )
 
 
 @pytest.mark.heavy

@@ -149,7 +149,7 @@ def test_downtime_where_there_was_none():
     )
     result = ExperimentResult(experiment)
     assert result.answer == "B is worse than A in write downtime, after 6 pairs"
-    assert result.beside.startswith("also in B: elected +")
+    assert result.beside.startswith("also in B: serving +")
     assert "write downtime from 0" in text_of(result)
 
 

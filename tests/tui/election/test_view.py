@@ -189,7 +189,8 @@ async def test_rebound_keys_apply_but_never_turn_the_views_own_into_a_fault(tmp_
 async def test_the_cursor_reaches_every_event_and_stays_on_it_when_more_arrive(tmp_path):
     async with open_screen(tmp_path, (80, 16)) as board:
         await board.emit(ElectionMeasured(replace(SECOND, events=SECOND.events[2:])))
-        await board.press("W", *["down"] * (len(SECOND.events) - 3))
+        await board.press("W")
+        await board.press(*["down"] * (len(board.app.screen.pane.picture.rows) - 1))
         assert "first write acknowledged" in board.text()
         await board.press("home", "pagedown", "pageup", "down", "down", "up")
         await board.emit(ElectionMeasured(SECOND))
