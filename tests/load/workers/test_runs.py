@@ -46,6 +46,7 @@ class WithWorkers:
 
     def __init__(self):
         self.troubles: list[str] = []
+        self._children_of_earlier_tests = psutil.Process().children()
         self.engine = Engine()
         self.engine.on_trouble = self.troubles.append
         self.engine.start()
@@ -55,9 +56,8 @@ class WithWorkers:
         return self.engine.wait_for_workers(TWO_LOCAL, on_wait=lambda waiting: None).result(DEADLINE_S)
 
     def workers(self):
-        return [
-            child for child in psutil.Process().children() if "load.workers.local_worker" in " ".join(child.cmdline())
-        ]
+        children = (child for child in psutil.Process().children() if child not in self._children_of_earlier_tests)
+        return [child for child in children if "load.workers.local_worker" in " ".join(child.cmdline())]
 
 
 @pytest.fixture(scope="module")
