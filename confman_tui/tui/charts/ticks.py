@@ -102,7 +102,7 @@ class RowScale:
         )
         per_decade = next(fitting, _ROWS_PER_DECADE[-1])
         first, last = edges(per_decade)
-        if per_decade <= 1 and last - first + 2 <= rows:
+        if per_decade == 1 and last - first + 2 <= rows:
             first -= 1  # or the lowest values would be too flat to see, below rows that stay empty
         every = per_decade // 2 if per_decade >= 4 else max(per_decade, 1)
         shift = origin(per_decade)

@@ -98,11 +98,18 @@ def incident_parts(frame: Frame, look: ThemeStyles) -> list[Part]:
     parts = _downtime_parts(frame, incidents, look)
     if (stall := incidents.stall) is not None:
         length = f"{'' if incidents.election else 'max '}{seconds(stall.seconds)}"
+        if _is_stall_of_election_open(frame.state, incidents.election):
+            length = f"≥ {length}"
         style = f"bold {look.warn}" if stall.users else look.text
         parts.append(Part(f"client stall {length}", style, 2, f"stall {length}", 5))
     if incidents.election is not None:
         return [*_election_parts(frame, incidents.election, incidents.election_count, look), *parts]
     return [Part("so far", look.dim, 3), *parts] if parts and not frame.state.drill_is_running else parts
+
+
+def _is_stall_of_election_open(state: UiState, election: Election | None) -> bool:
+    is_unmeasured = election is not None and election.client_stall_s is None
+    return is_unmeasured and state.sample is not None and bool(state.sample.still_stalled)
 
 
 def _is_away_between_runs(state: UiState) -> bool:

@@ -48,7 +48,7 @@ class GraphPages:
             rate = sample.ok / max(sample.end - sample.start, 1e-3)
             p99_us = sample.p99_us
         self.throughput.rate = "" if rate is None else f"{numbers.rate(rate)} req/s"
-        self.latency.p99 = "" if p99_us is None else f"p99 {numbers.milliseconds(p99_us)} ms"
+        self.latency.p99 = "" if rate is None else f"p99 {numbers.milliseconds(p99_us)} ms"
 
     def find_data(self, frame: Frame, live: Frame) -> None:
         """Find out which graphs have something to show."""
