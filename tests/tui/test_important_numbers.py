@@ -92,6 +92,17 @@ async def test_no_band_or_line_runs_through_a_title_and_the_legends_leave_out_th
             assert obvious not in "".join((*(row.text for row in title_rows), board.lines()[box.bottom]))
 
 
+async def test_a_time_without_a_leader_is_not_called_write_downtime_where_nothing_writes(tmp_path):
+    async with open_screen(tmp_path) as board:
+        start = board.clock.now
+        for second, leader in enumerate((0, None, None, 1, 1)):
+            now = board.clock.now = start + second
+            await board.emit(events.ClusterChanged(story.view(now, leader=leader, since=now), 0.0))
+        await board.drawn()
+        assert "░ no leader" in board.text()
+        assert "write downtime" not in board.text()
+
+
 @pytest.mark.parametrize(
     ("p99s_ms", "outliers"),
     [

@@ -33,7 +33,9 @@ def legend_of_marks(
     each stall's band, and ``gaps`` the reasons for each graph's empty columns."""
     entries = []
     if any(view.grid.cells_of(*period) for period in downtimes(view.grid, view.history, view.axis.now)):
-        entries.append(LegendEntry(f"{DOWNTIME_GLYPH} write downtime", "alarm"))
+        # where nothing writes, as in a watch, the band only shows that there was no leader
+        has_outage = view.history.timeline.outages(view.grid.start, view.grid.end, view.axis.now)
+        entries.append(LegendEntry(f"{DOWNTIME_GLYPH} {'write downtime' if has_outage else 'no leader'}", "alarm"))
     if stalls and max(map(len, stalls)) < len(STALL_LABEL):
         entries.append(LegendEntry(f"{STALL_GLYPH} client stall", "warn"))
     entries += map(LegendEntry, _lane_texts(view, lanes))
