@@ -327,7 +327,7 @@ class Dashboard(ScreenWithPanes):
     def show_timeline(self, frame: Frame, axis: TimeAxis) -> None:
         if self.timeline.display:
             own_history = None if frame.selected is None else frame.selected.history
-            self.graphs.show_run(_run_in_view(frame, self._window), frame.state.phase)
+            self.graphs.show_run(frame, _run_in_view(frame, self._window))
             self.timeline.show(axis, own_history or frame.history)
 
     def show_histogram(self, frame: Frame) -> None:

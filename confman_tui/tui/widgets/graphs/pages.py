@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from itertools import compress
 
-from confman_tui.session.events import Phase
-from confman_tui.tui import numbers
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot, stream_plots
 from confman_tui.tui.charts.health import HEALTH_METRICS, HealthMetricPlot, HealthPlot, HeartbeatPlot
 from confman_tui.tui.charts.inside_nodes import usage_plots
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row
+from confman_tui.tui.widgets.row_fields import row_fields
 
 GraphPage = tuple[TimePlot, ...]
 """The graphs that are shown together. An empty page stands for the scenario table, or for their menu."""
@@ -37,18 +36,12 @@ class GraphPages:
         self.chosen: GraphPage | None = None
         """The page that the user chose; None for the first page."""
 
-    def show_run(self, row: Row | None, phase: Phase) -> None:
+    def show_run(self, frame: Frame, row: Row | None) -> None:
         """Put the rate and the p99 of the run in view into the titles: the numbers of its row in the table."""
-        rate = None
-        p99_us = None
-        if row is not None and row.result is not None:
-            rate = row.result.outcome.rps
-            p99_us = row.result.outcome.p99_us
-        elif row is not None and (sample := row.last_sample) is not None and phase is not Phase.VERIFYING:
-            rate = sample.ok / max(sample.end - sample.start, 1e-3)
-            p99_us = sample.p99_us
-        self.throughput.rate = "" if rate is None else f"{numbers.rate(rate)} req/s"
-        self.latency.p99 = "" if rate is None else f"p99 {numbers.milliseconds(p99_us)} ms"
+        fields = {} if row is None else row_fields(frame, row)
+        has_numbers = "req/s" in fields
+        self.throughput.rate = f"{fields['req/s']} req/s" if has_numbers else ""
+        self.latency.p99 = f"p99 {fields['p99']} ms" if has_numbers else ""
 
     def find_data(self, frame: Frame, live: Frame) -> None:
         """Find out which graphs have something to show."""
