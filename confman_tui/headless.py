@@ -18,6 +18,7 @@ from confman_tui.core.errors import Reason
 from confman_tui.core.forced_exit import exit_now
 from confman_tui.core.machine.local_limits import exit_reason_of
 from confman_tui.core.streams import progress_without_blocking, write_result
+from confman_tui.core.text.numbers import estimated_time
 from confman_tui.headless_status import run_status as run_status
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.command_pages import command_pages, led_by_verdict
@@ -40,7 +41,7 @@ from confman_tui.session.event_printer import WARMUP_LABEL as WARMUP_LABEL
 from confman_tui.session.event_printer import Printer as Printer
 from confman_tui.session.events import Event, NoticeGiven
 from confman_tui.session.experiment.fresh_run import StoppableRunner
-from confman_tui.session.experiment.plan import ExperimentPlan, time_text
+from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.session.experiment.runner import ExperimentProgress, ExperimentRunner
 from confman_tui.session.hunt.plan import HuntPlan
 from confman_tui.session.hunt.runner import HuntProgress, HuntRunner
@@ -282,7 +283,7 @@ def run_experiment(plan: ExperimentPlan, make_demo: MakeDemo, printer: Printer |
             output.print_line(progress.notice)
         for sample in progress.result.experiment.samples[printed_samples:]:
             printed_samples += 1
-            left = f"; {time_text(progress.left_s)} left" if progress.left_s and sample.finished else ""
+            left = f"; {estimated_time(progress.left_s)} left" if progress.left_s and sample.finished else ""
             output.print_line(f"{progress.place}: {sample_text(progress.result.experiment, sample)}{left}")
 
     output.print_line(plan.announcement)

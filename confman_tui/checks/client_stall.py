@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple, Protocol
 
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import Note
 
@@ -23,7 +23,7 @@ class ClientStall(NamedTuple):
     @property
     def value_text(self) -> str:
         """The stall as text, such as ``7.02 s (10 users)``."""
-        users = f" ({self.users:,} user{plural_s(self.users)})" if self.users else ""
+        users = f" ({counted(self.users, 'user')})" if self.users else ""
         return f"{self.seconds:.2f} s{users}"
 
 

@@ -24,7 +24,7 @@ from confman_tui.checks.examples.of_counters import WrongCount, counter_example
 from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars
 from confman_tui.clients.node_names import full_name
 from confman_tui.core.errors import Reason
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import counted
 from confman_tui.history.example import Example, ExampleKind
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.log import OperationLog
@@ -162,7 +162,7 @@ class SwapsCounted(Statement, frozen=True):
         if self.lost or self.doubled:
             return Reason(f"{self.lost:,} lost and {self.doubled:,} doubled updates")
         if self.diverged:
-            return Reason(f"{self.diverged:,} counter{plural_s(self.diverged)} diverged")
+            return Reason(f"{counted(self.diverged, 'counter')} diverged")
         return Reason.NONE
 
 

@@ -17,6 +17,7 @@ from math import inf
 
 from confman_tui.checks.run_history import RunHistory, after_fault_text, fault_bars, period_text
 from confman_tui.clients.node_names import full_name
+from confman_tui.core.text.numbers import counted
 from confman_tui.elections.tracking.claims import LeaderClaim
 from confman_tui.history.finding import Bar, Evidence, Finding, FindingStatus
 from confman_tui.history.operation import READ_BACK, Kind
@@ -90,7 +91,7 @@ def _evidence(history: RunHistory, earlier: _Reign, later: _Reign) -> Evidence:
         claim = reign.claim
         start = max(claim.start, history.started)
         when = period_text(history, start, claim.end)
-        writes = f"{reign.writes:,} write{'' if reign.writes == 1 else 's'}"
+        writes = counted(reign.writes, "write")
         notes.append(
             f"{full_name(claim.node)} claimed term {claim.term} from {when}{after_fault_text(history.faults, start)}, "
             f"and acknowledged {writes} meanwhile."

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.cluster.states import Fact, FactKind
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import plural_s
 
 
 def membership_changes(

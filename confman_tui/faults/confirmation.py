@@ -9,7 +9,7 @@ from dataclasses import replace
 from math import inf
 
 from confman_tui.core.errors import UsageError
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import plural_s
 from confman_tui.core.text.secret_forms import redact_secrets
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.injector import FaultInjector, FaultPlan

@@ -22,7 +22,7 @@ from confman_tui.core.machine.disk import DamagedError
 from confman_tui.core.machine.file_systems import folders_for_temporary_data
 from confman_tui.core.machine.processes import exists
 from confman_tui.core.paths import ensure_folder
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import plural_s
 
 _TEMP_FOLDER_PREFIX = "confman-demo-"
 _OWNER_PID_PATTERN = re.compile(rf"{_TEMP_FOLDER_PREFIX}(\d+)-")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
+from confman_tui.core.text.numbers import counted
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Evidence as Evidence
 from confman_tui.presentation.graphs.graph import Graph, TimeGraphs
@@ -12,7 +13,6 @@ from confman_tui.presentation.graphs.of_election import ElectionPicture
 from confman_tui.presentation.tables.table import NO_TABLE as NO_TABLE
 from confman_tui.presentation.tables.table import Table as Table
 from confman_tui.presentation.tables.table import Tone as Tone
-from confman_tui.results.formatting import counted
 from confman_tui.results.formatting import one_line as one_line
 from confman_tui.results.headline_metric import HeadlineMetric
 from confman_tui.results.headline_metric import HeadlineTopic as HeadlineTopic

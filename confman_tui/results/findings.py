@@ -17,13 +17,13 @@ from confman_tui.checks.failed_requests import FailedRequests
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.finding import reads_finding
 from confman_tui.core.errors import EXIT_NO_SUCCESS, EXIT_NOT_LINEARIZABLE, Reason
+from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Evidence, Finding, FindingStatus, worst_of_each
 from confman_tui.history.statement import Statement
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.results.client_findings import client_findings
 from confman_tui.results.disruptions import Outage, cause_in_place_of_advice, parts_of_all
-from confman_tui.results.formatting import counted
 from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.statistics.drill_rounds import downtimes
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
@@ -193,7 +193,7 @@ def _locustfile_problem(
         return LocustfileProblem.OWN_EXIT_CODE, f"the locustfile set exit code {outcome.locustfile_exit_code}", ""
     if outcome.locust_exit_code and (count := sum(one.count for one in failures)):
         texts = sum((Counter(one.error_texts) for one in failures), Counter[str]())
-        brief = f"{count:,} failed request{'' if count == 1 else 's'} in the locustfile"
+        brief = f"{counted(count, 'failed request')} in the locustfile"
         error = max(texts, key=texts.__getitem__, default="no reason given")
         return LocustfileProblem.FAILED_REQUESTS, brief, f"{error} (outside any fault or election)"
     if outcome.locust_exit_code and not excused:

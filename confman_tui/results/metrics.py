@@ -8,7 +8,7 @@ from functools import partial
 from operator import attrgetter
 
 from confman_tui.core.percentiles import PERCENTILES, Percentile, histogram_percentiles
-from confman_tui.results.formatting import milliseconds, rate, seconds, three_digits
+from confman_tui.core.text.numbers import milliseconds, rate, seconds, three_digits
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult, Unit
 from confman_tui.settings.values import format_size

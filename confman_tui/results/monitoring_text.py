@@ -5,8 +5,7 @@ from __future__ import annotations
 from datetime import datetime
 
 from confman_tui.cluster.health.model import Problem
-from confman_tui.core.text.plural import plural_s
-from confman_tui.results.formatting import counted_without_zeros, name_list, seconds
+from confman_tui.core.text.numbers import counted_without_zeros, name_list, plural_s, seconds
 from confman_tui.results.timeline.watch_summary import WatchSummary
 
 MAX_AGE_FOR_WEEKDAY_NAME_S = 6 * 86_400.0

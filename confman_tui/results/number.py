@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from enum import StrEnum
 
-from confman_tui.results.formatting import rate, three_digits
+from confman_tui.core.text.numbers import rate, three_digits
 
 
 class Certainty(StrEnum):

@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable
 from typing import Final
 
+from confman_tui.core.text.numbers import plural_s
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import SeriesKind
 from confman_tui.results.verdict import State
@@ -34,7 +35,7 @@ def collapsed_steps(runs: Iterable[Manifest]) -> dict[str, list[Manifest]]:
 
 
 def step_count_text(series: Manifest, count: int) -> str:
-    return f"{count:,} {step_noun(series)}{'' if count == 1 else 's'}"
+    return f"{count:,} {step_noun(series)}{plural_s(count)}"
 
 
 def step_noun(series: Manifest) -> str:

@@ -6,8 +6,7 @@ from __future__ import annotations
 from itertools import pairwise
 
 from confman_tui.core.errors import common_bottleneck
-from confman_tui.core.text.plural import plural_s
-from confman_tui.results.formatting import milliseconds, rate
+from confman_tui.core.text.numbers import milliseconds, plural_s, rate
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import Measure, RunSeries, SeriesKind
 from confman_tui.results.statistics.curve import (

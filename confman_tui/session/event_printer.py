@@ -9,6 +9,7 @@ from typing import TextIO
 
 from confman_tui.cluster.states import FactKind
 from confman_tui.core.clock import now
+from confman_tui.core.text.numbers import minutes_and_seconds
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.shown_names import NO_NAMES, NodeNames, display_names
@@ -49,10 +50,6 @@ PROGRESS_UNITS = {
 
 WARMUP_LABEL = "warming up"
 _ERASE_LINE = "\r\x1b[K"
-
-
-def _format_mm_ss(seconds: float) -> str:
-    return f"{int(seconds) // 60:02d}:{int(seconds) % 60:02d}"
 
 
 def _count_text(event: ProgressMade) -> str:
@@ -167,9 +164,8 @@ class Printer(WarningsOnlyPrinter):
         since = sample.end - scenario.at
         if sample.warmup:
             warm = min(since, warmup_s)
-            self._print_progress(
-                WARMUP_LABEL, warm, warmup_s, f"{_format_mm_ss(warm)}/{_format_mm_ss(warmup_s)}, {speed}", sample.end
-            )
+            clock = "/".join(minutes_and_seconds(time_s, with_hours=False) for time_s in (warm, warmup_s))
+            self._print_progress(WARMUP_LABEL, warm, warmup_s, f"{clock}, {speed}", sample.end)
         elif scenario.duration_s is not None:
             self._print_progress(scenario.name, since - warmup_s, scenario.duration_s, speed, sample.end)
 

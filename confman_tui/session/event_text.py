@@ -15,6 +15,7 @@ from confman_tui.cluster.health.model import HealthFinding, Problem, Role, Sever
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.errors import Reason
+from confman_tui.core.text import numbers
 from confman_tui.elections.diagnosis.causes import DiagnosedCause
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.elections.record.downtime import DIAGNOSED_DOWNTIME_S
@@ -31,7 +32,6 @@ from confman_tui.presentation.tables.result_notes import (
     read_routing_text,
     slower_failures_note,
 )
-from confman_tui.results import formatting
 from confman_tui.results.formatting import NodeNamer
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.number import duration, format_number
@@ -229,9 +229,7 @@ def _run_event_line(event: Event, node_name: NodeNamer, now: float) -> EventLine
         case UsersChanged():
             return EventLine(event.at, "⇅", f"users {event.users:,}, was {event.before:,}", Topic.RUNS)
         case RateChanged():
-            text = (
-                f"rate {formatting.format_target_rate(event.rate)}, was {formatting.format_target_rate(event.before)}"
-            )
+            text = f"rate {numbers.format_target_rate(event.rate)}, was {numbers.format_target_rate(event.before)}"
             return EventLine(event.at, "⇅", text, Topic.RUNS)
         case ScenarioEnded(result):
             return _scenario_ended_line(result)
@@ -277,7 +275,7 @@ def _downtime_line(window: WriteWindow, end: float) -> EventLine | None:
     reason = window.reason
     if reason is not None and reason.continues and len(window.parts) < 2:
         return None
-    text = f"writes resumed after {formatting.seconds(window.seconds or 0.0)} of downtime"
+    text = f"writes resumed after {numbers.seconds(window.seconds or 0.0)} of downtime"
     text += f" ({window.intended:,} scheduled meanwhile)" if window.intended else ""
     if why := downtime_reason_text(window):
         text += f": {why}"
@@ -304,7 +302,7 @@ def _diagnosed_downtime_line(event: DowntimeDiagnosed, node_name: NodeNamer, now
 
 
 def _revised_downtime_line(event: WindowRevised, now: float) -> EventLine:
-    length = formatting.seconds(event.window.seconds or 0.0)
+    length = numbers.seconds(event.window.seconds or 0.0)
     text = f"with all its writes reported, the downtime was {length}"
     if not event.is_downtime:
         text = f"the gap of {length} was not downtime: acknowledgements were reported late"
@@ -314,8 +312,8 @@ def _revised_downtime_line(event: WindowRevised, now: float) -> EventLine:
 def sweep_refusal_text(event: SweepRefused) -> str:
     """Explain why a sweep (runs at growing key counts) can't start: the tier already has too many keys."""
     return (
-        f"no sweep: the tier has {formatting.count(event.held)} keys, {formatting.count(event.seeded)} of them "
-        f"seeded, and {formatting.count(event.largest)} is the largest size requested"
+        f"no sweep: the tier has {numbers.count(event.held)} keys, {numbers.count(event.seeded)} of them "
+        f"seeded, and {numbers.count(event.largest)} is the largest size requested"
     )
 
 
@@ -368,7 +366,7 @@ def _throughput_recovery_line(election: Election) -> EventLine | None:
     if election.recover90_s is None:
         return None
     at = election.origin + election.recover90_s
-    return EventLine(at, "↗", f"throughput back after {formatting.seconds(election.recover90_s)}", Topic.CLUSTER)
+    return EventLine(at, "↗", f"throughput back after {numbers.seconds(election.recover90_s)}", Topic.CLUSTER)
 
 
 _ENDS = {
@@ -382,12 +380,12 @@ _ENDS = {
 def _scenario_started_text(event: ScenarioStarted) -> str:
     people = "1 user" if event.users == 1 else f"{event.users} users"
     if event.rate is not None:
-        people += f", {formatting.format_target_rate(event.rate)}"
+        people += f", {numbers.format_target_rate(event.rate)}"
     span = _ENDS[event.ends_with] if event.duration_s is None else f"{round(event.duration_s, 1):g} s"
     parts = (
         people,
         span,
-        f"{formatting.count(event.entries_before)} keys",
+        f"{numbers.count(event.entries_before)} keys",
         read_routing_text(event.reads),
         event.step,
         f"run {event.run} of {event.runs}" if event.runs > 1 else "",
@@ -419,13 +417,13 @@ def _drill_round_line(round_: DrillRound, node_name: NodeNamer, now: float) -> E
     head = f"drill round {round_.number} of {round_.total}"
     back = ""
     if round_.return_s is not None:
-        back = f", back after {formatting.short_seconds(round_.return_s)}"
+        back = f", back after {numbers.short_seconds(round_.return_s)}"
     elif round_.no_return:
         back = f"; {node_name(round_.fault.node) if round_.fault else 'the node'} {round_.no_return}"
     if not round_.judged:
         return EventLine(now, "◆", f"{head} inconclusive: {round_.reason}{back}", Topic.RUNS, Level.WARNING)
     gap = round_downtime(round_)
-    length = formatting.seconds(gap.seconds) if gap.seconds else "no"
+    length = numbers.seconds(gap.seconds) if gap.seconds else "no"
     if gap.is_imprecise:
         length = format_number(duration(gap.seconds, gap.margin))
     text = f"{head}: {length} write downtime"

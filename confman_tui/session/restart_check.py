@@ -25,10 +25,10 @@ from confman_tui.cluster.restarts.detector import EVIDENCE_WAIT_S
 from confman_tui.cluster.restarts.model import ClusterRestart, RestartEvidence
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import UnreadNode, Verification
-from confman_tui.results.formatting import counted
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.cluster_access.read_sources import sources_without

@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from rich.cells import cell_len
 from textual.content import Content
 
+from confman_tui.core.text import numbers
 from confman_tui.elections.election import Election
 from confman_tui.elections.record.phases import ElectionPhaseKind, phases_of
-from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.text import clean, pad, wrap_pieces
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from confman_tui.core.text.numbers import seconds
 from confman_tui.elections.election import Election
 from confman_tui.elections.record.times import times_of
 from confman_tui.elections.text.explanation import explanation_text
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.tables import election_text
-from confman_tui.results.formatting import seconds
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean

@@ -10,12 +10,12 @@ from confman_tui.checks.leases import LeasesHeld
 from confman_tui.checks.linearizability import HistorySearched
 from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.evidence import anomaly_text
-from confman_tui.checks.reads.finding import MAX_CHECKED_READS, RegisterReadsChecked, format_age
+from confman_tui.checks.reads.finding import MAX_CHECKED_READS, RegisterReadsChecked
 from confman_tui.checks.values import UnwrittenValues
 from confman_tui.checks.watches import EventsDelivered
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.errors import Reason
-from confman_tui.results.formatting import counted
+from confman_tui.core.text.numbers import counted, format_age
 from confman_tui.results.reasons.statements import HistoryTruncated, NothingToCheck
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.verdict import label_of

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from confman_tui.core.text.numbers import counted, name_list, seconds
 from confman_tui.history.example import (
     Clue,
     ClueKind,
@@ -16,7 +17,6 @@ from confman_tui.history.example import (
     StepKind,
     StepOutcome,
 )
-from confman_tui.results.formatting import counted, name_list
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.settings.faults.kinds import PAST_TENSE, FaultKind, format_fault
 from confman_tui.wording.base import Advice, look_at
@@ -100,7 +100,7 @@ def example_lines(example: Example) -> Iterator[ExampleLine]:
     names = NodeNames(example.node_names)
     width = max((len(_request_text(step)) for step in example.steps if step.outcome is not None), default=0)
     for step in example.steps:
-        time = _time_text(step.at, example)
+        time = seconds(step.at - example.origin)
         if step.kind is StepKind.SEED:
             yield ExampleLine("before", f"{_request_text(step):<{width}}  acknowledged during seeding")
         elif step.outcome is None:
@@ -141,10 +141,6 @@ def _nodes_text(nodes: Iterable[str], names: NodeNames) -> str:
     return name_list(sorted(map(names, nodes)))
 
 
-def _time_text(at: float, example: Example) -> str:
-    return f"{at - example.origin:z.2f} s"
-
-
 def _request_text(step: ExampleStep) -> str:
     if step.kind in (StepKind.PUT, StepKind.SEED):
         return f"put {step.value}"
@@ -164,8 +160,8 @@ def _other_time_text(step: ExampleStep, example: Example) -> str:
     """Give the other end of a request that took long, or during which something else in the example happened."""
     if step.sent_at is None or step.ended_at is None or step.outcome is StepOutcome.INDETERMINATE:
         return ""
-    sent = _time_text(step.sent_at, example)
-    ended = _time_text(step.ended_at, example)
+    sent = seconds(step.sent_at - example.origin)
+    ended = seconds(step.ended_at - example.origin)
     overlaps = any(step.sent_at < other.at < step.ended_at for other in example.steps)
     if sent == ended or not (overlaps or step.ended_at - step.sent_at > _LONG_REQUEST_S):
         return ""

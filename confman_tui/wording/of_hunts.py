@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.core.errors import Bottleneck
-from confman_tui.results.formatting import counted, name_list
+from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.results.hunt.coverage import dropped_bytes_in
 from confman_tui.results.hunt.model import SKIPPED, Hunt, HuntTrial, ShrinkingEnd, TrialSetup, ViolationKind
 from confman_tui.results.hunt.result import HuntResult

@@ -17,9 +17,8 @@ from confman_tui.checks.claim import (
 from confman_tui.checks.counters import SwapsCounted
 from confman_tui.checks.durability.finding import WritesReadBack, violations_text
 from confman_tui.core.errors import Reason
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import counted, plural_s
 from confman_tui.history.write_verdict import StopCause, Verification
-from confman_tui.results.formatting import counted
 from confman_tui.results.reasons.statements import KeysLeftBehind, LateWaitSkipped, RejectedWritesUnread
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.verdict import label_of

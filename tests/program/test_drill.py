@@ -8,7 +8,7 @@ import signal
 import httpx
 import pytest
 
-from confman_tui.results.formatting import short_seconds
+from confman_tui.core.text.numbers import short_seconds
 from confman_tui.storage.files.drill_files import drill_document
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.agreement import fault_seconds, gaps_around, tolerance

@@ -11,6 +11,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from confman_tui.checks.reads.analysis import ReadGuarantee, ReadsVerdict, StaleRead
+from confman_tui.core.text import numbers
 from confman_tui.results import formatting
 from confman_tui.storage.files.election_files import write_elections, write_reads, write_recoveries
 from confman_tui.storage.files.timeline_csv import TimelineWriter
@@ -30,7 +31,7 @@ from tests.support import result_samples
     ],
 )
 def test_milliseconds(us, shown):
-    assert formatting.milliseconds(us) == shown
+    assert numbers.milliseconds(us) == shown
 
 
 @pytest.mark.parametrize(
@@ -38,13 +39,13 @@ def test_milliseconds(us, shown):
     [(0, 10, "0 %"), (0, 0, "0 %"), (10, 10, "100 %"), (1, 10**7, "0.01 %"), (12, 1320, "0.91 %"), (1, 3, "33.3 %")],
 )
 def test_per_cent(part, whole, shown):
-    assert formatting.per_cent(part, whole) == shown
+    assert numbers.exact_per_cent(part, whole) == shown
 
 
 @settings(deadline=None)
 @given(st.integers(1, 10**9), st.integers(1, 10**9))
 def test_a_share_never_says_none_or_all_when_it_is_not(part, more):
-    shown = formatting.per_cent(part, part + more)
+    shown = numbers.exact_per_cent(part, part + more)
     assert shown not in ("0 %", "100 %")
     assert 0 < float(shown.removesuffix(" %")) < 100
 
@@ -111,7 +112,7 @@ def test_hostile_text_becomes_one_harmless_line():
 def test_infinite_and_undefined_values_are_not_written():
     assert formatting.rounded(math.nan) is None
     assert formatting.rounded(math.inf) is None
-    assert formatting.three_digits(math.inf) == "-"
+    assert numbers.three_digits(math.inf) == "-"
 
 
 @settings(deadline=None)
@@ -122,4 +123,4 @@ def test_wrapped_lines_fit(text):
 
 @pytest.mark.parametrize(("names", "text"), [("", ""), ("a", "a"), ("ab", "a and b"), ("abcd", "a, b, c and d")])
 def test_a_list_of_names_has_one_and(names, text):
-    assert formatting.name_list(names) == text
+    assert numbers.name_list(names) == text

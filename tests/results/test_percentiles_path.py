@@ -12,12 +12,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from confman_tui.core.text.numbers import milliseconds
 from confman_tui.load.metrics.second_counts import OperationCounts, SecondCounts
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.workers.master_side.merge import SecondsMerger
 from confman_tui.load.workers.protocol import messages
 from confman_tui.presentation.graphs.of_latency import histogram_graph
-from confman_tui.results.formatting import milliseconds
 from confman_tui.results.latencies import Latencies
 from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.files.scenario_json import scenario_document

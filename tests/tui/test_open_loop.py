@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.core.text import numbers
 from confman_tui.load.run_model import UncorrectedLatencies
 from confman_tui.results.model import RateChange
 from confman_tui.session.events import (
@@ -15,7 +16,6 @@ from confman_tui.session.events import (
     ScenarioEnded,
     ScenarioStarted,
 )
-from confman_tui.tui import numbers
 from confman_tui.tui.screens.details import DetailsDialog
 from confman_tui.tui.screens.help import HelpDialog
 from tests.support import screen_story

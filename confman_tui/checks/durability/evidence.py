@@ -13,6 +13,7 @@ from confman_tui.checks.examples.of_keys import ViolatingKeys
 from confman_tui.checks.examples.violating_key import ViolatingKey
 from confman_tui.checks.run_history import RunHistory, period_text
 from confman_tui.clients.node_names import full_name
+from confman_tui.core.text.numbers import plural_s
 from confman_tui.history.finding import Bar, Evidence, Finding
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_verdict import Breach, WriteKind
@@ -57,7 +58,7 @@ class _ViolationPeriod:
     def label(self) -> str:
         if self.write is WriteKind.WRITE or self.was_interrupted:
             return f"{self.count:,} {self.breach}"
-        return f"{self.count:,} {_NOUNS[self.write]}{'' if self.count == 1 else 's'} {self.breach}"
+        return f"{self.count:,} {_NOUNS[self.write]}{plural_s(self.count)} {self.breach}"
 
 
 class Violations:

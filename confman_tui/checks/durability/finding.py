@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from confman_tui.clients.node_names import full_name
 from confman_tui.core.errors import Reason
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import counted, plural_s
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import SavedStatement, Statement, Value
 from confman_tui.history.write_verdict import Verification
@@ -53,14 +53,14 @@ def durability_finding(verification: Verification) -> Finding:
 
 def violations_text(result: Verification, name_of: Callable[[str], str] = full_name) -> str:
     missing = ((result.lost - result.unreadable, "lost"), (result.unreadable, "unreadable"))
-    phrases = [f"{count:,} acknowledged write{plural_s(count)} {how}" for count, how in missing if count]
+    phrases = [f"{counted(count, 'acknowledged write')} {how}" for count, how in missing if count]
     if phrases and (details := _kinds_of_lost_writes(result)):
         phrases[-1] += f" ({details})"
     if result.diverged:
         differ = "1 key differs" if result.diverged == 1 else f"{result.diverged:,} keys differ"
         phrases.append(f"{differ} on {' and '.join(sorted(map(name_of, result.diverged_nodes))) or 'a node'}")
     if result.phantom:
-        phrases.append(f"{result.phantom:,} rejected write{plural_s(result.phantom)} present")
+        phrases.append(f"{counted(result.phantom, 'rejected write')} present")
     return ", ".join(phrases)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import islice
-from math import ceil, inf
+from math import inf
 
 from confman_tui.checks.examples.of_reads import register_example
 from confman_tui.checks.reads.analysis import ReadGuarantee, ReadsVerdict, StaleRead, analyse_reads
@@ -13,6 +13,7 @@ from confman_tui.checks.reads.evidence import proving_operations, violation_evid
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.errors import EXIT_NOT_LINEARIZABLE, Reason
+from confman_tui.core.text.numbers import format_age
 from confman_tui.history.example import Example
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.operation import Kind, Operation
@@ -117,16 +118,6 @@ def reads_finding(verdict: ReadsVerdict, *, strict: bool = False) -> Finding:
     if verdict.conclusive and not verdict.unexplained:
         return replace(finding, status=FindingStatus.PASSED)
     return replace(finding, brief=Reason.READS_UNDECIDED if strict else Reason.NONE)
-
-
-def format_age(age_s: float | None, uncertainty_s: float) -> str:
-    """Return ``0.86 ± 0.01 s``, or only the upper end, ``≤ 0.02 s``, if the lower one would be negative."""
-    if age_s is None:
-        return ""
-    margin_s = max(0.01, uncertainty_s)
-    if round(age_s, 2) < round(margin_s, 2):
-        return f"≤ {ceil((age_s + margin_s) * 100) / 100:.2f} s"
-    return f"{age_s:.2f} ± {margin_s:.2f} s"
 
 
 def format_stale_read(stale: StaleRead, node: str) -> str:

@@ -10,7 +10,7 @@ from confman_tui.clients.poll_kind import ConnectionCheck
 from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Severity
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import ClusterView
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import plural_s
 from confman_tui.settings.values import format_size
 from confman_tui.systems.interface import line
 from confman_tui.systems.vitals import Alarm, HealthLimits, Limit

@@ -6,7 +6,7 @@ Each sentence needs events that show it, and is left out if there is nothing to 
 from __future__ import annotations
 
 from confman_tui.clients.node_names import NodeNamer
-from confman_tui.core.text.plural import name_list
+from confman_tui.core.text.numbers import name_list
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind, RejectionReason, StepDownReason
 from confman_tui.elections.record.delays import MIN_SLOW_START_S, DelayKind, delays_of

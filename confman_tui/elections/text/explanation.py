@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from confman_tui.clients.node_names import NodeNamer, node_display_name
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import restart_text
-from confman_tui.core.text.plural import counted, name_list
+from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.elections.events import ElectionEventKind
 from confman_tui.elections.record.delays import MIN_DELAY_S, DelayKind, ElectionDelay, delays_of

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from confman_tui.clients.node_names import NodeNamer
-from confman_tui.core.text.plural import name_list
+from confman_tui.core.text.numbers import name_list
 from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, SymptomKind
 from confman_tui.elections.text.of_symptoms import symptom_text

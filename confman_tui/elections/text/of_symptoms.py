@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.clients.node_names import NodeNamer
+from confman_tui.core.text.numbers import rough_seconds
 from confman_tui.elections.diagnosis.causes import Symptom, SymptomKind
 
 _TEXTS = {
@@ -47,8 +48,8 @@ def symptom_text(symptom: Symptom, name_of: NodeNamer) -> str:
     return _TEXTS[symptom.kind].format(
         node=name_of(symptom.node) if symptom.node else "a node",
         value=f"{value:g}",
-        seconds=_seconds_text(value),
-        for_seconds=f" for {_seconds_text(value)}" if value else "",
+        seconds=rough_seconds(value),
+        for_seconds=f" for {rough_seconds(value)}" if value else "",
         term=f"term {value:.0f}" if value else "a higher term",
         cores=f"{value:.2f} cores",
         usually=usual_text(symptom),
@@ -59,11 +60,5 @@ def usual_text(symptom: Symptom) -> str:
     if symptom.usual is None:
         return ""
     return (
-        f" (usually {f'{symptom.usual:.2f}' if symptom.kind is SymptomKind.BUSY_CPU else _seconds_text(symptom.usual)})"
+        f" (usually {f'{symptom.usual:.2f}' if symptom.kind is SymptomKind.BUSY_CPU else rough_seconds(symptom.usual)})"
     )
-
-
-def _seconds_text(seconds: float) -> str:
-    if seconds < 0.001:
-        return "under 1 ms"
-    return f"{seconds:,.1f} s" if seconds >= 1 else f"{seconds * 1000:.0f} ms"

@@ -24,6 +24,7 @@ from functools import partial
 from confman_tui.core.errors import Bottleneck
 from confman_tui.core.machine.cpu_use import FULL_SHARE, CpuUse, MeanCpuUse
 from confman_tui.core.machine.local_limits import LocalLimit
+from confman_tui.core.text.numbers import counted, per_cent
 from confman_tui.load.metrics.bottleneck import CPU_LIMIT, LOWER_RATE, WORKERS_ELSEWHERE, GeneratorStrain
 from confman_tui.load.run_model import LOCAL_CAUSES, RunPlan, SecondSample
 
@@ -184,7 +185,7 @@ class _SaturatedPeriod:
         if self.unsent_requests:
             ((resource, _),) = self.unsent_requests.most_common(1)
             count = self.unsent_requests.total()
-            reason = f"{resource}: {count:,} request{'' if count == 1 else 's'} could not open a connection"
+            reason = f"{resource}: {counted(count, 'request')} could not open a connection"
             return self._finding(plan, Bottleneck.GENERATOR, reason, _LOCAL_LIMIT_ADVICE.get(resource, ""))
         limit = max(GeneratorLimit, key=lambda limit: self.sums[limit])
         strain = self.strain(limit)
@@ -230,8 +231,8 @@ class _SaturatedPeriod:
 
 
 def _format_cpu_use(prefix: str, cpu: float, wait_share: float) -> str:
-    used = f"{prefix} {_format_percent(cpu)} of a core"
-    return used if cpu > CPU_LIMIT else f"{used} and waited for one {_format_percent(wait_share)} of the time"
+    used = f"{prefix} {per_cent(cpu)} of a core"
+    return used if cpu > CPU_LIMIT else f"{used} and waited for one {per_cent(wait_share)} of the time"
 
 
 def engine_cpu_wait(generator: GeneratorSample | None) -> float:
@@ -248,10 +249,6 @@ def exceeded_limit(sample: SecondSample, generator: GeneratorSample | None = Non
     if sample.engine_cpu + engine_cpu_wait(generator) > CPU_LIMIT:
         return GeneratorLimit.MASTER if sample.worker_cpu else GeneratorLimit.THREAD
     return GeneratorLimit.LAG if sample.hub_lag_s > LAG_LIMIT_S else None
-
-
-def _format_percent(share: float) -> str:
-    return f"{share * 100:.0f} %"
 
 
 def bottleneck_of_second(sample: SecondSample, generator: GeneratorSample | None) -> Bottleneck | None:

@@ -13,12 +13,12 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.checks.reads.finding import RegisterReadsChecked
 from confman_tui.checks.values import CHECK as VALUES
+from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Evidence, Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.tiles import acknowledged_text, split_acknowledged
 from confman_tui.results.disruptions import cause_in_place_of_advice, downtime_events, parts_of_all
 from confman_tui.results.findings import measured_runs
-from confman_tui.results.formatting import counted
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.reasons.labels import in_present_words

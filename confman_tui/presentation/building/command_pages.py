@@ -6,13 +6,13 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import groupby
 
+from confman_tui.core.text.numbers import counted
 from confman_tui.presentation.building.ci_cases import cases_of_failures, verdict_properties
 from confman_tui.presentation.building.headline import badge_of, was_stopped
 from confman_tui.presentation.building.remarks import RemarkContext, remark_fields, remarks_of
 from confman_tui.presentation.building.run_pages import drill_page, names_of, scenarios_page, series_page
 from confman_tui.presentation.page import Badge, Headline, Remark, ResultPage, TestCase
 from confman_tui.results.command import CommandResult, Part
-from confman_tui.results.formatting import counted
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.shown_names import NodeNames

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import plural_s
 from confman_tui.presentation.tables.table import Table
 from confman_tui.results.formatting import node_display_name, one_line
 from confman_tui.results.monitoring_text import monitoring_requests_text, polling_text

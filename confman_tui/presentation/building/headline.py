@@ -10,6 +10,7 @@ from confman_tui.checks.counters import CHECK as COUNTERS
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.reads.finding import CHECK as READS
 from confman_tui.core.errors import Reason
+from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.tiles import capacity_tile, drill_tiles, impact_tiles, lost_tile, speed_tiles
@@ -18,7 +19,6 @@ from confman_tui.results.capacity import TrialOutcome
 from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.disturbances import load_changes
 from confman_tui.results.findings import AnyResult, findings_of, first_non_linearizable_reads
-from confman_tui.results.formatting import counted, name_list
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult

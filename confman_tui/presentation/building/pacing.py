@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from statistics import fmean
 
-from confman_tui.results.formatting import name_list
+from confman_tui.core.text.numbers import name_list
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.statistics.repeats import median_of

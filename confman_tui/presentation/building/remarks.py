@@ -11,6 +11,7 @@ from confman_tui.checks.client_stall import CHECK as STALL
 from confman_tui.checks.durability.finding import CHECK as DURABILITY
 from confman_tui.checks.values import CHECK as VALUES
 from confman_tui.core.errors import EXIT_INCONCLUSIVE, EXIT_INTERRUPTED
+from confman_tui.core.text.numbers import name_list
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.presentation.building.advice import kind_and_advice
 from confman_tui.presentation.building.checks import evidence_beside_example, expected_reads_text, shown_finding
@@ -18,7 +19,6 @@ from confman_tui.presentation.page import STATUS_MARKS, Remark, Status
 from confman_tui.presentation.tables import result_notes
 from confman_tui.presentation.tables.example_table import example_table
 from confman_tui.results.findings import LOCUSTFILE_CHECK
-from confman_tui.results.formatting import name_list
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.tree import AnyResult

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from confman_tui.core.text.numbers import clock_time
 from confman_tui.elections.election import Election
 from confman_tui.presentation.building import ci_cases
 from confman_tui.presentation.building.conditions import caveats_of, cluster_text, setup_tables
@@ -25,7 +26,7 @@ from confman_tui.presentation.tables.election_text import start_time_text
 from confman_tui.presentation.tables.health_tables import findings_history_table, health_headline, members_table
 from confman_tui.results.command import CommandResult
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.formatting import clock_time, one_line
+from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.monitoring_text import monitoring_headline_text

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from confman_tui.core.text.numbers import UNKNOWN_TEXT, counted, milliseconds, rate
 from confman_tui.elections.election import Election
 from confman_tui.history.finding import Finding
 from confman_tui.load.run_model import CAUSE_TEXT, Cause
@@ -22,7 +23,6 @@ from confman_tui.presentation.building.run_pages import drill_page, names_of, sc
 from confman_tui.presentation.building.tiles import drill_tiles, impact_tiles
 from confman_tui.presentation.page import Headline, Remark, ResultPage, Section, Table, Tile
 from confman_tui.results.command import CommandResult
-from confman_tui.results.formatting import UNKNOWN_TEXT, counted, milliseconds, rate
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.number import NOT_MEASURED
 from confman_tui.results.shown_names import NodeNames

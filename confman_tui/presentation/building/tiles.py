@@ -10,6 +10,7 @@ from confman_tui.checks.client_stall import ClientStall
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.cluster.downtime.measured import NO_DOWNTIME, MeasuredDowntime
 from confman_tui.cluster.downtime.write_window import DowntimeKind
+from confman_tui.core.text.numbers import counted, milliseconds, name_list
 from confman_tui.history.finding import FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.pacing import pace_text
@@ -18,7 +19,6 @@ from confman_tui.presentation.tables.result_notes import user_count_text
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.disruptions import Outage, cause_in_place_of_advice, downtime_events
 from confman_tui.results.findings import findings_of
-from confman_tui.results.formatting import counted, milliseconds, name_list
 from confman_tui.results.headline_metric import HeadlineMetric as Phrase
 from confman_tui.results.headline_metric import HeadlineTopic as Topic
 from confman_tui.results.model import DrillEnded, ScenarioResult

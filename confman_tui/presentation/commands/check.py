@@ -16,6 +16,7 @@ from confman_tui.checks.durability.read_back import BEHIND, read_back_keys
 from confman_tui.checks.durability.rules import KeyState
 from confman_tui.checks.linearizability import check_linearizable
 from confman_tui.core.errors import EXIT_OK, UsageError
+from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Finding
 from confman_tui.history.jepsen import MAX_LINE_BYTES, MalformedHistoryError, ParsedHistory, jepsen_lines
 from confman_tui.history.log import OperationLog
@@ -25,7 +26,7 @@ from confman_tui.presentation.building.remarks import finding_remarks
 from confman_tui.presentation.page import Headline
 from confman_tui.presentation.renderers.plain_text import head_lines, remark_lines
 from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, terminal_of
-from confman_tui.results.formatting import counted, one_line
+from confman_tui.results.formatting import one_line
 from confman_tui.results.related_runs import PARENT_KINDS
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons

@@ -10,6 +10,7 @@ from typing import Any
 
 import msgspec
 
+from confman_tui.core.text.numbers import count, counted, milliseconds, rate, seconds
 from confman_tui.presentation.building.command_pages import led_by_verdict
 from confman_tui.presentation.building.comparisons import experiment_page
 from confman_tui.presentation.building.headline import TONE_BY_STATE
@@ -22,7 +23,7 @@ from confman_tui.presentation.tables.table import Table
 from confman_tui.presentation.tables.terminal import MAX_TABLE_WIDTH, PLAIN, terminal_of
 from confman_tui.results.command import CommandResult
 from confman_tui.results.comparison.experiment import ExperimentResult
-from confman_tui.results.formatting import count, counted, iso, milliseconds, one_line, rate, seconds
+from confman_tui.results.formatting import iso, one_line
 from confman_tui.results.hunt.result import HuntResult
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.monitoring_text import polling_text

@@ -6,7 +6,7 @@ import sys
 from collections.abc import Callable, Sequence
 
 from confman_tui.core.errors import EXIT_OK, UsageError
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import counted
 from confman_tui.presentation.commands.run_listing import (
     list_runs,
     run_details_json,
@@ -112,15 +112,11 @@ def _confirm_removal(settings: Settings, ids: Sequence[str]) -> bool:
         return True
     if not (sys.stdin.isatty() and sys.stderr.isatty()):
         raise UsageError(
-            f"{_run_count_text(ids)} would be removed: {_first_ids_text(ids)}; --yes removes without asking"
+            f"{counted(len(ids), 'run')} would be removed: {_first_ids_text(ids)}; --yes removes without asking"
         )
-    sys.stderr.write(f"remove {_run_count_text(ids)}: {_first_ids_text(ids)}? [y/N] ")
+    sys.stderr.write(f"remove {counted(len(ids), 'run')}: {_first_ids_text(ids)}? [y/N] ")
     sys.stderr.flush()
     return sys.stdin.readline().strip().lower() in ("y", "yes")
-
-
-def _run_count_text(ids: Sequence[str]) -> str:
-    return f"{len(ids):,} run{plural_s(len(ids))}"
 
 
 def _first_ids_text(ids: Sequence[str], limit: int = 5) -> str:
@@ -129,4 +125,4 @@ def _first_ids_text(ids: Sequence[str], limit: int = 5) -> str:
 
 
 def _removed_text(ids: Sequence[str]) -> str:
-    return f"{_run_count_text(ids)} removed: {_first_ids_text(ids)}"
+    return f"{counted(len(ids), 'run')} removed: {_first_ids_text(ids)}"

@@ -8,6 +8,8 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Literal
 
+from confman_tui.core.text.numbers import milliseconds_label, rate_label
+
 Point = tuple[float, float]
 
 
@@ -197,21 +199,3 @@ def log_ticks(low: float, high: float, max_ticks: int) -> list[float]:
     while len(ticks) > max(max_ticks, 2):
         ticks = ticks[::2]
     return ticks
-
-
-def rate_label(value: float) -> str:
-    return f"{value / 1000:g}k" if value >= 1000 else f"{value:g}"
-
-
-def milliseconds_label(value: float) -> str:
-    return f"{value / 1000:g}s" if value >= 1000 else f"{value:g}"
-
-
-def format_elapsed(seconds: float) -> str:
-    """Format a time within a run as ``12 s``, ``2:05`` or ``1:02:05``."""
-    sign, seconds = ("−", -seconds) if seconds < 0 else ("", seconds)
-    if seconds < 60:
-        return f"{sign}{round(seconds, 2):g} s"
-    minutes, rest = divmod(round(seconds), 60)
-    hours, minutes = divmod(minutes, 60)
-    return f"{sign}{hours}:{minutes:02d}:{rest:02d}" if hours else f"{sign}{minutes}:{rest:02d}"

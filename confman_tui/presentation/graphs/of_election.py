@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from confman_tui.checks.client_stall import ClientStall
+from confman_tui.core.text.numbers import counted, seconds
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind
 from confman_tui.elections.record.phases import ElectionPhase, phases_of
@@ -28,7 +29,6 @@ from confman_tui.presentation.graphs.election_lanes import (
     symbol_of,
     writes_lane,
 )
-from confman_tui.results.formatting import counted, seconds
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.incident_text import election_cause_text, stalled_writes_text

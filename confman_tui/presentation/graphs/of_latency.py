@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from itertools import accumulate
 
 from confman_tui.core.percentiles import histogram_percentiles, percentile_is_max
+from confman_tui.core.text.numbers import milliseconds, three_digits
 from confman_tui.load.run_model import RunOutcome
 from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Line, Mark, Point
-from confman_tui.results.formatting import milliseconds, three_digits
 from confman_tui.results.latencies import Latencies
 
 PERCENTILES = {"p50": 50.0, "p90": 90.0, "p95": 95.0, "p99": 99.0, "p99.9": 99.9, "p99.99": 99.99, "p99.999": 99.999}

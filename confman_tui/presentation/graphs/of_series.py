@@ -6,9 +6,9 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
+from confman_tui.core.text.numbers import milliseconds, rate
 from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Line, Mark, Point
 from confman_tui.results.capacity import Capacity, TrialOutcome
-from confman_tui.results.formatting import milliseconds, rate
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind
 from confman_tui.results.series_text import slope_text, step_value_text
 from confman_tui.results.statistics.curve import knee_of, slope_of

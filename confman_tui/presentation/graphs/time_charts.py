@@ -6,19 +6,10 @@ from collections.abc import Callable
 from typing import Any
 
 from confman_tui.cluster.states import STATE_TEXT
+from confman_tui.core.text.numbers import clock_time, format_elapsed
 from confman_tui.load.run_model import CAUSE_TEXT, Cause
 from confman_tui.presentation.graphs.chart_data import TimeChartData
-from confman_tui.presentation.graphs.graph import (
-    Axis,
-    AxisUnit,
-    Graph,
-    Line,
-    Mark,
-    Point,
-    Swimlanes,
-    TimeGraphs,
-    format_elapsed,
-)
+from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Line, Mark, Point, Swimlanes, TimeGraphs
 from confman_tui.presentation.graphs.over_time import (
     LEASE_GRAPH,
     WATCH_GRAPH,
@@ -27,7 +18,6 @@ from confman_tui.presentation.graphs.over_time import (
     latency_lines,
     sample_points,
 )
-from confman_tui.results.formatting import clock_time
 from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.results.timeline.incident_text import IncidentKind
 

@@ -7,7 +7,6 @@ from collections.abc import Iterable
 
 from markupsafe import Markup, escape
 
-from confman_tui.presentation.graphs.graph import format_elapsed as format_elapsed
 from confman_tui.presentation.html.palette import COLOUR_BY_ROLE, GREY
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from confman_tui.core.text.numbers import UNKNOWN_TEXT, clock_time, counted
 from confman_tui.presentation.tables.table import Table, Tone
 from confman_tui.results.comparison import text as words
 from confman_tui.results.comparison.metrics import CAPACITY, FAILURE_RATE, THROUGHPUT
@@ -15,7 +16,7 @@ from confman_tui.results.comparison.model import (
     RunComparison,
     Side,
 )
-from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, counted, one_line
+from confman_tui.results.formatting import one_line
 
 TONES: dict[str, Tone] = {
     ComparisonVerdict.BETTER: "good",

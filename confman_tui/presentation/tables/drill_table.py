@@ -7,6 +7,7 @@ from dataclasses import replace
 from itertools import zip_longest
 
 from confman_tui.cluster.downtime.usual_writes import MIN_DOWNTIME_S
+from confman_tui.core.text.numbers import UNKNOWN_TEXT, count, two_decimals
 from confman_tui.elections.record.phases import won_s
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.tables.election_text import term_change_text
@@ -18,12 +19,7 @@ from confman_tui.presentation.tables.phase_columns import (
     phase_columns,
 )
 from confman_tui.presentation.tables.table import Table, Tone
-from confman_tui.results.formatting import (
-    UNKNOWN_TEXT,
-    count,
-    rounded,
-    two_decimals,
-)
+from confman_tui.results.formatting import rounded
 from confman_tui.results.model import DrillRound
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.statistics.drill_rounds import (

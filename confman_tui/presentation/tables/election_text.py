@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from confman_tui.core.text.numbers import UNKNOWN_TEXT, clock_time, name_list, seconds, two_decimals
 from confman_tui.elections.diagnosis.causes import DiagnosedCause
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.elections.record.times import downtime_start_s
@@ -15,15 +16,7 @@ from confman_tui.presentation.tables.phase_columns import (
     phase_columns,
 )
 from confman_tui.presentation.tables.table import NO_TABLE, Table
-from confman_tui.results.formatting import (
-    UNKNOWN_TEXT,
-    NodeNamer,
-    clock_time,
-    name_list,
-    node_display_name,
-    seconds,
-    two_decimals,
-)
+from confman_tui.results.formatting import NodeNamer, node_display_name
 from confman_tui.results.metrics import PHASE_NAMES as PHASE_NAMES
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.shown_names import NodeNames

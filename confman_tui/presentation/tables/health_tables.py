@@ -17,9 +17,9 @@ from confman_tui.cluster.health.model import (
     Severity,
 )
 from confman_tui.cluster.health.record import HealthRecord
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import UNKNOWN_TEXT, clock_time, plural_s, short_seconds, three_digits
 from confman_tui.presentation.tables.table import Table, Tone
-from confman_tui.results.formatting import UNKNOWN_TEXT, clock_time, node_display_name, short_seconds, three_digits
+from confman_tui.results.formatting import node_display_name
 from confman_tui.results.reasons.labels import in_present_words
 from confman_tui.settings.values import format_size
 

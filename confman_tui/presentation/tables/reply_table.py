@@ -7,12 +7,12 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
+from confman_tui.core.text.numbers import UNKNOWN_TEXT, count
 from confman_tui.load.metrics.failure_groups import FailureGroup, FailureTally
 from confman_tui.load.metrics.failure_rows import shown_error_text
 from confman_tui.load.metrics.server_replies import ReplyCollector
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, RunOutcome
 from confman_tui.presentation.tables.table import Table
-from confman_tui.results.formatting import UNKNOWN_TEXT, count
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.incidents import time_in_run_text

@@ -8,20 +8,12 @@ from datetime import datetime
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
 from confman_tui.core.protocol_names import ETCD_PROTOCOLS, protocol_line
+from confman_tui.core.text.numbers import counted, exact_per_cent, milliseconds, plural_s, rate, seconds, three_digits
 from confman_tui.load.metrics.failure_rows import texts_of_cause
 from confman_tui.load.run_model import CAUSE_TEXT, Cause, NodeOutcome
 from confman_tui.results.comparison.comparability import differing_key_counts, shown_comparison
 from confman_tui.results.comparison.disturbances import load_changes
-from confman_tui.results.formatting import (
-    NodeNamer,
-    counted,
-    milliseconds,
-    node_display_name,
-    per_cent,
-    rate,
-    seconds,
-    three_digits,
-)
+from confman_tui.results.formatting import NodeNamer, node_display_name
 from confman_tui.results.metrics import METRICS
 from confman_tui.results.model import Change, ScenarioResult, Unit
 from confman_tui.results.monitoring_text import monitoring_requests_text
@@ -72,7 +64,7 @@ def _read_shares_text(nodes: Sequence[NodeOutcome], name_of: NodeNamer) -> str:
     if len(nodes) == 1:
         return name_of(nodes[0].node)
     whole = sum(node.reads for node in nodes)
-    return ", ".join(f"{name_of(node.node)} {per_cent(node.reads, whole)}" for node in nodes)
+    return ", ".join(f"{name_of(node.node)} {exact_per_cent(node.reads, whole)}" for node in nodes)
 
 
 def target_rate_note(result: ScenarioResult) -> str:
@@ -242,7 +234,7 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
         texts = [change_text(change) for change in changes if change.noise is not None]
         return f"against the saved run: {texts[0]}" if texts else ""
     when = datetime.fromtimestamp(comparison.kept_at).strftime("%Y-%m-%d %H:%M")
-    runs = f"{comparison.runs_before} run{'s' if comparison.runs_before != 1 else ''}"
+    runs = f"{comparison.runs_before} run{plural_s(comparison.runs_before)}"
     line = f"{result.name} against the saved run of {when} ({runs}, {comparison.entries_before:,} keys at start): "
     line += "; ".join(map(change_text, changes))
     if comparison.new_nodes is not None:

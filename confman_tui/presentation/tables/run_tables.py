@@ -6,6 +6,17 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from confman_tui.core.percentiles import PERCENTILES, histogram_percentiles
+from confman_tui.core.text.numbers import (
+    UNKNOWN_TEXT,
+    count,
+    counted,
+    exact_per_cent,
+    format_target_rate,
+    milliseconds,
+    rate,
+    seconds,
+    three_digits,
+)
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.load.metrics.failure_rows import HasErrorTexts, failure_rows
 from confman_tui.load.metrics.generator_use import GeneratorUse
@@ -18,19 +29,7 @@ from confman_tui.presentation.tables.result_notes import (
     users_note,
 )
 from confman_tui.presentation.tables.table import NO_TABLE, NameValueRow, Table, Tone
-from confman_tui.results.formatting import (
-    UNKNOWN_TEXT,
-    NodeNamer,
-    count,
-    counted,
-    format_target_rate,
-    milliseconds,
-    node_display_name,
-    per_cent,
-    rate,
-    seconds,
-    three_digits,
-)
+from confman_tui.results.formatting import NodeNamer, node_display_name
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
@@ -175,7 +174,9 @@ def node_times_table(result: ScenarioResult, name_of: NodeNamer) -> Table:
 
 def failures_table(cause_counts: Mapping[Cause, int], errors: HasErrorTexts, total_requests: int) -> Table:
     """Tabulate only the causes, for a brief page."""
-    rows = [(cause, count(many), per_cent(many, total_requests)) for cause, many in failure_rows(cause_counts, errors)]
+    rows = [
+        (cause, count(many), exact_per_cent(many, total_requests)) for cause, many in failure_rows(cause_counts, errors)
+    ]
     return Table("Failures by cause", ("cause", "requests", "of all"), rows, optional_columns=("of all",))
 
 
@@ -221,7 +222,7 @@ def _request_metrics_table(
 def requests_per_node_table(per_node: Mapping[str, int], name_of: NodeNamer, row_noun: str = "node") -> Table:
     """Tabulate only each node's request count and its share of all requests."""
     sent = sum(per_node.values())
-    rows = [(name_of(node), count(many), per_cent(many, sent)) for node, many in sorted(per_node.items())]
+    rows = [(name_of(node), count(many), exact_per_cent(many, sent)) for node, many in sorted(per_node.items())]
     return Table(f"Requests per {row_noun}", (row_noun, "requests", "of all"), rows)
 
 

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from confman_tui.core.errors import Bottleneck
+from confman_tui.core.text.numbers import milliseconds, rate
 from confman_tui.presentation.tables.run_tables import confidence_margin_text
 from confman_tui.presentation.tables.table import Table
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
-from confman_tui.results.formatting import milliseconds, rate
 from confman_tui.results.model import RunSeries, SeriesKind
 from confman_tui.results.series_text import step_value_text
 from confman_tui.results.statistics.curve import (

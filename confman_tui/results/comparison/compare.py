@@ -9,7 +9,7 @@ from statistics import median
 from typing import Protocol
 
 from confman_tui.core.errors import Bottleneck, SkippedFileError, UsageError
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import plural_s
 from confman_tui.load.run_model import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES
 from confman_tui.results.comparison.comparability import (
     began_with_same_keys,
@@ -352,7 +352,7 @@ def _omitted_percentiles_note(metrics: Sequence[ComparedMetric]) -> str:
 
 
 def _too_few_samples_notes(compared: Sequence[MetricComparison], old: Side, new: Side) -> list[str]:
-    runs = " against ".join(f"{side.runs} {side.sample_kind}{'' if side.runs == 1 else 's'}" for side in (old, new))
+    runs = " against ".join(f"{side.runs} {side.sample_kind}{plural_s(side.runs)}" for side in (old, new))
     if has_enough_runs(old.samples, new.samples):
         lacking = any(one.verdict is ComparisonVerdict.TOO_FEW for one in compared)
         return ["too few runs have some of the metrics: four per side can show a difference"] if lacking else []

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from confman_tui.core.errors import Bottleneck, ExitReason
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import plural_s
 from confman_tui.results.comparison.experiment_answer import Answer, AnswerKind, MetricOfLoad, SampleReason
 from confman_tui.results.comparison.experiment_model import (
     SIDES,

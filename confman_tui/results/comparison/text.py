@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime
 from math import inf, log
 
+from confman_tui.core.text.numbers import plural_s, three_digits
 from confman_tui.results.comparison.drift import TAIL_DRIFT_FACTOR
 from confman_tui.results.comparison.model import (
     SMALL_CHANGE,
@@ -16,7 +17,7 @@ from confman_tui.results.comparison.model import (
     RunComparison,
     Side,
 )
-from confman_tui.results.formatting import one_line, three_digits
+from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DRIFT_FACTOR
 
 DISPLAY_UNITS = {
@@ -225,9 +226,9 @@ def _only_tail_latency_changed_note(comparison: RunComparison) -> str:
 def side_text(side_name: str, side: Side) -> str:
     """Describe the old or the new runs of a comparison: their title, number, start time and initial key count."""
     when = datetime.fromtimestamp(side.started).strftime("%Y-%m-%d %H:%M")
-    runs = f"{side.runs} {side.sample_kind}{'s' if side.runs != 1 else ''}"
+    runs = f"{side.runs} {side.sample_kind}{plural_s(side.runs)}"
     if 0 < side.samples < side.runs:
-        runs += f" ({side.samples} sample{'' if side.samples == 1 else 's'})"
+        runs += f" ({side.samples} sample{plural_s(side.samples)})"
     entries = "" if side.entries_before is None else f", {side.entries_before:,.0f} keys at start"
     return f"{side_name}: {one_line(side.title, 120)}, {runs} from {when}{entries}"
 

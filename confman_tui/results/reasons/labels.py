@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import re
 
+from confman_tui.core.text.numbers import name_list
 from confman_tui.history.example import Example
-from confman_tui.results.formatting import name_list
 from confman_tui.results.shown_names import NodeNames
 
 _LABEL_BY_SAVED_WORD = {

@@ -8,7 +8,7 @@ from enum import StrEnum
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.cluster.unobserved import Unobserved
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.elections.record.times import times_of
@@ -18,7 +18,7 @@ from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.formatting import NodeNamer as NodeNamer
-from confman_tui.results.formatting import name_list, node_display_name
+from confman_tui.results.formatting import node_display_name
 from confman_tui.results.number import duration, format_number
 from confman_tui.settings.faults.kinds import format_fault
 
@@ -59,7 +59,7 @@ def rate_change_text(rate: float) -> str:
 
 
 def user_change_text(users: int) -> str:
-    return "1 user" if users == 1 else f"{users} users"
+    return counted(users, "user", grouped=False)
 
 
 def generator_bound_text(bound: GeneratorBound) -> str:
@@ -177,7 +177,7 @@ def recovery_impact_text(recovery: NodeRecovery) -> str:
     if recovery.dip_s:
         parts.append(f"write throughput at {100 * (recovery.dip_share or 0.0):.0f} % for {recovery.dip_s:.2f} s")
     if recovery.writes_failed:
-        parts.append(f"{recovery.writes_failed:,} write{plural_s(recovery.writes_failed)} failed")
+        parts.append(f"{counted(recovery.writes_failed, 'write')} failed")
     if recovery.election_s is not None:
         parts.append(f"leader lost again after {recovery.election_s:.2f} s")
     return ", ".join(parts)

@@ -9,11 +9,12 @@ from math import inf
 
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact
+from confman_tui.core.text.numbers import name_list, seconds
 from confman_tui.elections.election import Election
 from confman_tui.elections.record.times import times_of
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.results.disruptions import Outage, RunFault, downtime_events
-from confman_tui.results.formatting import NodeNamer, name_list, node_display_name
+from confman_tui.results.formatting import NodeNamer, node_display_name
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.incident_text import (
     Incident,
@@ -48,14 +49,10 @@ def first_request_at(run: ScenarioResult) -> float:
 def time_in_run_text(result: ScenarioResult, at: float) -> str:
     """Format an epoch time as ``3.00 s`` since the first request or, as each repeat has its own, ``run 2, 3.00 s``."""
     if len(result.repeats) < 2:
-        return _seconds_text(at - first_request_at(result))
+        return seconds(at - first_request_at(result))
     zeros = [*(repeat.started - result.warmup_s for repeat in result.repeats[:-1]), first_request_at(result)]
     index = max(bisect_right(zeros, at + _SIMULTANEOUS_S) - 1, 0)
-    return f"run {result.repeats[index].number}, {_seconds_text(at - zeros[index])}"
-
-
-def _seconds_text(seconds: float) -> str:
-    return f"{seconds:z.2f} s"
+    return f"run {result.repeats[index].number}, {seconds(at - zeros[index])}"
 
 
 def incidents_of(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> tuple[Incident, ...]:

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from heapq import nlargest
 from typing import NamedTuple
 
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import counted
 from confman_tui.load.metrics.stalls import STALL_THRESHOLD_S
 from confman_tui.load.run_model import SLICES_PER_S, Cause, SecondSample
 from confman_tui.results.seconds_bucket import SlicedSecond
@@ -35,7 +35,7 @@ class Stall:
 
     @property
     def text(self) -> str:
-        return f"{self.users:,} user{plural_s(self.users)} stalled, {self.seconds:.2f} s"
+        return f"{counted(self.users, 'user')} stalled, {self.seconds:.2f} s"
 
 
 class FailedWait(NamedTuple):

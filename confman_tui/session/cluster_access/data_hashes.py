@@ -10,7 +10,7 @@ from typing import Final
 from confman_tui.clients.bounds import MAX_HEALTH_BYTES
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.core.errors import ClusterError
-from confman_tui.results.formatting import clock_time
+from confman_tui.core.text.numbers import clock_time
 from confman_tui.session.cluster_access.monitored_cluster import MonitoredCluster
 from confman_tui.systems.interface import Meaning
 from confman_tui.systems.signs import DataHash, HashResponse, signs_of

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.core.secret import hide_in_own_text
+from confman_tui.core.text.numbers import estimated_time
 from confman_tui.core.text.secret_forms import shown_variable
 from confman_tui.results.comparison.experiment_model import SIDES, Experiment, MeasuredLoad, SideName
 from confman_tui.results.comparison.experiment_text import differences_text
@@ -49,7 +50,7 @@ class ExperimentPlan:
         """The line that is shown first, with the estimated time."""
         experiment = self.experiment
         loads, pairs = ", ".join(one.name for one in experiment.loads), experiment.planned_pairs
-        total = time_text(2 * pairs * self.estimated_sample_s)
+        total = estimated_time(2 * pairs * self.estimated_sample_s)
         text = f"{pairs} pairs of {loads}, with {experiment.warmup_s:g} s of warm-up on each new cluster: {total}"
         text += f"; fewer than {MIN_PAIRS} pairs give numbers but no answer" if pairs < MIN_PAIRS else ""
         return f"{text}; {differences_text(experiment)}" if not experiment.differences else text
@@ -60,14 +61,6 @@ class ExperimentPlan:
         rounds = settings.demo_nodes if settings.fault == ROLLING_RESTART else 1
         loads = [settings.duration_s or one.duration_s for one in _scenarios_of(settings)] or [rounds * _DRILL_ROUND_S]
         return _START_AND_STOP_S + sum(self.experiment.warmup_s + seconds + _VERIFY_S for seconds in loads)
-
-
-def time_text(seconds: float) -> str:
-    """Format an estimated time, such as ``about 7 min``."""
-    minutes = round(seconds / 60)
-    if seconds < 90:
-        return f"about {max(5, round(seconds / 5) * 5)} s"
-    return f"about {minutes} min" if minutes < 120 else f"about {minutes / 60:.1f} h"
 
 
 def plan_experiment(resolved: ResolvedSettings, flags: Flags, environ: Mapping[str, str]) -> ExperimentPlan:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from confman_tui.core.errors import UsageError
-from confman_tui.results.formatting import name_list
+from confman_tui.core.text.numbers import name_list
 from confman_tui.settings.faults.kinds import POWER_CUT, FaultKind
 from confman_tui.settings.faults.patterns import RANDOM, Pattern
 from confman_tui.settings.faults.schedule import ALL, FaultStep

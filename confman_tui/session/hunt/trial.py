@@ -8,13 +8,13 @@ from itertools import groupby
 
 from msgspec import structs
 
+from confman_tui.core.text.numbers import name_list
 from confman_tui.faults.unsynced_report import CHECK as UNSYNCED_DATA
 from confman_tui.faults.unsynced_report import POWER_CUT_KEPT_UNSYNCED, DemoWithoutFsync
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.advice import advice_for_run
 from confman_tui.presentation.building.checks import shown_finding
 from confman_tui.results.comparison.experiment_text import pause_text
-from confman_tui.results.formatting import name_list
 from confman_tui.results.hunt.coverage import checked_operations_of, dropped_bytes_of, undecided_check_of
 from confman_tui.results.hunt.model import Happening, HuntTrial, Violation, ViolationKind
 from confman_tui.results.hunt.result import HUNT_WAS_STOPPED

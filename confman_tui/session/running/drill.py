@@ -14,13 +14,13 @@ from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import STATE_TEXT
 from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.core.event_loop import sleep_or_until_set
+from confman_tui.core.text.numbers import name_list, plural_s
 from confman_tui.elections.election import Election
 from confman_tui.faults.confirmation import confirmation_required_error, preview_drill, restart_order
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.faults.quorum import why_never_safe
 from confman_tui.load.run_model import RunOutcome
-from confman_tui.results.formatting import name_list
 from confman_tui.results.model import ScenarioResult
 from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import DrillEnded, DrillRound, DrillRoundEnded, Level, Phase, ScenarioEnded
@@ -61,7 +61,7 @@ async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillEnded | Non
     run = await _prepare_load(session, warmup_s)
     ended: DrillEnded | None = None
     if run is not None and await run.streams.start(session.stop_requested):
-        rounds = f"{plan.rounds} round{'s' if plan.rounds != 1 else ''} of {POWER_CUT if plan.power_cut else plan.kind}"
+        rounds = f"{plan.rounds} round{plural_s(plan.rounds)} of {POWER_CUT if plan.power_cut else plan.kind}"
         session.report_phase(Phase.DRILL, f"rolling restart of {plan.rounds} members" if plan.members else rounds)
         announce_run(session, run, rounds=plan.rounds)
         cluster = SessionDrillHost(session, run)

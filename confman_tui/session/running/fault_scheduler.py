@@ -13,9 +13,9 @@ from math import inf
 
 from confman_tui.checks.progress.tracker import ProgressTracker
 from confman_tui.core.clock import Clock
+from confman_tui.core.text.numbers import name_list
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.lifecycle import MAX_HOLD_UP_S, FaultCycle, FaultDuration
-from confman_tui.results.formatting import name_list
 from confman_tui.session.events import Level, Phase
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
 from confman_tui.session.running.schedule.progress import ActiveFault, ScheduleProgress

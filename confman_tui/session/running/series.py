@@ -10,7 +10,7 @@ from itertools import groupby
 from typing import Any
 
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.results.formatting import name_list
+from confman_tui.core.text.numbers import name_list
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
 from confman_tui.results.series_text import step_value_text
 from confman_tui.results.statistics.repeats import repetitions_of

@@ -16,7 +16,7 @@ from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_OK, Reason
 from confman_tui.core.event_loop import sleep_or_until_set
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import StopCause
@@ -86,7 +86,7 @@ class LateWriteCheck:
             return
         with self._running():
             await self._wait_for_late_effects(self._rejected_writes.last_write_ended_at + late_s)
-            self._report_phase(f"{count:,} rejected write{plural_s(count)} again, for late effects")
+            self._report_phase(f"{counted(count, 'rejected write')} again, for late effects")
             with contextlib.suppress(StoppedError):
                 waiting = self._cluster.monitor.wait_for(lambda view: bool(view.responding), _FIRST_RESPONSE_WAIT_S)
                 await unless_stopped(waiting, self._session.final_checks.stopped, 0.0)

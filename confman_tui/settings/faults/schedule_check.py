@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.core.quorum import quorum_of
+from confman_tui.core.text.numbers import counted
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import POWER_CUT_IS_LOCAL_TEXT, FaultKind
 from confman_tui.settings.faults.schedule import ALL, MAJORITY, REVIVE, FaultStep, Schedule, ScheduleError, revivals_of
@@ -35,9 +36,9 @@ def _check_means(step: FaultStep, methods: FaultInjectionMethods) -> None:
 
 def _check_node_count(step: FaultStep, nodes: int) -> None:
     if (number := max(end.node_number or 0 for end in step.both_directions)) > nodes:
-        raise ScheduleError(f"'{step}': there is no node {number}, the cluster has {_format_node_count(nodes)}")
+        raise ScheduleError(f"'{step}': there is no node {number}, the cluster has {counted(nodes, 'node')}")
     if step.peer and nodes < 3:
-        raise ScheduleError(f"'{step}' needs at least three nodes, and the cluster has {_format_node_count(nodes)}")
+        raise ScheduleError(f"'{step}' needs at least three nodes, and the cluster has {counted(nodes, 'node')}")
     if nodes == 1 and step.removes_node and step.target != ALL:
         raise ScheduleError(f"'{step}' takes the cluster's only node, and a cluster without any can't be measured")
 
@@ -67,10 +68,6 @@ def _node_count_of(step: FaultStep, nodes: int) -> int:
     return {ALL: nodes, MAJORITY: quorum_of(nodes)}.get(step.target, 1)
 
 
-def _format_node_count(count: int) -> str:
-    return f"{count} node{'s' if count > 1 else ''}"
-
-
 def _check_quorum(schedule: Schedule, nodes: int) -> None:
     """Raise ScheduleError unless a majority survives the faults that are never undone. Each ``leader`` or ``follower``
     target is assumed to hit a different node."""
@@ -86,7 +83,7 @@ def _check_quorum(schedule: Schedule, nodes: int) -> None:
                 others = " and ".join(f"'{other}'" for other in lasting[:-1])
                 together = f" together with {others}" if others else ""
                 raise ScheduleError(
-                    f"'{step}'{together} leaves no majority of {_format_node_count(nodes)} and is "
+                    f"'{step}'{together} leaves no majority of {counted(nodes, 'node')} and is "
                     "never undone: say for how "
                     "long, or add revive all"
                 )

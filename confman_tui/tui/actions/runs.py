@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from confman_tui.core.text import numbers
 from confman_tui.session.events import Phase
 from confman_tui.settings import scenarios
 from confman_tui.settings.options.load import CAPACITY_SCENARIO
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.settings.volume import SeedVolume
-from confman_tui.tui import numbers
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.table import RUN_ACTION_PREFIX
 from confman_tui.tui.screens.choice import ChoiceDialog

@@ -6,6 +6,8 @@ import math
 import time
 from dataclasses import dataclass, replace
 
+from confman_tui.core.text.numbers import format_span
+
 ZOOM_SPANS_S: tuple[float, ...] = (15.0, 30.0, 60.0, 120.0, 300.0, 600.0)
 
 _AXIS_STEP_S_BY_SPAN = {15.0: 0.5, 30.0: 1.0, 60.0: 2.0, 120.0: 4.0, 300.0: 10.0, 600.0: 20.0}
@@ -262,10 +264,6 @@ class TimeWindow:
         self._end = None
         if self._go_live_on_unfreeze:
             self.fitted_run, self._go_live_on_unfreeze = None, False
-
-
-def format_span(seconds: float) -> str:
-    return f"{seconds:.0f} s" if seconds < 120 else f"{seconds / 60:.0f} min"
 
 
 def format_clock(at: float, tenths: bool = False) -> str:

@@ -9,11 +9,10 @@ from dataclasses import dataclass, field
 
 from rich.cells import cell_len
 
-from confman_tui.checks.reads.finding import format_age
 from confman_tui.cluster.polling_mode import PROBE_IDLE_S
 from confman_tui.cluster.states import ALARMING_STATES, NodeState
+from confman_tui.core.text.numbers import format_age, seconds
 from confman_tui.presentation.graphs.gap_reasons import GapReason, unpolled_periods
-from confman_tui.results.formatting import seconds
 from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cells, text_cells
 from confman_tui.tui.charts.columns import Grid

@@ -6,7 +6,8 @@ from collections.abc import Callable, Iterator, Sequence
 
 from rich.cells import cell_len
 
-from confman_tui.presentation.graphs.graph import AxisUnit, Graph, Line, Point, milliseconds_label, rate_label
+from confman_tui.core.text.numbers import milliseconds_label, rate_label
+from confman_tui.presentation.graphs.graph import AxisUnit, Graph, Line, Point
 from confman_tui.tui.charts.cells import BLANK, Cells, write_text
 from confman_tui.tui.charts.legend import LINE_GLYPH
 from confman_tui.tui.charts.marks import MarkSpec, draw_marks

@@ -6,7 +6,8 @@ import math
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
-from confman_tui.presentation.graphs.graph import Axis, milliseconds_label, nice_step, rate_label
+from confman_tui.core.text.numbers import ago_label, elapsed_label, milliseconds_label, rate_label
+from confman_tui.presentation.graphs.graph import Axis, nice_step
 from confman_tui.tui.charts.axis import TimeAxis, format_clock
 
 _TICK_INTERVALS_S = (1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600)
@@ -38,27 +39,16 @@ def time_ticks(axis: TimeAxis, columns: int) -> list[tuple[float, str]]:
     if axis.origin is not None:
         step, offset = time_step(axis.span, columns), axis.origin - axis.start
         steps = range(max(0, math.ceil(-offset / step)), math.floor((axis.span - offset) / step) + 1)
-        return [(offset + step * i, _elapsed_text(step * i)) for i in steps]
+        return [(offset + step * i, elapsed_label(step * i)) for i in steps]
     if axis.live:
         step = time_step(axis.span, columns)
         count = math.floor(axis.span / step)
-        ticks = [(axis.span - step * i, _ago_text(step * i, step % 60 == 0)) for i in range(count, -1, -1)]
+        ticks = [(axis.span - step * i, ago_label(step * i, step % 60 == 0)) for i in range(count, -1, -1)]
         return [tick for tick in ticks if tick[0] > 0]
     step = time_step(axis.span, columns, min_columns=12)
     first = math.ceil(axis.start / step) * step
     moments = [first + step * i for i in range(math.floor((axis.end - first) / step) + 1)]
     return [(at - axis.start, format_clock(at)) for at in moments]
-
-
-def _elapsed_text(seconds: int) -> str:
-    minutes, rest = divmod(seconds, 60)
-    return (f"{minutes}m" if minutes else "") + (f"{rest}s" if rest or not minutes else "")
-
-
-def _ago_text(seconds: float, in_minutes: bool) -> str:
-    if seconds == 0:
-        return "now"
-    return f"-{seconds / 60:.0f}m" if in_minutes else f"-{seconds:.0f}s"
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,11 +8,11 @@ from textual.content import Content
 from textual.events import Click, MouseScrollDown, MouseScrollUp
 from textual.message import Message
 
+from confman_tui.core.text.numbers import counted
 from confman_tui.elections.events import ElectionEvent
 from confman_tui.presentation.graphs.of_election import ElectionPicture
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election.page import ElectionPage, ListLine, election_page, event_lines
-from confman_tui.tui.numbers import counted
 from confman_tui.tui.text import wrap
 from confman_tui.tui.widgets.lines import Lines
 
@@ -116,10 +116,10 @@ class ElectionPane(Lines):
         return page.listed[self._first_visible : self._first_visible + page.list_rows]
 
     def _list_heading(self, page: ElectionPage, events: int, width: int, look: ThemeStyles) -> Content:
-        parts = [counted(events, "event")]
+        parts = [counted(events, "event", grouped=False)]
         if self._first_visible:
-            parts.append(f"↑ {counted(self._first_visible, 'more row')}")
+            parts.append(f"↑ {counted(self._first_visible, 'more row', grouped=False)}")
         if (below := len(page.listed) - self._first_visible - page.list_rows) > 0:
-            parts.append(f"↓ {counted(below, 'more row')}")
+            parts.append(f"↓ {counted(below, 'more row', grouped=False)}")
         text = f" {' · '.join(parts)} "
         return Content.assemble(("─", look.disabled), (text, look.text), ("─" * (width - len(text) - 1), look.disabled))

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from textual.content import Content
 
+from confman_tui.core.text.numbers import plural_s
 from confman_tui.presentation.graphs.graph import Axis, log_ceil
 from confman_tui.results.comparison.experiment_model import SIDES, Experiment
 from confman_tui.results.comparison.model import ComparedMetric, ComparisonVerdict, MetricComparison
@@ -64,7 +65,7 @@ def sample_dots(
             ("●" if dots[at] == 1 else str(min(dots[at], 9)), f"bold {colours[role]}") if dots[at] else ("·", look.dim)
             for at in range(columns)
         ]
-        count = f" {dots.total()} sample{'' if dots.total() == 1 else 's'}"
+        count = f" {dots.total()} sample{plural_s(dots.total())}"
         lines.append(Content.assemble((side.ljust(_LABEL_WIDTH), f"bold {colours[role]}"), *cells, (count, look.dim)))
     low_text, middle_text, high_text = (
         format_value(value, metric.unit) for value in (axis.low, (axis.low + axis.high) / 2, axis.high)

@@ -11,11 +11,11 @@ from textual.containers import Vertical
 from textual.content import Content
 from textual.widgets import Static
 
+from confman_tui.core.text.numbers import counted
 from confman_tui.load.metrics.failure_groups import FailureGroup
 from confman_tui.load.run_model import CAUSE_TEXT
 from confman_tui.tui.failures.pane import FailureList, node_text, reply_text, time_text
 from confman_tui.tui.keys.border import CLOSE, BorderKeys, border_line
-from confman_tui.tui.numbers import counted
 from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.text import clean
@@ -66,7 +66,7 @@ class FailuresDialog(Dialog[None]):
         self._shown_inputs = inputs
         matching = [group for group in groups if self._matches(group)]
         self.pane.show(matching, self._names, " No failure matches." if groups else " No request has failed.")
-        total = counted(self._row.failures, "failed request")
+        total = counted(self._row.failures, "failed request", grouped=False)
         if self._search.value:
             total = f"{sum(group.count for group in matching):,} of {total} · {self._search.title_text}"
         self._frame.border_title = Content(clean(f"{self._scope_text} · {total}"))
@@ -102,7 +102,7 @@ class FailuresDialog(Dialog[None]):
             self.dismiss(None)
 
     def action_copy_text(self) -> None:
-        cast(DialogHost, self.app).copy(self.pane.plain_text, counted(len(self.pane.groups), "row"))
+        cast(DialogHost, self.app).copy(self.pane.plain_text, counted(len(self.pane.groups), "row", grouped=False))
 
 
 class ReplyDialog(Dialog[None]):
@@ -115,7 +115,7 @@ class ReplyDialog(Dialog[None]):
 
     def compose(self) -> ComposeResult:
         group = self._group
-        requests = counted(group.count, "request")
+        requests = counted(group.count, "request", grouped=False)
         if group.first_at is not None:
             requests += f", first seen {time_text(group.first_at)}, last seen {time_text(group.last_at)}"
         keys = ((cast(DialogHost, self.app).shown_key("copy"), "copy"), CLOSE)

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text.numbers import plural_s
 from confman_tui.settings.scenarios import CATALOGUE, WORKLOAD_HOTKEY, Scenario
 from confman_tui.settings.workload import OperationKind
 

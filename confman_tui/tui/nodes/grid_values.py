@@ -8,10 +8,10 @@ from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.health.model import MemberHealth, Problem
 from confman_tui.cluster.metrics.history import SLOW_MS
 from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, NodeState, NodeView
+from confman_tui.core.text import numbers
+from confman_tui.core.text.numbers import short_milliseconds, three_digits
 from confman_tui.load.run_model import NodeSample
-from confman_tui.results.formatting import three_digits
 from confman_tui.settings.values import format_size
-from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.nodes.grid import NamedValue
@@ -147,8 +147,8 @@ class NodeValues:
     def _durations(self, name: str, durations: Durations) -> Iterator[NamedValue]:
         if durations.mean_ms is None:
             return
-        yield self._cell(name, _milliseconds_text(durations.mean_ms))
-        peak = _milliseconds_text(durations.peak_ms)
+        yield self._cell(name, short_milliseconds(durations.mean_ms))
+        peak = short_milliseconds(durations.peak_ms)
         is_slow = durations.slowest_over_ms >= SLOW_MS
         if durations.p99_ms is None:
             yield self._cell(f"{name} max", f"≤ {peak}", is_problem=is_slow)
@@ -172,7 +172,3 @@ class NodeValues:
             yield self._cell("quota", share, is_problem=self._has_problem(Problem.QUOTA))
         if member.version:
             yield self._cell("version", clean(member.version, 24))
-
-
-def _milliseconds_text(ms: float) -> str:
-    return f"{ms:.1f} ms" if ms < 10 else f"{ms:.0f} ms"

@@ -10,11 +10,11 @@ from textual.content import Content
 from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Severity
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import STATE_TEXT, NodeState
+from confman_tui.core.text import numbers
 from confman_tui.core.text.log_lines import LogLevel, message_of
 from confman_tui.load.run_model import CAUSE_TEXT
 from confman_tui.presentation.tables.health_tables import SEVERITY_TONES
 from confman_tui.results.timeline.incident_text import fault_text
-from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.nodes.faults import faults_in_effect

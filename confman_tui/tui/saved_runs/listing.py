@@ -11,14 +11,14 @@ from functools import partial
 from rich.cells import cell_len
 
 from confman_tui.core.errors import Reason
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text import numbers
+from confman_tui.core.text.numbers import counted
 from confman_tui.presentation.commands.run_listing import METRIC_COLUMNS, metric_text
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.related_runs import EXPERIMENT, HUNT, collapsed_steps, step_count_text, step_setting_text
 from confman_tui.results.suites import Suite
 from confman_tui.results.verdict import State
 from confman_tui.settings.tiers import DEFAULT_TIER
-from confman_tui.tui import numbers
 from confman_tui.tui.text import clean, fit
 
 
@@ -291,7 +291,7 @@ def details_line(row: RunRow) -> str:
     pieces = [parts, run.label, run.cluster.name]
     metrics = run.metrics
     if metrics.elections:
-        pieces.append(numbers.counted(metrics.elections, "election"))
+        pieces.append(numbers.counted(metrics.elections, "election", grouped=False))
     if metrics.longest_without_writes_s is not None:
         pieces.append(f"{metric_text(run, 'downtime')} write downtime")
     if metrics.client_stall_s is not None:
@@ -308,7 +308,7 @@ def _setup_texts(run: Manifest) -> list[str]:
     if run.kind != "scenario":
         pieces.append(run.kind)
     if run.users:
-        pieces.append(f"{run.users:,} user{plural_s(run.users)}")
+        pieces.append(counted(run.users, "user"))
     if run.tier and run.tier != DEFAULT_TIER:
         pieces.append(f"tier {run.tier}")
     if run.rate is not None:

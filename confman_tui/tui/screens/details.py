@@ -11,13 +11,13 @@ from textual.app import ComposeResult
 from textual.containers import Container
 from textual.widgets import Static
 
+from confman_tui.core.text.numbers import clock_time, count, format_target_rate, milliseconds
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.presentation.tables import run_tables as tables
 from confman_tui.presentation.tables.reply_table import failed_requests_table
 from confman_tui.presentation.tables.table import NO_TABLE, Table
-from confman_tui.results.formatting import clock_time, count, format_target_rate, milliseconds
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.incident_text import generator_bound_text
 from confman_tui.settings.scenarios import DRILL_NAME

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from textual.app import ComposeResult
 from textual.widgets import Input, Static
 
-from confman_tui.results.formatting import name_list
+from confman_tui.core.text.numbers import name_list
 from confman_tui.session.cluster_access import other_endpoints
 from confman_tui.settings import Settings
 from confman_tui.tui.keys.border import ENTER_OR_ESCAPE

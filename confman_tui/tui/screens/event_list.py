@@ -8,8 +8,8 @@ from typing import ClassVar, cast
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
+from confman_tui.core.text.numbers import counted
 from confman_tui.tui.keys.border import CLOSE
-from confman_tui.tui.numbers import counted
 from confman_tui.tui.screens.dialog import Dialog, DialogHost
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.widgets.log_pane import EventLogPane
@@ -83,4 +83,4 @@ class EventsDialog(Dialog[None]):
 
     def action_copy_text(self) -> None:
         lines = [entry.plain_text for entry in self.pane.entries[:MAX_EVENTS]]
-        cast(DialogHost, self.app).copy("\n".join(lines), counted(len(lines), "line"))
+        cast(DialogHost, self.app).copy("\n".join(lines), counted(len(lines), "line", grouped=False))

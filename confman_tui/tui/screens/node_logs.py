@@ -14,8 +14,8 @@ from textual.content import Content
 from textual.events import Click
 
 from confman_tui.cluster.node_logs import NodeLogLine
+from confman_tui.core.text import numbers
 from confman_tui.core.text.log_lines import LogLevel, level_of, message_of
-from confman_tui.tui import numbers
 from confman_tui.tui.charts.inside_nodes import mark_glyph
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.border import CLOSE, BorderKeys, border_line
@@ -203,7 +203,7 @@ class NodeLogsDialog(Dialog[None]):
     def _search_text(self) -> str:
         if not self._search.value:
             return ""
-        text = f"{self._search.title_text}: {numbers.counted(len(self._pane.lines), 'line')}"
+        text = f"{self._search.title_text}: {numbers.counted(len(self._pane.lines), 'line', grouped=False)}"
         if self._matches_at_lower_levels:
             text += f", {self._matches_at_lower_levels:,} more at lower levels"
         return text

@@ -10,8 +10,8 @@ from textual.containers import Container
 from textual.content import Content
 from textual.widgets import Static
 
+from confman_tui.core.text.numbers import milliseconds
 from confman_tui.presentation.building.run_pages import series_page
-from confman_tui.results.formatting import milliseconds
 from confman_tui.session.events import Phase
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys.table import shown_key

@@ -11,6 +11,7 @@ from confman_tui.cluster.health.model import HealthFinding
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import FactKind
+from confman_tui.core.text import numbers
 from confman_tui.elections.election import Election
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline import incident_text
@@ -37,7 +38,6 @@ from confman_tui.session.events import (
     WindowRevised,
 )
 from confman_tui.settings.faults.kinds import ALL_FAULTS
-from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import FAULT_UNDONE_GLYPH
 from confman_tui.tui.election_summary import election_duration_s, why_text
 from confman_tui.tui.election_summary import election_summary_text as election_text

@@ -9,10 +9,10 @@ from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import reads_finding
 from confman_tui.cluster.health.model import HealthFinding, Problem
 from confman_tui.cluster.states import Fact, FactKind
+from confman_tui.core.text.numbers import name_list
 from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding, FindingStatus
-from confman_tui.results.formatting import name_list
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
 from confman_tui.results.verdict import finding_label, label_of, verdict_of
 from confman_tui.session import event_text, events

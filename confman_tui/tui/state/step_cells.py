@@ -5,19 +5,20 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from confman_tui.core.text import numbers
+from confman_tui.core.text.numbers import two_decimals
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.page import Tone
 from confman_tui.presentation.tables.drill_table import faulted_node_name, winner_name
 from confman_tui.presentation.tables.series_table import trial_outcome_text
 from confman_tui.results.capacity import Trial, TrialOutcome
-from confman_tui.results.formatting import two_decimals
 from confman_tui.results.model import DrillRound, ScenarioResult, SeriesKind
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.drill_rounds import round_downtime, round_metrics
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.events import ScenarioStarted
-from confman_tui.tui import numbers
+from confman_tui.settings.values import format_size
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.steps import ListedStep, StepColumn
 
@@ -55,7 +56,7 @@ def setting_cells(started: ScenarioStarted) -> dict[str, str]:
     return {
         "scenario": started.shown_name,
         "users": numbers.count(started.users),
-        "payload": numbers.size(started.payload_bytes),
+        "payload": format_size(started.payload_bytes),
         "keys": numbers.count(started.entries_before),
         "rate": "" if started.rate is None else numbers.format_target_rate(started.rate),
     }

@@ -9,8 +9,8 @@ from functools import cached_property
 
 from rich.cells import cell_len
 
+from confman_tui.core.text.numbers import counted
 from confman_tui.presentation.page import Tone
-from confman_tui.tui.numbers import counted
 from confman_tui.tui.time_series.store import History
 
 SECONDS_ROUNDED_TO = 5
@@ -160,11 +160,11 @@ def progress_text(steps: Steps) -> str:
     count = len(steps.entries)
     planned = steps.planned
     if planned is None or count > planned or (steps.has_ended and (steps.may_end_sooner or count == planned)):
-        return counted(count, steps.noun) if steps.running is None else f"{steps.noun} {count}"
+        return counted(count, steps.noun, grouped=False) if steps.running is None else f"{steps.noun} {count}"
     of = "of at most" if steps.may_end_sooner else "of"
     if steps.may_end_sooner and steps.expected is not None:
         of = "of about"
         planned = max(steps.expected, count)
     if steps.running is None:
-        return f"{count} {of} {counted(planned, steps.noun)}"
+        return f"{count} {of} {counted(planned, steps.noun, grouped=False)}"
     return f"{steps.noun} {count} {of} {planned}"

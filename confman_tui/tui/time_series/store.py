@@ -10,8 +10,8 @@ from itertools import pairwise
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
+from confman_tui.core.text.numbers import format_target_rate
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.formatting import format_target_rate
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.results.timeline.incident_text import user_change_text
 from confman_tui.results.timeline.roles import MAX_RECORDS, Track

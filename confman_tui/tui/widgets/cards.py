@@ -15,10 +15,10 @@ from confman_tui.clients.metrics.activity import Durations
 from confman_tui.cluster.health.model import Problem
 from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
 from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, STATE_TEXT, NodeState, NodeView
+from confman_tui.core.text import numbers
 from confman_tui.results.formatting import node_display_name
 from confman_tui.settings.faults.kinds import ALL_FAULTS, PAST_TENSE, FaultKind, format_amount
 from confman_tui.settings.values import MB, format_size
-from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import FAULT_GLYPH, FAULT_UNDONE_GLYPH, STATE_GLYPHS
 from confman_tui.tui.colours import STATE_HELP, ThemeStyles
 from confman_tui.tui.layout import CardStyle
@@ -380,10 +380,13 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, loo
         ]
         parts.append(Part(f"{recent.pending} pending" if recent.pending else "", look.dim, 5))
     if minute is not None:
-        parts.append(Part(_count_text(minute.to_candidate, "campaign", "campaigns"), look.text, 1))
-        parts.append(Part(_count_text(minute.pre_votes, "pre-vote", "pre-votes"), look.dim, 4))
+        campaigns = numbers.counted(minute.to_candidate, "campaign", grouped=False)
+        pre_votes = numbers.counted(minute.pre_votes, "pre-vote", grouped=False)
+        parts.append(Part(campaigns if minute.to_candidate else "", look.text, 1))
+        parts.append(Part(pre_votes if minute.pre_votes else "", look.dim, 4))
         parts.append(Part("log compaction" if minute.deleted_bytes else "", look.dim, 3))
-    parts.append(Part(_count_text(history.slow_applies[node], "slow apply", "slow applies"), look.text, 2))
+    if slow := history.slow_applies[node]:
+        parts.append(Part(numbers.counted(slow, "slow apply", plural="slow applies", grouped=False), look.text, 2))
     return fit_line(width, parts, gap=" · ") if any(part.text for part in parts) else None
 
 
@@ -392,15 +395,7 @@ def _durations_part(name: str, durations: Durations, rank: int, look: ThemeStyle
     if durations.mean_ms is None:
         return Part("")
     if durations.slowest_over_ms < SLOW_MS:
-        return Part(f"{name} {_format_ms(durations.mean_ms)} ms", look.dim, rank)
+        return Part(f"{name} {numbers.short_milliseconds(durations.mean_ms)}", look.dim, rank)
     if durations.p99_ms is None:
-        return Part(f"▲ {name} over {_format_ms(durations.slowest_over_ms)} ms", look.warn)
-    return Part(f"▲ {name} p99 {_format_ms(durations.p99_ms)} ms", look.warn)
-
-
-def _format_ms(ms: float) -> str:
-    return f"{ms:.1f}" if ms < 10 else f"{ms:.0f}"
-
-
-def _count_text(count: int, singular: str, plural: str) -> str:
-    return "" if not count else f"1 {singular}" if count == 1 else f"{count} {plural}"
+        return Part(f"▲ {name} over {numbers.short_milliseconds(durations.slowest_over_ms)}", look.warn)
+    return Part(f"▲ {name} p99 {numbers.short_milliseconds(durations.p99_ms)}", look.warn)

@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from textual.content import Content
 
 from confman_tui.cluster.health.model import ClusterHealth, Health, Problem
+from confman_tui.core.text.numbers import counted
 from confman_tui.presentation.tables.health_tables import failure_tolerance_text, health_tone, health_word
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
-from confman_tui.tui.numbers import counted
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.runner_status import RunnerStatus
 from confman_tui.tui.text import GAP, Part, clean, fit, fit_line
@@ -33,7 +33,7 @@ class Header(FrameLines):
         )
         right = header_parts.activity_parts(frame, look, width)
         if frame.events_behind is not None:
-            behind = counted(frame.events_behind, "event")
+            behind = counted(frame.events_behind, "event", grouped=False)
             frozen = f" ‖ view held · {behind} behind · {shown_key('hold', frame.state.keymap)} resumes "
             right = [Part(frozen, look.badge(look.warn), 1, f" ‖ held · {behind} behind ")]
         left = [header_parts.writes_badge(frame, look), header_parts.leader_status(state, look)]

@@ -12,19 +12,18 @@ from confman_tui.cluster.states import (
     ClusterView,
     NodeState,
 )
-from confman_tui.core.text.plural import plural_s
+from confman_tui.core.text import numbers
+from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.load.metrics.bottleneck import CPU_LIMIT
 from confman_tui.load.metrics.saturation import GeneratorLimit, bottleneck_of_second, exceeded_limit
 from confman_tui.load.run_model import REFUSAL_CAUSES, SecondSample
 from confman_tui.presentation.tables.result_notes import read_routing_text
-from confman_tui.results.formatting import name_list
 from confman_tui.results.timeline.watch_summary import WatchSummary
 from confman_tui.session.events import ConfigurationChanged, Phase
 from confman_tui.settings.options.demo import timeout_range_text, timing_text
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.tiers import DEFAULT_TIER
-from confman_tui.settings.values import KB
-from confman_tui.tui import numbers
+from confman_tui.settings.values import KB, format_size
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
@@ -78,7 +77,7 @@ def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
         why = f": writes {reason.kind}" if reason is not None and reason.had_leader else ""
         return Part(f" ✕ WRITE DOWNTIME{why} ", look.badge(look.alarm), 0, " ✕ DOWNTIME ", 4)
     if state.running_scenario is not None and (sample := state.sample) is not None and sample.still_stalled:
-        users = f"{sample.still_stalled:,} user{plural_s(sample.still_stalled)}"
+        users = counted(sample.still_stalled, "user")
         return Part(f" ▲ client stall · {users} ", look.badge(look.warn), 0, " ▲ stall ", 4)
     if state.last_ack is None or now - state.last_ack > MAX_ACK_AGE_S + 0.5:
         if _load_is_refused(state):
@@ -147,7 +146,7 @@ def election_counts(summary: WatchSummary, look: ThemeStyles) -> Part:
     causes = ", ".join(f"{count} {cause}" for cause, count in counts.items())
     if not total:
         return Part("")
-    text = numbers.counted(total, "election")
+    text = numbers.counted(total, "election", grouped=False)
     full_text = f"{text}: {causes} · longest without a leader {numbers.short_seconds(summary.longest_leaderless_s)}"
     return Part(full_text, look.text, 1, text)
 
@@ -388,7 +387,7 @@ def replay_badge(position: ReplayPosition, look: ThemeStyles) -> Part:
 def _chosen_parameter_texts(config: NextRuns) -> list[str]:
     changed = []
     if config.users is not None:
-        changed.append(numbers.counted(config.users, "user"))
+        changed.append(numbers.counted(config.users, "user", grouped=False))
     if config.rate_steps:
         changed.append(f"{','.join(map(str, config.rate_steps))}/s")
     elif config.rate is not None:
@@ -396,7 +395,7 @@ def _chosen_parameter_texts(config: NextRuns) -> list[str]:
     if config.user_steps:
         changed.append(f"{','.join(map(str, config.user_steps))} users")
     if config.payload_steps:
-        changed.append(",".join(numbers.size(size).replace(" ", "") for size in config.payload_steps))
+        changed.append(",".join(format_size(size).replace(" ", "") for size in config.payload_steps))
     if config.duration_s is not None:
         changed.append(f"{config.duration_s:g} s")
     if config.warmup_s:
@@ -411,7 +410,7 @@ def _chosen_parameter_texts(config: NextRuns) -> list[str]:
 
 
 def _data_part(config: ConfigurationChanged, look: ThemeStyles) -> Part:
-    size = numbers.size(config.payload_bytes)
+    size = format_size(config.payload_bytes)
     keys = numbers.count(config.namespaces * config.keys_per_namespace)
     return Part(f"tier {config.tier}: seeds {keys} keys · {size}", look.text, 5, f"tier {config.tier} · {size}", 8)
 

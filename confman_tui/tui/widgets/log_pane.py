@@ -11,8 +11,8 @@ from textual.content import Content
 from textual.events import Click, MouseScrollDown, MouseScrollUp
 from textual.message import Message
 
+from confman_tui.core.text import numbers
 from confman_tui.elections.election import Election
-from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_messages import ElectionChosen
 from confman_tui.tui.keys.border import BorderKeys, border_line
@@ -218,11 +218,13 @@ class EventLogPane(Lines, can_focus=True):
     def _update_border_titles(self) -> None:
         title = "events" if self.topic is None else f"events · {self.topic.value} only"
         if self.searched_words:
-            title += f" · /{clean(self.searched_words, 30)}: {numbers.counted(len(self.entries), 'event')}"
+            title += (
+                f" · /{clean(self.searched_words, 30)}: {numbers.counted(len(self.entries), 'event', grouped=False)}"
+            )
         # The chosen line stays in place while new ones come. The title says so, or the log would seem to have stopped.
         place = f"{self.cursor + 1} of {len(self.entries)} · home newest" if self.cursor else ""
         if self._selected_rows_hidden_below:
-            place = f"↓ {numbers.counted(self._selected_rows_hidden_below, 'more row')}"
+            place = f"↓ {numbers.counted(self._selected_rows_hidden_below, 'more row', grouped=False)}"
         if (title, place, self.border_keys) != self._titles:
             self._titles = (title, place, self.border_keys)
             self.border_title = Content(title)

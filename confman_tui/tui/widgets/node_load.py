@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from confman_tui.core.text import numbers
+from confman_tui.core.text.numbers import compact_rate, compact_seconds
 from confman_tui.load.run_model import NodeSample, SecondSample
 from confman_tui.session.events import Phase
-from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.outliers import is_outlier
@@ -32,10 +33,10 @@ def load_parts(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
     per_s = requests.ok / (sample.end - sample.start)
     style = look.strong if requests.ok else look.dim
     problems = _problem_parts(requests, look)
-    parts = [Part(f"{numbers.rate(per_s) if per_s else 0} req/s", style, 1, _short_rate(per_s), _SHORTENED_AT_RANK)]
+    parts = [Part(f"{numbers.rate(per_s) if per_s else 0} req/s", style, 1, compact_rate(per_s), _SHORTENED_AT_RANK)]
     if requests.p99_us is not None:
         text = f"p99 {numbers.milliseconds(requests.p99_us)} ms"
-        short = _short_duration(requests.p99_us / 1e6)
+        short = compact_seconds(requests.p99_us / 1e6)
         mark = ""
         if is_outlier(sample, node):
             mark = "▲"
@@ -59,18 +60,6 @@ def _problem_parts(requests: NodeSample, look: ThemeStyles) -> list[Part]:
         parts.append(Part(f"{requests.failed:,} failed", look.alarm, terse=("fails",)))
     if requests.is_hanging:
         text = f"waiting {numbers.short_seconds(requests.waiting_s)}"
-        short = f"wait {_short_duration(requests.waiting_s)}"
+        short = f"wait {compact_seconds(requests.waiting_s)}"
         parts.append(Part(text, look.warn, 0, short, _SHORTENED_AT_RANK, ("waits",)))
     return parts
-
-
-def _short_rate(per_s: float) -> str:
-    return f"{per_s:.0f}/s" if per_s < 999.5 else f"{_two_digits(per_s / 1000)}k/s"
-
-
-def _short_duration(seconds: float) -> str:
-    return f"{_two_digits(seconds * 1000)}ms" if seconds < 0.9995 else f"{_two_digits(seconds)}s"
-
-
-def _two_digits(value: float) -> str:
-    return f"{value:.1f}" if value < 9.95 else f"{value:.0f}"

@@ -8,9 +8,9 @@ from textual.content import Content
 from textual.events import Click
 
 from confman_tui.cluster.states import STATE_TEXT, NodeState
+from confman_tui.core.text import numbers
 from confman_tui.results.formatting import node_display_name
 from confman_tui.session.events import Phase
-from confman_tui.tui import numbers
 from confman_tui.tui.charts.palette import STATE_GLYPHS
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.keymap import name_of_shown_key

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from confman_tui.core.text import numbers
+from confman_tui.core.text.numbers import clock_time
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.tables.result_notes import user_range_text
 from confman_tui.results.comparison.comparability import differing_key_counts, shown_comparison
-from confman_tui.results.formatting import clock_time
 from confman_tui.results.model import Change, ScenarioResult
 from confman_tui.session.events import Phase, ScenarioStarted
-from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.keys.table import shown_key
 from confman_tui.tui.state.frame import Frame

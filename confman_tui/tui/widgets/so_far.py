@@ -10,14 +10,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from confman_tui.checks.client_stall import ClientStall, worst_stall
+from confman_tui.core.text import numbers
+from confman_tui.core.text.numbers import seconds
 from confman_tui.elections.election import Election
 from confman_tui.elections.record.times import times_of
 from confman_tui.results.disruptions import Outage
-from confman_tui.results.formatting import seconds
 from confman_tui.results.statistics.drill_rounds import drill_headline_metrics, measured_downtimes
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.timeline.waits import Stall
-from confman_tui.tui import numbers
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_summary import cost_text, election_duration_s, headline_text
 from confman_tui.tui.state.frame import Frame
@@ -196,5 +196,5 @@ def _warning_so_far(state: UiState) -> str:
     if state.drill_row.has_stale_reads:
         return "stale reads"
     if inconclusive := sum(not round_.judged for round_ in rounds):
-        return f"{numbers.counted(inconclusive, 'round')} inconclusive"
+        return f"{numbers.counted(inconclusive, 'round', grouped=False)} inconclusive"
     return ""

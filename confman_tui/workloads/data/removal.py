@@ -13,6 +13,7 @@ from confman_tui.clients.errors import DeniedError
 from confman_tui.clients.leader_requests import LeaderGetter, LeaderRequests, ProgressCallback, StoppedError
 from confman_tui.cluster.states import ClusterView
 from confman_tui.core.errors import ClusterError
+from confman_tui.core.text.numbers import counted
 from confman_tui.settings.tiers import (
     SHARED_NAMESPACES,
     TIERS,
@@ -87,7 +88,7 @@ async def take_inventory(
         if not force:
             free -= {*of_tier, *SHARED_NAMESPACES}
     count = len(paths - found) if client.system.facts.has_namespaces else 0
-    others = f"{count:,} namespace{'s' if count != 1 else ''}" if count else ""
+    others = counted(count, "namespace") if count else ""
     return DataInventory(others, tuple(sorted(free)), tuple(used))
 
 

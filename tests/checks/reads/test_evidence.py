@@ -6,7 +6,8 @@ from hypothesis import strategies as st
 
 from confman_tui.checks.reads.analysis import analyse_reads
 from confman_tui.checks.reads.evidence import Anomaly, explain_violation, violation_evidence
-from confman_tui.checks.reads.finding import format_age, reads_finding
+from confman_tui.checks.reads.finding import reads_finding
+from confman_tui.core.text.numbers import format_age
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.wording.finding_text import finding_text
 from tests.support.operations import register_read, register_write

@@ -14,7 +14,7 @@ from confman_tui.checks.durability.replicas import ReplicaReader
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.cluster.caught_up import GIVE_UP_AFTER_DOWN_S, CatchUpTracker, LaggingNode, nodes_to_wait_for
 from confman_tui.cluster.states import ClusterView, NodeState
-from confman_tui.results.formatting import name_list
+from confman_tui.core.text.numbers import name_list
 from confman_tui.session.events import Phase
 from confman_tui.session.session import Session
 from confman_tui.session.shutdown_deadline import STALL_TIMEOUT_S

@@ -10,8 +10,8 @@ from textual.binding import Binding, BindingType
 from textual.message import Message
 
 from confman_tui.cluster.states import STATE_TEXT, NodeState
+from confman_tui.core.text.numbers import counted, seconds
 from confman_tui.presentation.graphs.gap_reasons import GapReason
-from confman_tui.results.formatting import seconds
 from confman_tui.results.timeline.incident_text import outage_cause
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow, format_clock
 from confman_tui.tui.charts.columns import Grid
@@ -23,7 +23,6 @@ from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.charts.stack import TimeStack
 from confman_tui.tui.election_messages import BandClicked
 from confman_tui.tui.node_names import display_names, name_of
-from confman_tui.tui.numbers import counted
 from confman_tui.tui.text import clean
 from confman_tui.tui.time_series.store import History, Moment
 from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
@@ -206,7 +205,7 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             title = f"{missing} · {self._window.title}"
         titles = [(title, "")]
         if changes := len(history.timeline.roles.leader_changes(axis.start, axis.end)):
-            titles.append((counted(changes, "leader change"), ""))
+            titles.append((counted(changes, "leader change", grouped=False), ""))
         self.show_picture(picture, self.parts_that_fit(titles, " · ") or titles[:1], self.parts_that_fit(parts, gap))
 
     def _subtitle_at_cursor(self, moment: Moment, gap: GapReason | None, axis: TimeAxis) -> list[TitlePart]:
