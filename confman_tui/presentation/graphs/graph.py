@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Literal
 
+from confman_tui.core.text.numbers import format_elapsed as format_elapsed  # the renderers import nothing of `core`
 from confman_tui.core.text.numbers import milliseconds_label, rate_label
 
 Point = tuple[float, float]

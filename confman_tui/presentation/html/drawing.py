@@ -11,8 +11,18 @@ from math import inf
 
 from markupsafe import Markup
 
-from confman_tui.core.text.numbers import format_elapsed
-from confman_tui.presentation.graphs.graph import Axis, AxisUnit, Graph, Lane, Line, Mark, Point, Span, Swimlanes
+from confman_tui.presentation.graphs.graph import (
+    Axis,
+    AxisUnit,
+    Graph,
+    Lane,
+    Line,
+    Mark,
+    Point,
+    Span,
+    Swimlanes,
+    format_elapsed,
+)
 from confman_tui.presentation.html import shapes
 from confman_tui.presentation.html.palette import GRID_COLOUR, ink_on
 from confman_tui.presentation.html.svg import colour, format_coordinate, path_data, tag
