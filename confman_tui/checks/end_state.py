@@ -14,14 +14,13 @@ from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.states import ClusterView, NodeState, NodeView
 from confman_tui.cluster.unobserved import Blindness
 from confman_tui.core.errors import EXIT_OK, EXIT_UNAVAILABLE, Reason
+from confman_tui.core.silence import MIN_FINAL_OUTAGE_S
 from confman_tui.faults.statements import DownAgain, FaultNotUndone, WritesDidNotResume
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import NodeCondition, Quote, SavedStatement, Statement, without_repetitions
 
 CHECK = "end state"
 NODES_CHECK = "nodes"
-MIN_FINAL_OUTAGE_S = 2.0
-"""A shorter outage at the end of a run may be an ordinary election, a slow write or a late poll."""
 _ALSO_CAUSED_BY_FAULTS = (Problem.VOTERS_MISSING, Problem.UNREACHABLE)
 
 

@@ -8,12 +8,13 @@ from dataclasses import replace
 from math import inf
 from threading import RLock
 
-from confman_tui.checks.stalled_writes import STALL_THRESHOLD_S, SlowWrite
+from confman_tui.checks.stalled_writes import SlowWrite
 from confman_tui.cluster.downtime.causes import DowntimeExplainer
 from confman_tui.cluster.downtime.write_record import IDLE_S
 from confman_tui.cluster.downtime.write_stream import WriteActivity, WriteStream, take_all
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import WRITES, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome

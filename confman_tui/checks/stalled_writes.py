@@ -6,10 +6,9 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
+from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.elections.election import Election
 
-STALL_THRESHOLD_S = 1.0
-"""A write is stalled if it still has no response this long after other writes have resumed following an election."""
 _REPORT_DELAY_S = 1.0
 """Stalled writes end one after another; they are reported once none has ended for this long."""
 _MAX_REQUEST_S = 130.0

@@ -14,9 +14,8 @@ from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import REFUSAL_STATES, ClusterView, Fact, FactKind, Poll, PollKind
 from confman_tui.cluster.unobserved import Blindness, Unobserved, UnobservedTime
 from confman_tui.core.errors import Bottleneck
+from confman_tui.core.silence import MIN_UNOBSERVED_S
 
-MIN_UNOBSERVED_S = 1.0
-"""A shorter time without evidence, beyond the poll interval, is a hiccup of a busy machine and is not reported."""
 _SAME_MOMENT_S = 0.1
 """Paths that fail or return within this time of each other do so together."""
 _OF_ENDPOINTS = (FactKind.NODE_DOWN, FactKind.NOT_ANSWERING, FactKind.NODE_WRONG, FactKind.NODE_BACK)

@@ -23,11 +23,11 @@ from confman_tui.clients.poll_kind import TIMED_OUT
 from confman_tui.clients.redirects import FOLLOWED_STATUSES, UNSAFE_STATUSES, format_location
 from confman_tui.clients.throttle import Throttle, retry_after_s
 from confman_tui.clients.tls import plain_context
-from confman_tui.cluster.polling_mode import DEFAULT_POLL_S, LATE_POLL_S, POLL_TIMEOUT_S
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.clock import now as program_clock
 from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.silence import DEFAULT_POLL_S, DEFAULT_POLL_TIMEOUT_S, LATE_POLL_S
 from confman_tui.settings.values import format_size
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import (
@@ -160,7 +160,7 @@ class _NodePoller:
             async with asyncio.timeout(limit_s):
                 response = await self._transport.handle_async_request(request)
         except TimeoutError:
-            if self._clock() - began > limit_s + POLL_TIMEOUT_S:
+            if self._clock() - began > limit_s + DEFAULT_POLL_TIMEOUT_S:
                 raise _ProcessStalledError from None
             raise
         body = b"".join(response.iter_raw())
@@ -245,7 +245,7 @@ class Poller:
         on_poll: Callable[[Poll], None],
         *,
         poll_s: float = DEFAULT_POLL_S,
-        deadline_s: float = POLL_TIMEOUT_S,
+        deadline_s: float = DEFAULT_POLL_TIMEOUT_S,
         on_late: Callable[[str], None] = lambda node: None,
         clock: Clock = program_clock,
         tls: ssl.SSLContext | None = None,

@@ -10,22 +10,22 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 
 from confman_tui.cluster.states import FAILED_STATES, HEALTHY_STATES, REFUSAL_STATES, ClusterView, Poll, PollKind
+from confman_tui.core.silence import (
+    DEFAULT_FAST_POLL_S,
+    DEFAULT_POLL_S,
+    DEFAULT_POLL_TIMEOUT_S,
+    LATE_FIRST_WRITE_S,
+    LATE_POLL_S,
+    LATE_WRITE_S,
+)
 
-DEFAULT_POLL_S = 0.25
-DEFAULT_FAST_POLL_S = 0.05
-POLL_TIMEOUT_S = 0.39
 PROBE_TIMEOUT_S = 2.0
 PROBE_IDLE_S = 1.0
 """The interval between probe writes in normal mode, while no run is in progress."""
 FAST_PROBE_INTERVAL_S = 0.05
 HEALTHY_BEFORE_NORMAL_MODE_S = 3.0
-LATE_POLL_S = 0.2
-"""A poll that takes longer than this starts fast mode."""
-LATE_WRITE_S = 0.2
-"""A write starts fast mode if it takes longer than both this and `LATE_WRITE_P99_FACTOR` times the p99."""
 LATE_WRITE_P99_FACTOR = 4.0
-LATE_FIRST_WRITE_S = 1.0
-"""Replaces `LATE_WRITE_S` while the cluster's write latency is not known yet."""
+"""A write starts fast mode if it takes longer than both `LATE_WRITE_S` and this many times the p99."""
 
 
 def late_write_s(p99_s: float | None) -> float:
@@ -42,7 +42,7 @@ class MonitoringIntervals:
     """The interval between two polls of a node in fast mode."""
     probe_s: float | None = None
     """Send a probe write after this many seconds without a write; 0: never; None: depending on the mode."""
-    poll_timeout_s: float = POLL_TIMEOUT_S
+    poll_timeout_s: float = DEFAULT_POLL_TIMEOUT_S
 
     def poll_interval_s(self, fast: bool) -> float:
         return min(self.poll_s, self.poll_alert_s) if fast else self.poll_s

@@ -13,6 +13,7 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_record import NodeRecord
 from confman_tui.cluster.reported_leaders import MAX_ELECTION_TO_SERVING_S
 from confman_tui.cluster.states import FAILED_STATES, ClusterView, Fact, FactKind, NodeState, Poll, PollKind
+from confman_tui.core.silence import MAX_AGE_WHILE_REFUSED_S
 
 _FAILURE_FACTS: dict[NodeState, FactKind] = {
     NodeState.REFUSED: FactKind.NODE_DOWN,
@@ -21,8 +22,6 @@ _FAILURE_FACTS: dict[NodeState, FactKind] = {
     NodeState.WRONG: FactKind.NODE_WRONG,
 }
 _RIVAL_CLAIM = "another node claims to lead"
-_MAX_AGE_WHILE_REFUSED_S = 2.0
-"""How long a node keeps its state while its polls are throttled or denied."""
 
 
 class ViewMachine:
@@ -122,7 +121,7 @@ class ViewMachine:
 
     def _apply_refusal(self, node: NodeRecord, poll: Poll) -> None:
         """Mark the node's state as unknown once its last real poll is out of date. That changes nothing else."""
-        if node.poll is None or poll.answered + poll.pause_s - node.poll.answered > _MAX_AGE_WHILE_REFUSED_S:
+        if node.poll is None or poll.answered + poll.pause_s - node.poll.answered > MAX_AGE_WHILE_REFUSED_S:
             node.refusal = poll.kind
             state = NodeState(poll.kind)
             since = node.view.since if node.view.state is state else poll.sent

@@ -9,6 +9,7 @@ from confman_tui.cluster.caught_up import LogPositions
 from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState, Poll
+from confman_tui.core.silence import DOWN_AFTER_SILENCE_S
 from confman_tui.elections.tracking.meter import POLL_TOLERANCE_S
 from confman_tui.faults.lifecycle import FaultCycle, FaultTimeLimits, FaultTransition
 from confman_tui.settings.faults.kinds import (
@@ -21,7 +22,6 @@ BY_OTHERS = "someone else"
 """The value of `Fault.by` when a supervisor such as systemd, or an operator, undid the fault."""
 _REJOIN_ELECTION_WINDOW_S = 5.0
 """For this long after an undo, the rejoining node may cause an election with its higher term."""
-_SILENCE_COUNTS_AS_DOWN_S = 2.0
 
 _LINK_STATE_LAG_S = 10.0
 """The nodes' metrics may show a healed link as down for this long."""
@@ -145,7 +145,7 @@ class FaultLog:
             node.node
             for node in view.present
             if node.state in NO_RESPONSE_STATES and not self.unrecovered(node.node)
-            if node.state is NodeState.REFUSED or view.at - (node.since or view.at) >= _SILENCE_COUNTS_AS_DOWN_S
+            if node.state is NodeState.REFUSED or view.at - (node.since or view.at) >= DOWN_AFTER_SILENCE_S
         ]
 
     def member_name(self, node: str) -> str:

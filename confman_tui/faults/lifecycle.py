@@ -15,6 +15,7 @@ from confman_tui.cluster.caught_up import why_behind
 from confman_tui.cluster.downtime.write_window import DowntimePart, DowntimeReason
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState, NodeView
+from confman_tui.core.silence import FAULT_SILENCE_S
 from confman_tui.settings.faults.kinds import FaultKind
 
 EFFECT_WITHIN_S = 5.0
@@ -29,8 +30,6 @@ _EFFECT_AFTER_FAILURE_S = 2.0
 """How long to wait for an effect after a command failed: it may have worked, but cut its own connection."""
 _LATE_EXIT_WINDOW_S = 60.0
 """An exit within this time after a successful kill or stop command is still attributed to that command."""
-_CONFIRMING_SILENCE_S = 1.0
-"""How long a node must be unresponsive to confirm a fault; a shorter silence may be a busy node."""
 _SIGNAL_DELAY_S = 0.1
 """How long a process may still respond after it was signalled."""
 
@@ -79,7 +78,7 @@ class FaultDuration:
 def _is_seen_behind(view: ClusterView, node: NodeView) -> bool:
     """Return whether polls show that a node is out of the cluster; throttling, denial or brief silence do not."""
     if node.state in NO_RESPONSE_STATES:
-        return node.state is NodeState.REFUSED or view.at - (node.since or view.at) >= _CONFIRMING_SILENCE_S
+        return node.state is NodeState.REFUSED or view.at - (node.since or view.at) >= FAULT_SILENCE_S
     return node.state not in REFUSAL_STATES and bool(why_behind(view, node))
 
 
@@ -308,7 +307,7 @@ class FaultCycle:
             or self._down_at is not None
         ):
             return False
-        margin_s = 0.0 if self.confirmed_by == "polls" else _CONFIRMING_SILENCE_S
+        margin_s = 0.0 if self.confirmed_by == "polls" else FAULT_SILENCE_S
         down_from = self.effect_at + margin_s
         if not self._was_refused and self.fault.command is not None:
             # A silence that ended while the command ran may have been a busy node's, with the fault still to come.

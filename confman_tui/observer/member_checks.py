@@ -16,11 +16,11 @@ from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.errors import UnreachableError
 from confman_tui.clients.light_transport import LightTransport
 from confman_tui.clients.responses import advice_on_empty_500
-from confman_tui.cluster.polling_mode import POLL_TIMEOUT_S
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait
+from confman_tui.core.silence import DEFAULT_POLL_TIMEOUT_S
 from confman_tui.systems.interface import UNKNOWN_CLIENT, Refusal
 from confman_tui.systems.members import NamesResponder
 from confman_tui.systems.refusals import refusal_of
@@ -176,7 +176,7 @@ class MemberChecker:
                     return await _send_as_client(self._client, node, check)
                 return await _send_without_credentials(transport, node, check, self._client)
         except TimeoutError:
-            was_paused = self._clock() - began >= self._timeout_s + POLL_TIMEOUT_S
+            was_paused = self._clock() - began >= self._timeout_s + DEFAULT_POLL_TIMEOUT_S
             return _CheckResult(None if was_paused else False, error=f"no response in {self._timeout_s:g} s")
         except UnreachableError as error:
             # A node that is going down breaks connections too, but then its next poll fails.

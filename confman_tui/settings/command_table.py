@@ -10,6 +10,7 @@ from dataclasses import KW_ONLY, dataclass, field
 from enum import Enum, auto
 from typing import NamedTuple
 
+from confman_tui.core.silence import STATUS_POLL_TIMEOUT_S
 from confman_tui.settings.scenarios import DRILL_NAME, SWEEP_SCENARIOS
 
 BENCH = "bench"
@@ -253,7 +254,9 @@ _ROWS = (
         front_end=FrontEnd.HEADLESS,
         refuses_series_as="a status",
         ignores=("report",),
-        defaults={"poll-timeout": OwnDefault("1.5s", "default of status, which times no election")},
+        defaults={
+            "poll-timeout": OwnDefault(f"{STATUS_POLL_TIMEOUT_S:g}s", "default of status, which times no election")
+        },
     ),
     CommandTraits(
         WATCH,

@@ -8,6 +8,7 @@ import click
 
 from confman_tui import docs
 from confman_tui.core.errors import EXIT_CODES
+from confman_tui.core.silence import STATUS_POLL_TIMEOUT_S
 from confman_tui.settings.command_table import (
     AB,
     BENCH,
@@ -66,7 +67,9 @@ HELP_OVERRIDES = {
         "warmup": "warm-up before each trial, at least 1s",
         "repeat": "number of searches, for compare (default: 1)",
     },
-    STATUS: {"poll-timeout": "health check timeout; a slower member counts as down (default: 1.5s)"},
+    STATUS: {
+        "poll-timeout": f"health check timeout; a slower member counts as down (default: {STATUS_POLL_TIMEOUT_S:g}s)"
+    },
     WATCH: {
         "json": "print events as JSON Lines instead of opening the dashboard",
         "headless": "print events as text instead of opening the dashboard",

@@ -8,8 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from confman_tui.checks import recorder
-from confman_tui.checks.stalled_writes import STALL_THRESHOLD_S
 from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from confman_tui.cluster.polling import POLL_TIMEOUT_S
 from confman_tui.cluster.states import Fact, FactKind, NodeState, Poll
 from confman_tui.cluster.view import ViewMachine
+from confman_tui.core.silence import DEFAULT_POLL_TIMEOUT_S
 from tests.support.timelines import FAST, NODES, node_url, timeline, trial_polls, trials
 
 ANY_TERM = -1
@@ -127,7 +127,10 @@ def test_each_change_of_a_recorded_timeline_is_reported_once_and_in_time(name, e
     for earliest, kind, port, term in EXPECTED[name] + RESUMED.get((name, every_s), []):
         # A silent node is asked again only after its deadline, so its return can be seen that much later.
         slack = (
-            every_s + FAST + 0.01 + (POLL_TIMEOUT_S + every_s if kind in ("node_back", "follows_dead_leader") else 0)
+            every_s
+            + FAST
+            + 0.01
+            + (DEFAULT_POLL_TIMEOUT_S + every_s if kind in ("node_back", "follows_dead_leader") else 0)
         )
         if earliest < 1.0:
             slack += 0.1  # the recordings begin within the first 0.2 s, node by node

@@ -10,9 +10,9 @@ from hypothesis import strategies as st
 
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.election import ElectionCause
 from confman_tui.elections.tracking.cause import (
-    GONE_AFTER_SILENCE_S,
     LOOK_BACK_S,
     MIN_SILENCE_BEFORE_CAMPAIGN_S,
     ElectionEvidence,
@@ -244,7 +244,7 @@ def test_no_election_is_called_spurious_whose_old_leader_may_have_been_silent(as
         first, last = min(stood + lost, stood) - LOOK_BACK_S, stood - MIN_SILENCE_BEFORE_CAMPAIGN_S
         for n in range(int((last - first) / 0.1)):
             at = max(first + n * 0.1, min(poll.sent for poll in answers))
-            assert any(at <= poll.sent and poll.answered <= at + GONE_AFTER_SILENCE_S for poll in answers), at
+            assert any(at <= poll.sent and poll.answered <= at + LONG_SILENCE_S for poll in answers), at
 
 
 # On a system whose leaders can hand over

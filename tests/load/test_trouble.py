@@ -2,7 +2,7 @@
 
 import pytest
 
-from confman_tui.cluster.polling_mode import LATE_FIRST_WRITE_S
+from confman_tui.core.silence import LATE_FIRST_WRITE_S
 from confman_tui.settings.scenarios import Target
 from tests.support.load_runs import Book, plan, replace, run
 

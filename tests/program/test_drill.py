@@ -8,6 +8,7 @@ import signal
 import httpx
 import pytest
 
+from confman_tui.core.silence import DEFAULT_POLL_TIMEOUT_S
 from confman_tui.core.text.numbers import short_seconds
 from confman_tui.storage.files.drill_files import drill_document
 from confman_tui.storage.runs.run_store import RunStore
@@ -22,7 +23,6 @@ pytestmark = pytest.mark.heavy
 
 PROBE_S = 0.1
 """The probe's interval."""
-POLL_TIMEOUT_S = 0.39
 
 
 def assert_same(document, report, rounds, home):
@@ -40,7 +40,7 @@ def assert_same(document, report, rounds, home):
         most = tolerance(PROBE_S, row["uncertainty_s"], gap["uncertainty"])
         assert row["without_writes_s"] == pytest.approx(gap["seconds"], abs=most), (measured, seen)
         # One poll may show both the loss and the agreement, which counts from its sending and not from its response.
-        assert row["detect_s"] <= max(row["agree_s"], row["first_write_s"]) + POLL_TIMEOUT_S
+        assert row["detect_s"] <= max(row["agree_s"], row["first_write_s"]) + DEFAULT_POLL_TIMEOUT_S
         # A paused leader's silence is known when a poll has waited for it in vain.
         assert row["detect_s"] >= (0.3 if row["fault"] == "pause" else 0.0)
         assert row["agree_s"] >= row["claim_s"]

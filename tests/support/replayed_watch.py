@@ -5,9 +5,10 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass, field, replace
 
-from confman_tui.cluster.polling_mode import POLL_TIMEOUT_S, MonitoringIntervals
+from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import Fact, Poll, PollKind
 from confman_tui.core.secret import NO_SECRET
+from confman_tui.core.silence import DEFAULT_POLL_TIMEOUT_S
 from confman_tui.elections.election import Election
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.faults.injector import FaultInjector
@@ -93,7 +94,7 @@ def cut_off(polls: list[Poll], start: float, end: float, kind: PollKind = PollKi
     """The polls of a program whose paths to the nodes were down for this time."""
     cut = {poll.node for poll in polls} if nodes is None else nodes
     kept = [poll for poll in polls if poll.node not in cut or not (start <= poll.answered and poll.sent < end)]
-    took_s = POLL_TIMEOUT_S if kind is PollKind.TIMEOUT else 0.001
+    took_s = DEFAULT_POLL_TIMEOUT_S if kind is PollKind.TIMEOUT else 0.001
     every_s = max(0.05, took_s + 0.01)
     for place, node in enumerate(sorted(cut)):
         times = (start + place * 0.004 + step * every_s for step in range(int((end - start) / every_s)))

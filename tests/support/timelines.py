@@ -11,8 +11,9 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from confman_tui.cluster.polling import POLL_TIMEOUT_S, _failed_poll, _poll_from_status
+from confman_tui.cluster.polling import _failed_poll, _poll_from_status
 from confman_tui.cluster.states import Fact, Poll, PollKind
+from confman_tui.core.silence import DEFAULT_POLL_TIMEOUT_S
 from confman_tui.systems import CONFMAN
 from confman_tui.systems.interface import StatusError
 
@@ -33,7 +34,7 @@ def answer(node: str, sent: float, role: str, leader: str | None, term: int, *, 
 
 def failure(node: str, sent: float, kind: PollKind, detail: str = "") -> Poll:
     """A poll without an answer."""
-    return Poll(node, sent, sent + (POLL_TIMEOUT_S if kind is PollKind.TIMEOUT else FAST), kind, detail=detail)
+    return Poll(node, sent, sent + (DEFAULT_POLL_TIMEOUT_S if kind is PollKind.TIMEOUT else FAST), kind, detail=detail)
 
 
 def parse_response(node: str, sent: float, received: float, status: int, body: bytes) -> Poll:

@@ -9,9 +9,9 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 
-from confman_tui.cluster.polling_mode import DEFAULT_POLL_S
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.cluster.unobserved import Unobserved
+from confman_tui.core.silence import DEFAULT_POLL_S
 from confman_tui.history.operation import Operation
 
 Period = tuple[float, float]

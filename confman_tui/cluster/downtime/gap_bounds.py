@@ -26,8 +26,9 @@ from math import inf
 
 from confman_tui.cluster.downtime.service_evidence import ServiceEvidence
 from confman_tui.cluster.downtime.slots import Ack, AttemptSummary
-from confman_tui.cluster.downtime.usual_writes import MIN_DOWNTIME_S, UsualLatency
+from confman_tui.cluster.downtime.usual_writes import UsualLatency
 from confman_tui.cluster.downtime.write_record import WriteRecord
+from confman_tui.core.silence import MIN_DOWNTIME_S
 
 EDGE_MARGIN_S = 0.01
 """Added to the upper bound at each end of a gap: another client may see it begin earlier and end later."""

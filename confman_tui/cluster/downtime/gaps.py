@@ -27,9 +27,10 @@ from confman_tui.cluster.downtime.gap_bounds import (
     start_under_load,
 )
 from confman_tui.cluster.downtime.slots import SLOT_S, Ack, AttemptSummary
-from confman_tui.cluster.downtime.usual_writes import MIN_DOWNTIME_S, longest_normal_gap_s, usual_latency
+from confman_tui.cluster.downtime.usual_writes import longest_normal_gap_s, usual_latency
 from confman_tui.cluster.downtime.write_record import IDLE_S, WriteRecord
 from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.core.silence import MIN_DOWNTIME_S
 
 
 @dataclass(frozen=True, slots=True)

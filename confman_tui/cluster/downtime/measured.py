@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from confman_tui.cluster.downtime.usual_writes import MIN_DOWNTIME_S
+from confman_tui.core.silence import MIN_DOWNTIME_S
 
 
 class MeasuredDowntime(NamedTuple):

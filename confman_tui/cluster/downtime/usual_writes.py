@@ -8,10 +8,10 @@ from statistics import median
 
 from confman_tui.cluster.downtime.slots import SLOT_S, AckSummary
 from confman_tui.cluster.downtime.write_record import WriteRecord
+from confman_tui.core.silence import MIN_DOWNTIME_S
 
-MIN_DOWNTIME_S = 0.3
-"""A gap is downtime if it exceeds both this and `USUAL_GAP_FACTOR` times the usual gap."""
 USUAL_GAP_FACTOR = 3.0
+"""A gap is downtime if it exceeds both `MIN_DOWNTIME_S` and this many times the usual gap."""
 
 _MEDIAN_WINDOW_S = 10.0
 _MIN_GAPS = 9

@@ -7,9 +7,10 @@ from collections.abc import Mapping, Sequence
 from itertools import combinations, permutations
 
 from confman_tui.cluster.health.model import Problem
-from confman_tui.cluster.health.reports import FAILURE_GRACE_S, EndpointReports
+from confman_tui.cluster.health.reports import EndpointReports
 from confman_tui.cluster.membership import Membership
 from confman_tui.core.quorum import quorum_of
+from confman_tui.core.silence import FAILURE_GRACE_S
 
 Conflict = tuple[Problem, str]
 """The kind and the description of a contradiction between members."""

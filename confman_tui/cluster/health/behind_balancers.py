@@ -19,9 +19,10 @@ from confman_tui.cluster.health.model import (
     Severity,
     as_sentence,
 )
-from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, CommitCounter, EndpointReports
+from confman_tui.cluster.health.reports import CommitCounter, EndpointReports
 from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.cluster.states import ClusterView, MemberCheck, Poll
+from confman_tui.core.silence import FAILURE_GRACE_S, MAX_EVIDENCE_AGE_S
 
 RECENT_S: Final = 5.0
 """A member's health becomes unknown if the load balancer has routed no request to it for this long."""
@@ -62,8 +63,10 @@ class BalancedMembers:
             for key, reports in self._reports_by_raft_id.items()
             if reports.poll and now - reports.poll.sent < RECENT_S
         }
-        self._served_at_by_id = {key: at for key, at in self._served_at_by_id.items() if now - at < STALE_S}
-        self._scrapes_by_id = {key: scrape for key, scrape in self._scrapes_by_id.items() if now - scrape.at < STALE_S}
+        self._served_at_by_id = {key: at for key, at in self._served_at_by_id.items() if now - at < MAX_EVIDENCE_AGE_S}
+        self._scrapes_by_id = {
+            key: scrape for key, scrape in self._scrapes_by_id.items() if now - scrape.at < MAX_EVIDENCE_AGE_S
+        }
         found = {
             member: reports
             for member in membership.members

@@ -18,8 +18,9 @@ from confman_tui.cluster.health.model import (
     Role,
     Severity,
 )
-from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, EndpointReports
+from confman_tui.cluster.health.reports import EndpointReports
 from confman_tui.cluster.states import ClusterView, NodeView
+from confman_tui.core.silence import FAILURE_GRACE_S, MAX_EVIDENCE_AGE_S
 from confman_tui.systems.members import ContactReport, LeaderContact
 
 CONTACT_DELAY_S: Final = 0.5
@@ -72,7 +73,7 @@ class LeaderContacts:
     def reachability(self, view: ClusterView, reports: Mapping[str, EndpointReports]) -> Reachability:
         if not self._is_expected(view):
             return Reachability()
-        is_current = self._report.at >= max(view.leader_since or -inf, view.at - STALE_S)
+        is_current = self._report.at >= max(view.leader_since or -inf, view.at - MAX_EVIDENCE_AGE_S)
         contacts = self._report.contacts if is_current else ()
         others = [node for node in view.present if node.node not in (view.leader, *view.membership.proxies)]
         # A follower that receives new entries is reached, however its address is spelled.

@@ -12,9 +12,10 @@ from typing import Final, NamedTuple
 from confman_tui.clients.metrics.activity import HealthMetrics
 from confman_tui.cluster.health.behind_balancers import BalancedMembers, health_through_balancer
 from confman_tui.cluster.health.model import HEALTH_SIGNALS, MemberEvidence, MemberHealth, Role
-from confman_tui.cluster.health.reports import STALE_S, CommitCounter, EndpointReports
+from confman_tui.cluster.health.reports import CommitCounter, EndpointReports
 from confman_tui.cluster.membership import RaftMember
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, STATE_TEXT, ClusterView, NodeState, NodeView
+from confman_tui.core.silence import MAX_EVIDENCE_AGE_S
 from confman_tui.systems.interface import line
 from confman_tui.systems.vitals import Alarm
 
@@ -115,7 +116,7 @@ class MemberAssessor:
     def _with_status_and_metrics(self, health: MemberHealth, node: NodeView) -> MemberHealth:
         reports = self.reports[node.node]
         vitals = reports.vitals
-        metrics = reports.metrics if self.view.at - reports.metrics_at < STALE_S else HealthMetrics()
+        metrics = reports.metrics if self.view.at - reports.metrics_at < MAX_EVIDENCE_AGE_S else HealthMetrics()
         applied = vitals.applied_index
         return replace(
             health,
@@ -139,7 +140,9 @@ class MemberAssessor:
         view = self.view
         name = view.membership.names_by_id[member.id]
         health = MemberHealth(name, None, Role.UNKNOWN, member.voter, member.id, alarms=self._alarms_of(member) or None)
-        peer_lists = [reports.live_peers for reports in responding if view.at - reports.live_peers_at < STALE_S]
+        peer_lists = [
+            reports.live_peers for reports in responding if view.at - reports.live_peers_at < MAX_EVIDENCE_AGE_S
+        ]
         if self._is_unlisted_leader(member):
             health = replace(health, role=Role.LEADER, evidence=self._evidence_of_unlisted_leader(polled))
         elif peer_lists and not any(member.id in peers for peers in peer_lists):

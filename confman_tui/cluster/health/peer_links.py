@@ -7,7 +7,8 @@ from dataclasses import replace
 from math import inf
 
 from confman_tui.cluster.health.model import MemberHealth
-from confman_tui.cluster.health.reports import FAILURE_GRACE_S, EndpointReports
+from confman_tui.cluster.health.reports import EndpointReports
+from confman_tui.core.silence import FAILURE_GRACE_S
 
 
 def with_links(

@@ -10,12 +10,9 @@ from typing import Final
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.poll_kind import ConnectionCheck
 from confman_tui.cluster.states import ListedVoters, MemberCheck, Poll, PollKind
+from confman_tui.core.silence import FAILURE_GRACE_S, MAX_EVIDENCE_AGE_S
 from confman_tui.systems.vitals import Vitals
 
-STALE_S: Final = 30.0
-"""Polls, checks and scrapes older than this are not used as evidence, and not shown."""
-FAILURE_GRACE_S: Final = 1.5
-"""How long a health signal must look bad before it counts as failed: busy machines have brief hiccups."""
 STALLED_S: Final = 4.0
 """A lagging member that applies nothing for this long counts as stalled."""
 
@@ -76,7 +73,7 @@ class LocalReads:
         """Return False if two reads in a row failed under this leader, and None if none was answered recently."""
         if sum(at > leader_since for at in self.failed_at) > 1:
             return False
-        return self.answered_at > now - STALE_S or None
+        return self.answered_at > now - MAX_EVIDENCE_AGE_S or None
 
 
 @dataclass(slots=True)
@@ -218,7 +215,7 @@ class EndpointReports:
         """Return whether linearizable reads work: False if two in a row failed under this leader, None if unknown."""
         if failures := sum(at > max(self.served_at, leader_since) for at in self.failed_checks):
             return False if failures > 1 else None
-        return True if self.served_at > max(now - STALE_S, *self.failed_checks, -inf) else None
+        return True if self.served_at > max(now - MAX_EVIDENCE_AGE_S, *self.failed_checks, -inf) else None
 
     def progresses(self, leaders_commits: CommitCounter) -> bool | None:
         """Return whether the node's applied index was up to date or advancing when last read; None if unknown."""
@@ -233,7 +230,7 @@ class EndpointReports:
     def is_connected_to(self, peer_id: str, now: float, peer_failed_at: float) -> bool | None:
         """Return whether the metrics show a link to the peer; None if they predate either node's last failure."""
         up_since = max(self.poll_failed_at, peer_failed_at)
-        if self.metrics.live_peers is None or self.metrics_at < max(up_since, now - STALE_S):
+        if self.metrics.live_peers is None or self.metrics_at < max(up_since, now - MAX_EVIDENCE_AGE_S):
             return None
         return peer_id in self.metrics.live_peers
 

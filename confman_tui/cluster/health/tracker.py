@@ -37,7 +37,7 @@ from confman_tui.cluster.health.model import (
     Role,
 )
 from confman_tui.cluster.health.peer_links import with_links
-from confman_tui.cluster.health.reports import FAILURE_GRACE_S, STALE_S, CommitCounter, EndpointReports
+from confman_tui.cluster.health.reports import CommitCounter, EndpointReports
 from confman_tui.cluster.health.unlisted_leader import CommandWithNode, unlisted_leader_finding
 from confman_tui.cluster.health.without_login import lost_quorum_finding
 from confman_tui.cluster.membership import Membership
@@ -51,6 +51,7 @@ from confman_tui.cluster.states import (
     Poll,
 )
 from confman_tui.cluster.unobserved import Blindness
+from confman_tui.core.silence import FAILURE_GRACE_S, MAX_EVIDENCE_AGE_S
 from confman_tui.systems.vitals import Alarm, HealthLimits
 
 _STATES_WITHOUT_STATUS: Final = NO_RESPONSE_STATES | REFUSAL_STATES
@@ -292,7 +293,7 @@ class HealthTracker:
         if not any(node.state in FAILED_STATES for node in view.nodes):
             return _ServiceAfterFailure()
         all_reports = [self._reports[node.node] for node in view.nodes]
-        changed_at = max(view.last_change_at, view.at - STALE_S)
+        changed_at = max(view.last_change_at, view.at - MAX_EVIDENCE_AGE_S)
         if any(reports.served_at >= max((changed_at, *reports.failed_checks)) for reports in all_reports):
             return _ServiceAfterFailure(is_proven=True)
         failed_at = max((changed_at, *(reports.failing_since for reports in all_reports)))

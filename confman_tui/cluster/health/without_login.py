@@ -6,8 +6,9 @@ from collections.abc import Mapping, Sequence
 
 from confman_tui.cluster.health.assessment import NO_QUORUM_ADVICE
 from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Role, Severity
-from confman_tui.cluster.health.reports import STALE_S, EndpointReports
+from confman_tui.cluster.health.reports import EndpointReports
 from confman_tui.core.quorum import quorum_of
+from confman_tui.core.silence import MAX_EVIDENCE_AGE_S
 
 
 def lost_quorum_finding(
@@ -22,7 +23,7 @@ def lost_quorum_finding(
     leaderless = f"no leader at {', '.join(member.name for member in up)}"
     if len(up) < quorum_of(len(members)):
         text = f"no quorum ({len(members) - len(up)} of {len(members)} endpoints down, {leaderless})"
-    elif all(said.metrics.live_peers == () and now - said.metrics_at < STALE_S for said in heard):
+    elif all(said.metrics.live_peers == () and now - said.metrics_at < MAX_EVIDENCE_AGE_S for said in heard):
         text = f"no quorum ({leaderless}, and no contact with other members)"
     else:
         return None

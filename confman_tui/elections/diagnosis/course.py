@@ -9,14 +9,13 @@ from functools import cached_property
 from math import inf
 
 from confman_tui.core.quorum import quorum_of
+from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.diagnosis.habits import habits_of
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind, StepDownReason
 from confman_tui.elections.evidence.recorded import RecordedEvidence, Standing
 
 SAME_MOMENT_S = 0.3
 """Polls can't order what happens within this time: it is a little more than their usual interval."""
-LONG_SILENCE_S = 1.0
-"""The shortest usual election timeout."""
 MIN_ABSENCE_S = 1.5
 """A member that lost the leader less long before the others did may only have been the first to notice."""
 _POLL_IN_FLIGHT_S = 0.1

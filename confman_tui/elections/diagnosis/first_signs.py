@@ -16,9 +16,10 @@ from __future__ import annotations
 from dataclasses import replace
 from math import inf
 
+from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, Symptom, SymptomKind, of_fault
-from confman_tui.elections.diagnosis.course import FAILED, LONG_SILENCE_S, SAME_MOMENT_S, Course, Stretch
+from confman_tui.elections.diagnosis.course import FAILED, SAME_MOMENT_S, Course, Stretch
 from confman_tui.elections.diagnosis.other_members import missing_quorum
 from confman_tui.elections.diagnosis.responding import REMOVED_WITHIN_S, of_downtime_under_leader, of_responding_leader
 from confman_tui.elections.diagnosis.strain import Strain

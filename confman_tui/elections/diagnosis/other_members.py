@@ -5,16 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from math import inf
 
+from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.diagnosis.causes import Symptom, SymptomKind
-from confman_tui.elections.diagnosis.course import (
-    FAILED,
-    LONG_SILENCE_S,
-    MIN_ABSENCE_S,
-    RESPONDING,
-    SAME_MOMENT_S,
-    Course,
-    Stretch,
-)
+from confman_tui.elections.diagnosis.course import FAILED, MIN_ABSENCE_S, RESPONDING, SAME_MOMENT_S, Course, Stretch
 from confman_tui.elections.events import ElectionEventKind, StepDownReason
 from confman_tui.elections.evidence.recorded import Standing
 

@@ -16,9 +16,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from math import inf
 
+from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.diagnosis.causes import DiagnosedCause as Cause
 from confman_tui.elections.diagnosis.causes import ElectionDiagnosis, Symptom, SymptomKind
-from confman_tui.elections.diagnosis.course import FAILED, LONG_SILENCE_S, SAME_MOMENT_S, Course
+from confman_tui.elections.diagnosis.course import FAILED, SAME_MOMENT_S, Course
 from confman_tui.elections.diagnosis.other_members import (
     attempts_of_each,
     broken_links,

@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import cached_property
 
+from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.diagnosis.causes import Symptom, SymptomKind
-from confman_tui.elections.diagnosis.course import LONG_SILENCE_S, SAME_MOMENT_S, Course, Stretch
+from confman_tui.elections.diagnosis.course import SAME_MOMENT_S, Course, Stretch
 from confman_tui.elections.events import SNAPSHOT_BEGUN, ElectionEventKind
 from confman_tui.elections.evidence.recorded import Quantity, Reading
 

@@ -6,10 +6,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from confman_tui.cluster.states import NodeState, NodeView
+from confman_tui.core.silence import MAX_BRIEF_SILENCE_S
 from confman_tui.elections.events import BRIEF_SILENCE, ElectionEvent, ElectionEventKind, EventSource
-
-MAX_BRIEF_SILENCE_S = 3.0
-"""A busy node can miss polls for this long without having left the cluster."""
 
 _FAILURE_KINDS = {NodeState.REFUSED: ElectionEventKind.DOWN, NodeState.SILENT: ElectionEventKind.UNRESPONSIVE}
 _LEADING_STATES = frozenset({NodeState.LEADER, NodeState.STALE_LEADER})

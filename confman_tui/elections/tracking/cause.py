@@ -18,10 +18,9 @@ from itertools import pairwise
 
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.core.quorum import quorum_of
+from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.election import ElectionCause
 
-GONE_AFTER_SILENCE_S = 1.0
-"""A node that is silent for this long counts as gone. This is the shortest usual election timeout."""
 MIN_SILENCE_BEFORE_CAMPAIGN_S = 0.5
 """A silence that began less than this long before another node campaigned cannot have caused the election."""
 LOOK_BACK_S = 3.0
@@ -135,7 +134,7 @@ class Silence:
 
     @property
     def is_node_dead_or_hung(self) -> bool:
-        return self.refused or (self.seconds >= GONE_AFTER_SILENCE_S and self.confirmed_by_polls)
+        return self.refused or (self.seconds >= LONG_SILENCE_S and self.confirmed_by_polls)
 
 
 def diagnose_cause(evidence: ElectionEvidence) -> CauseDiagnosis:
@@ -158,7 +157,7 @@ def diagnose_cause(evidence: ElectionEvidence) -> CauseDiagnosis:
     away = max(0, len(gone) - evidence.unidentified_non_voters)
     if (found := lost_majority(away, evidence.voter_count)) is not None and not _had_quorum_during(evidence, gone):
         return found
-    if own.seconds >= GONE_AFTER_SILENCE_S:
+    if own.seconds >= LONG_SILENCE_S:
         return _unknown_cause_diagnosis(f"the old leader's state is unknown: it was not polled for {own.seconds:.1f} s")
     return _cause_of_live_leader(evidence, _describe_leader_responses(evidence, own), away, len(silences) - len(gone))
 

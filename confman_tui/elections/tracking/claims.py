@@ -6,9 +6,8 @@ from collections import deque
 from dataclasses import dataclass, replace
 
 from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.core.silence import MAX_POLL_GAP_S
 
-MAX_POLL_GAP_S = 3.0
-"""A node that was not polled for longer may have been restarted, or restored from a backup, meanwhile."""
 _MAX_CLAIMS = 10_000
 
 

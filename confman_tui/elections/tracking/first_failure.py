@@ -15,9 +15,9 @@ from math import inf
 
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.election import ElectionCause
 from confman_tui.elections.tracking.cause import (
-    GONE_AFTER_SILENCE_S,
     LEADER_REFUSED,
     CauseDiagnosis,
     RecentResponses,
@@ -47,7 +47,7 @@ class FirstFailure:
         """``log`` includes the poll. ``membership`` is that from before the election."""
         if self.found is not None or poll.node != self._leader or poll.proxy:
             return
-        if not self._is_silence_decided and poll.answered >= self._lost_at + GONE_AFTER_SILENCE_S:
+        if not self._is_silence_decided and poll.answered >= self._lost_at + LONG_SILENCE_S:
             self._is_silence_decided = True
             self.found = self._lone_silence(log.snapshot())
         if self.found is not None or self._is_quorum_decided:
@@ -65,7 +65,7 @@ class FirstFailure:
             return None
         began = silence.failed_polls[0].sent
         # A much later response may have come after a time in which this program did not run.
-        until = min(silence.until, began + ALONE_FOR_S + GONE_AFTER_SILENCE_S)
+        until = min(silence.until, began + ALONE_FOR_S + LONG_SILENCE_S)
         if not any(poll.reached_member and began + ALONE_FOR_S <= poll.sent < until for poll in responses.polls):
             return None
         if any(poll.kind is PollKind.REFUSED and poll.sent < began + ALONE_FOR_S for poll in silence.failed_polls):

@@ -26,7 +26,7 @@ _MAX_READ_INTERVALS = 12_000
 """Enough intervals of read counts for ten minutes, at 50 ms per interval."""
 
 POLL_TOLERANCE_S = 0.5
-"""A poll sent up to this long before a fault may still be affected by it. This equals the poll timeout."""
+"""A poll sent up to this long before a fault may still be affected by it. It exceeds the default poll timeout."""
 
 
 class InjectedFaults(Protocol):

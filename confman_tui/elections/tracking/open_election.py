@@ -10,9 +10,9 @@ from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.election import Election, ElectionCause
 from confman_tui.elections.tracking.cause import (
-    GONE_AFTER_SILENCE_S,
     MIN_SILENCE_BEFORE_CAMPAIGN_S,
     CauseDiagnosis,
     ElectionEvidence,
@@ -99,11 +99,7 @@ class OpenElection:
                 self.old_leader_rejoined_at = poll.sent
             elif not poll.ready and poll.term == self.term_before:
                 self.old_leader_stepped_down = True
-        if (
-            self.responses is None
-            and self.campaign is not None
-            and poll.answered >= self.campaign.at + GONE_AFTER_SILENCE_S
-        ):
+        if self.responses is None and self.campaign is not None and poll.answered >= self.campaign.at + LONG_SILENCE_S:
             self.responses = log.snapshot()
 
     def _is_past_old_term(self, poll: Poll) -> bool:

@@ -14,8 +14,9 @@ from math import inf
 
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Poll, PollKind
+from confman_tui.core.silence import LONG_SILENCE_S
 from confman_tui.elections.election import Election
-from confman_tui.elections.tracking.cause import GONE_AFTER_SILENCE_S, ElectionEvidence
+from confman_tui.elections.tracking.cause import ElectionEvidence
 from confman_tui.settings.faults.kinds import FaultKind
 
 MAX_TRANSFER_S = 0.7
@@ -87,7 +88,7 @@ def _downtime_s(evidence: ElectionEvidence, election: Election, change: _LeaderC
     """Return the write downtime that may be an election timeout. In a series of handovers, that is only the part before
     the new term: each drops the writes that the previous leader has forwarded, which then hang."""
     downtime_s = election.without_writes_s or 0.0
-    if is_handed_on or election.rounds > 1 or evidence.lost_at - evidence.leading_since < GONE_AFTER_SILENCE_S:
+    if is_handed_on or election.rounds > 1 or evidence.lost_at - evidence.leading_since < LONG_SILENCE_S:
         return downtime_s - max(0.0, election.origin + (election.first_write_s or 0.0) - change.new_term_seen_at)
     return downtime_s
 
@@ -135,7 +136,7 @@ def _old_leader_kept_responding(evidence: ElectionEvidence, polls: Iterable[Poll
     since = evidence.campaigned_at - evidence.look_back_s
     until = evidence.old_leader_rejoined_at or inf
     own = [poll for poll in polls if poll.node == evidence.old_leader and since <= poll.sent <= until]
-    no_gap = all(later.answered - one.sent < GONE_AFTER_SILENCE_S for one, later in pairwise(own))
+    no_gap = all(later.answered - one.sent < LONG_SILENCE_S for one, later in pairwise(own))
     return no_gap and all(poll.kind is PollKind.ANSWER for poll in own)
 
 

@@ -9,6 +9,7 @@ from typing import Any
 from locust.runners import STATE_CLEANUP, STATE_STOPPED
 
 from confman_tui.core.clock import now
+from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.load.base_run import LAST_SECOND_EXTENSION_S, TICK_S
 from confman_tui.load.locustfiles.meter import Meter
 from confman_tui.load.locustfiles.protocol import (
@@ -21,7 +22,7 @@ from confman_tui.load.locustfiles.protocol import (
 )
 from confman_tui.load.locustfiles.task_errors import TaskErrorCounter
 from confman_tui.load.metrics.cpu_wait import WorkerCpu
-from confman_tui.load.metrics.stalls import STALL_THRESHOLD_S, oldest_s
+from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.workers.protocol.messages import TroubleSeen, sanitize_own_text
 
 

@@ -7,10 +7,9 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
+from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.load.run_model import NOT_THE_CLUSTERS_CAUSES, Cause
 
-STALL_THRESHOLD_S = 1.0
-"""A user counts as stalled after a failed request, or after waiting this long."""
 _IDLE_SCAN_EVERY_S = 0.02
 """Idle users are scanned at most this often per node, because there can be thousands."""
 

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from confman_tui.checks.client_stall import ClientStall
+from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.core.text.numbers import counted, seconds
 from confman_tui.elections.election import Election
 from confman_tui.elections.events import ElectionEvent, ElectionEventKind
@@ -18,7 +19,6 @@ from confman_tui.elections.text.explanation import downtime_start_text, explanat
 from confman_tui.elections.text.of_diagnosis import evidence_text
 from confman_tui.elections.text.of_events import election_event_text, hidden_votes_text
 from confman_tui.elections.write_downtime import unproven_downtime
-from confman_tui.load.metrics.stalls import STALL_THRESHOLD_S
 from confman_tui.presentation.graphs.election_lanes import (
     FAULT_UNDONE_SYMBOL,
     MARK_SYMBOLS,

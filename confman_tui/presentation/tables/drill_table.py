@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import zip_longest
 
-from confman_tui.cluster.downtime.usual_writes import MIN_DOWNTIME_S
+from confman_tui.core.silence import MIN_DOWNTIME_S
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, count, two_decimals
 from confman_tui.elections.record.phases import won_s
 from confman_tui.elections.write_downtime import unproven_downtime

@@ -8,9 +8,9 @@ from confman_tui.checks.crashes import NodeCrashed
 from confman_tui.checks.end_state import NodeDown, NodeOutOfService
 from confman_tui.checks.observed import ClusterNotObserved
 from confman_tui.checks.restarts import ClusterWasRestarted
-from confman_tui.cluster.observation import MIN_UNOBSERVED_S
 from confman_tui.core.errors import Reason
 from confman_tui.core.quorum import quorum_of
+from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.faults.control import CrashPhase
 from confman_tui.faults.statements import DownAgain, NotRecovered
 from confman_tui.history.finding import Finding

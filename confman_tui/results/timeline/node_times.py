@@ -12,14 +12,13 @@ from typing import NamedTuple
 from confman_tui.checks.end_state import NodeOutOfService
 from confman_tui.checks.failed_requests import Period, election_periods
 from confman_tui.cluster.states import FAILED_STATES, NodeState
+from confman_tui.core.silence import DOWN_AFTER_SILENCE_S
 from confman_tui.results.disruptions import NodeTime
 from confman_tui.results.timeline.run_timeline import RunTimeline, elected_at
 
 MIN_OUT_OF_SERVICE_S = 2.0
 """A node is reported if nothing explains this long out of service, or `_MIN_SHARE_OF_RUN` of a short run."""
 _MIN_SHARE_OF_RUN = 1 / 3
-_MIN_SILENCE_S = 2.0
-"""A shorter silence is a few late polls."""
 _REJOIN_S = 1.0
 """How long a follower may need to find a new leader."""
 REJOIN_AFTER_ELECTION_S = 3.0
@@ -95,7 +94,7 @@ def _spells(timeline: RunTimeline, node: str, start: float, end: float) -> Itera
         elif state is NodeState.SILENT:
             # Acknowledged writes outweigh polls.
             silences = _without([_Spell(since, until, condition)], timeline.acknowledging_periods(node, since, until))
-            spells = [spell for spell in silences if spell.end - spell.start >= _MIN_SILENCE_S]
+            spells = [spell for spell in silences if spell.end - spell.start >= DOWN_AFTER_SILENCE_S]
         else:
             spells = [_Spell(since, until, condition)]
         yield from _without(spells, unobserved) if spells else ()

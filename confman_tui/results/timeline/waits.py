@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from heapq import nlargest
 from typing import NamedTuple
 
+from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.core.text.numbers import counted
-from confman_tui.load.metrics.stalls import STALL_THRESHOLD_S
 from confman_tui.load.run_model import SLICES_PER_S, Cause, SecondSample
 from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.timeline.roles import MAX_RECORDS

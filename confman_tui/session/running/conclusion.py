@@ -24,9 +24,9 @@ from confman_tui.checks.registry import run_checks
 from confman_tui.checks.restarts import restarts_finding
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.downtime.part_lists import fitted
-from confman_tui.cluster.observation import MIN_UNOBSERVED_S
 from confman_tui.cluster.restarts.detector import EVIDENCE_WAIT_S
 from confman_tui.cluster.unobserved import Blindness
+from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.faults.report import late_recoveries_finding
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import OperationLog

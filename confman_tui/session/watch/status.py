@@ -9,6 +9,7 @@ from shutil import get_terminal_size
 from confman_tui.cluster.health.model import ClusterHealth, Health, Role
 from confman_tui.cluster.states import NO_RESPONSE_STATES, REFUSAL_STATES, ClusterView, NodeState
 from confman_tui.core.errors import EXIT_UNHEALTHY, ClusterError, Reason
+from confman_tui.core.silence import DOWN_AFTER_SILENCE_S
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.presentation.tables.health_tables import (
@@ -30,8 +31,6 @@ from confman_tui.storage.files.health_json import health_document
 
 MIN_POLLING_S = 0.3
 """Poll for at least this long, so that the reported latency does not include opening the connection."""
-SLOW_MEMBER_WAIT_S = 2.0
-"""A member gets this long to respond, so that one slow health check does not count as a failure."""
 
 
 async def print_status(session: StatusSession, print_output: Callable[[CommandOutput], None]) -> None:
@@ -75,9 +74,9 @@ async def _poll_until_health_known(session: StatusSession, cluster: MonitoredClu
             return False
         unsure = any(node.state in (NodeState.SILENT, NodeState.THROTTLED) for node in view.nodes)
         unsure |= any(member.role is Role.NOT_READY for member in health.members)
-        return view.at - began >= (SLOW_MEMBER_WAIT_S if unsure else MIN_POLLING_S)
+        return view.at - began >= (DOWN_AFTER_SILENCE_S if unsure else MIN_POLLING_S)
 
-    await monitor.wait_for(complete, 2 * SLOW_MEMBER_WAIT_S + 4 * settings.poll_timeout_s)
+    await monitor.wait_for(complete, 2 * DOWN_AFTER_SILENCE_S + 4 * settings.poll_timeout_s)
     await UnlistedMembers().check(cluster)
     health = await monitor.wait_for_conclusive_health(session.stop_requested.is_set)
     if session.stop_requested.is_set():

@@ -8,6 +8,7 @@ from functools import partial
 from pathlib import Path
 
 from confman_tui.core.secret import Secret
+from confman_tui.core.silence import DEFAULT_FAST_POLL_S, DEFAULT_POLL_S, DEFAULT_POLL_TIMEOUT_S
 from confman_tui.settings import values
 from confman_tui.settings.command_table import (
     DEMO,
@@ -28,6 +29,10 @@ AUTO = "auto"
 _parse_poll_time = values.seconds(0.02, 10.0, "20 ms to 10 s", default_unit="ms")
 
 _option = partial(setting, "cluster")
+
+
+def _in_ms(seconds: float) -> str:
+    return f"{seconds * 1000:g}ms"
 
 
 def _parse_system(text: str) -> str:
@@ -184,21 +189,21 @@ class ClusterOptions:
         values.seconds(0.1, 120.0, "0.1 s to 120 s"),
     )
     poll_s: float = _option(
-        "--poll TIME", LOAD_OR_WATCH, "health polling interval, 20 ms to 10 s", _parse_poll_time, "250ms"
+        "--poll TIME", LOAD_OR_WATCH, "health polling interval, 20 ms to 10 s", _parse_poll_time, _in_ms(DEFAULT_POLL_S)
     )
     poll_alert_s: float = _option(
         "--poll-alert TIME",
         LOAD_OR_WATCH,
         "health polling interval during incidents; never longer than --poll",
         _parse_poll_time,
-        "50ms",
+        _in_ms(DEFAULT_FAST_POLL_S),
     )
     poll_timeout_s: float = _option(
         "--poll-timeout TIME",
         POLLING_COMMANDS,
         "health check timeout; a slower node counts as unresponsive",
         _parse_poll_time,
-        "390ms",
+        _in_ms(DEFAULT_POLL_TIMEOUT_S),
     )
     probe_s: float | None = _option(
         "--probe auto|off|TIME",

@@ -5,6 +5,7 @@ from __future__ import annotations
 from math import inf
 
 from confman_tui.cluster.states import NodeState
+from confman_tui.core.silence import DOWN_AFTER_SILENCE_S
 from confman_tui.faults.injector import FaultInjector
 from confman_tui.faults.quorum import unavailable_endpoints
 from confman_tui.session.running.schedule.progress import ScheduleProgress
@@ -12,9 +13,6 @@ from confman_tui.session.running.schedule.targets import peer_of_step, target_no
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.faults.schedule import ALL, LEADER, MAJORITY, FaultStep
 from confman_tui.settings.faults.waits import WaitKind
-
-_MISSING_NODE_WAIT_S = 2.0
-"""How long a step waits for a node that is unresponsive without an injected fault: a poll may time out by chance."""
 
 
 class QuorumGuard:
@@ -52,7 +50,7 @@ class QuorumGuard:
         view = self._log.view
         nodes = self.nodes_of(step)
         recovering = self._nodes_on_their_way_back(step, number)
-        is_just_due = now - max(due, self._last_recovery_at()) < _MISSING_NODE_WAIT_S
+        is_just_due = now - max(due, self._last_recovery_at()) < DOWN_AFTER_SILENCE_S
         if not nodes:
             may_be_elected = LEADER in (step.target, step.peer) and self._can_elect()
             may_come = recovering or may_be_elected or (is_just_due and self._has_unexplained_silence())
