@@ -22,7 +22,7 @@ PHASE_GLYPHS = {
 
 
 def bars_on_common_scale(
-    labelled_elections: Sequence[tuple[str, Election]], width: int, look: ThemeStyles
+    labelled_elections: Sequence[tuple[str, Election]], width: int, theme: ThemeStyles
 ) -> list[Content]:
     rows = [
         (clean(label), phases)
@@ -34,13 +34,13 @@ def bars_on_common_scale(
         return []
     label_width = max(cell_len(label) for label, _ in rows) + 2
     bar_width = max(width - label_width - 10, 10)
-    lines = [Content.assemble(("Elections, on one time scale", f"bold {look.accent}"))]
+    lines = [Content.assemble(("Elections, on one time scale", f"bold {theme.accent}"))]
     for label, phases in rows:
         bar = ""
         for phase in phases:
             bar = bar.ljust(round(phase.end_s / longest_s * bar_width), PHASE_GLYPHS[phase.kind])
         seconds = f" {numbers.short_seconds(phases[-1].end_s)}"
-        lines.append(Content.assemble((pad(label, label_width), look.text), (bar, look.downtime_color), seconds))
+        lines.append(Content.assemble((pad(label, label_width), theme.text), (bar, theme.downtime_color), seconds))
     kinds = {phase.kind for _, phases in rows for phase in phases}
-    legend = (Content.assemble((f"{glyph} {kind}", look.dim)) for kind, glyph in PHASE_GLYPHS.items() if kind in kinds)
+    legend = (Content.assemble((f"{glyph} {kind}", theme.dim)) for kind, glyph in PHASE_GLYPHS.items() if kind in kinds)
     return [*lines, *wrap_pieces(legend, width)]

@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 import unicodedata
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import KW_ONLY, dataclass, replace
+from enum import IntEnum
 from functools import lru_cache
 from typing import TypeVar
 
@@ -146,14 +147,34 @@ def wrap_pieces(pieces: Iterable[Content], width: int) -> list[Content]:
     return [Content(GAP).join(row) for row in fill_rows(pieces, width, lambda piece: piece.cell_length)]
 
 
+class PartRank(IntEnum):
+    """How well a line can do without a `Part`. A narrow line gives up its parts from the end of this list, and within
+    one rank from right to left. The examples are from the header."""
+
+    ESSENTIAL = 0  # whether writes succeed
+    PRIMARY = 1  # the leader, the running scenario
+    SECONDARY = 2  # the failed nodes
+    SUPPORTING = 3  # the elapsed time
+    CONTEXT = 4  # the target rate, the next scenario
+    EXTRA = 5  # the progress bar
+    DETAIL = 6  # the time that is left
+    FINE_DETAIL = 7  # the election timeout
+    HINT = 8  # the key that stops a run
+    DIAGNOSTIC = 9  # the event-loop lag
+    FINE_DIAGNOSTIC = 10  # the requests in flight
+    FILLER = 11  # the normal polling interval
+
+
 @dataclass(frozen=True, slots=True)
 class Part:
-    """A piece of a line, shown as a whole or not at all."""
+    """A piece of a line, shown as a whole or not at all. While its line is too narrow, `fit_line` shortens it in steps,
+    such as ``p99 12.3 ms`` (``text``), ``p99 12ms`` (``short``), ``12ms`` (``terse``), and finally drops it."""
 
     text: str
     style: str = ""
-    rank: int = 0
-    """When the line is too narrow, the piece with the highest rank number is dropped first."""
+    _: KW_ONLY
+    rank: int = PartRank.ESSENTIAL
+    """When the piece is dropped: a `PartRank` or, in a verdict, a `HeadlineTopic`. The highest goes first."""
     short: str | None = None
     """A shorter text that is tried before the piece is dropped."""
     short_rank: int | None = None

@@ -14,31 +14,46 @@ LOST_TILE = "lost"
 _TERSE_NAMES = {"write downtime": "downtime", "client stall": "stall"}
 
 
-def verdict_style(badge: Badge, look: ThemeStyles) -> str:
-    return {"good": look.good, "bad": f"bold {look.alarm}"}.get(badge.tone, f"bold {look.warn}")
+def verdict_style(badge: Badge, theme: ThemeStyles) -> str:
+    return {"good": theme.good, "bad": f"bold {theme.alarm}"}.get(badge.tone, f"bold {theme.warn}")
 
 
-def verdict_parts(head: Headline, name: str, look: ThemeStyles) -> list[Part]:
+def verdict_parts(head: Headline, name: str, theme: ThemeStyles) -> list[Part]:
     """Return the verdict and the phrases as parts of a line. A narrow line drops phrases by their topic, but never the
     lost writes."""
     tiles = {tile.phrase.text: tile for tile in head.tiles if tile.phrase is not None}
-    parts = [_badge_part(head.badge, name, look)]
+    parts = [_badge_part(head.badge, name, theme)]
     for phrase in head.phrases:
         tile = tiles.get(phrase.text)
         is_lost = tile is not None and tile.name == LOST_TILE
         rank = LOST_WRITES_RANK if is_lost else phrase.topic
         terse = () if tile is None else _terse_texts(tile)
-        parts.append(Part(clean(phrase.text), look.text, rank, clean(phrase.short), DETAIL_RANK, terse))
+        parts.append(
+            Part(
+                clean(phrase.text),
+                theme.text,
+                rank=rank,
+                short=clean(phrase.short),
+                short_rank=DETAIL_RANK,
+                terse=terse,
+            )
+        )
     return parts
 
 
-def _badge_part(badge: Badge, name: str, look: ThemeStyles) -> Part:
+def _badge_part(badge: Badge, name: str, theme: ThemeStyles) -> Part:
     def headed(*words: str) -> str:
         return clean(" ".join(filter(None, (badge.glyph, *words))))
 
     short = headed(name, badge.short_text) if badge.short_text else ""
     terse = (headed(badge.short_text or badge.text), headed(badge.state), headed())
-    return Part(headed(name, badge.text), verdict_style(badge, look), 0, short, HeadlineTopic.LOST_WRITES + 1, terse)
+    return Part(
+        headed(name, badge.text),
+        verdict_style(badge, theme),
+        short=short,
+        short_rank=HeadlineTopic.LOST_WRITES + 1,
+        terse=terse,
+    )
 
 
 def _terse_texts(tile: Tile) -> tuple[str, ...]:

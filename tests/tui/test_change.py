@@ -31,9 +31,9 @@ def change(share, noise):
     ],
 )
 def test_noise_and_drift_are_grey_and_a_difference_has_an_arrow(made, words, grey):
-    look = ThemeStyles(True)
+    theme = ThemeStyles(True)
     assert format_change(made) == words
-    assert (change_style(made, look) == look.dim) is grey
+    assert (change_style(made, theme) == theme.dim) is grey
 
 
 async def ended(board, comparison):

@@ -23,14 +23,14 @@ FRAME = set("╭╮╰╯─│▁▔▎▊")
 @pytest.mark.parametrize("eye", EYES)
 @pytest.mark.parametrize("dark", [True, False])
 def test_important_colours_can_be_distinguished(eye, dark):
-    look = ThemeStyles(dark)
+    theme = ThemeStyles(dark)
     meanings = {
-        "serves": look.state(NodeState.LEADER),
-        "follows": look.state(NodeState.FOLLOWER),
-        "refused": look.state(NodeState.REFUSED),
-        "not ready": look.state(NodeState.NOT_READY),
-        "elected": look.state(NodeState.ELECTED),
-        "silent": look.state(NodeState.SILENT),
+        "serves": theme.state(NodeState.LEADER),
+        "follows": theme.state(NodeState.FOLLOWER),
+        "refused": theme.state(NodeState.REFUSED),
+        "not ready": theme.state(NodeState.NOT_READY),
+        "elected": theme.state(NodeState.ELECTED),
+        "silent": theme.state(NodeState.SILENT),
     }
     for (name, color), (other, another) in combinations(meanings.items(), 2):
         apart = distance(color, another, eye)
@@ -39,12 +39,12 @@ def test_important_colours_can_be_distinguished(eye, dark):
 
 @pytest.mark.parametrize("dark", [True, False])
 def test_every_colour_can_be_read_on_its_ground(dark):
-    look = ThemeStyles(dark)
-    colors = {look.state(state) for state in NodeState} | {look.dim, look.text, look.good, look.warn, look.alarm}
+    theme = ThemeStyles(dark)
+    colors = {theme.state(state) for state in NodeState} | {theme.dim, theme.text, theme.good, theme.warn, theme.alarm}
     for color in colors:
         assert contrast(color, GROUNDS[dark]) >= READABLE, f"{color} on {GROUNDS[dark]}"
-    for color in (look.good, look.alarm, look.warn, look.dim):
-        ground, ink = look.badge(color).split(" on ")[1], look.badge(color).split()[1]
+    for color in (theme.good, theme.alarm, theme.warn, theme.dim):
+        ground, ink = theme.badge(color).split(" on ")[1], theme.badge(color).split()[1]
         assert contrast(ink, ground) >= READABLE, f"pill of {color}"
 
 

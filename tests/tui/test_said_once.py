@@ -139,7 +139,7 @@ async def test_a_dialog_does_not_break_a_line_that_is_wider_than_itself(tmp_path
     async with open_screen(tmp_path, (80, 24)) as board:
         dialog = DetailsDialog(board.app.state.rows["write-10u"], {}, board.app.renderer)
         dialog.update_content = lambda: dialog.write(  # type: ignore[method-assign]
-            "verdict", lambda width, look: [Content(command)], text_block(("below", "plain"))
+            "verdict", lambda width, theme: [Content(command)], text_block(("below", "plain"))
         )
         await board.app.push_screen(dialog)
         await board.drawn()

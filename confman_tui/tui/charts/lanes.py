@@ -153,7 +153,7 @@ def _node_lane(grid: Grid, history: History, node: str, leader: str | None) -> t
     roles = ["dim"] * grid.cells
     weights = [0.0] * grid.cells
     for begin, end, (state, _) in periods:
-        look = LANE_GLYPHS[state], "leader on reign" if begin == highlighted else _state_colour_role(state)
+        theme = LANE_GLYPHS[state], "leader on reign" if begin == highlighted else _state_colour_role(state)
         first = (begin - grid.start) / grid.cell_s
         last = (end - grid.start) / grid.cell_s
         # A short outage must be seen even in a cell that was fine for most of its time.
@@ -162,7 +162,7 @@ def _node_lane(grid: Grid, history: History, node: str, leader: str | None) -> t
             weight = (min(last, cell + 1) - max(first, cell)) * favour
             if weight > weights[cell]:
                 weights[cell] = weight
-                cells[cell], roles[cell] = look
+                cells[cell], roles[cell] = theme
     for period in unpolled_periods(history.timeline, grid.start, grid.end):
         for cell in grid.cells_of(*period):
             cells[cell], roles[cell] = GAP_CELLS[GapReason.NOT_OBSERVED]

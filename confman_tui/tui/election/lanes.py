@@ -43,30 +43,30 @@ _Cell = tuple[str, str]
 """A glyph and its style."""
 
 
-def _span_style(state: LaneState, look: ThemeStyles) -> str:
+def _span_style(state: LaneState, theme: ThemeStyles) -> str:
     styles = {
-        LaneState.LEADER: look.good,
-        LaneState.FOLLOWER: look.state(NodeState.FOLLOWER),
-        LaneState.NO_LEADER: look.warn,
-        LaneState.CANDIDATE: look.accent,
-        LaneState.DOWN: look.downtime_color,
-        LaneState.UNRESPONSIVE: look.state(NodeState.SILENT),
-        LaneState.CUT_OFF: look.state(NodeState.SILENT),
-        LaneState.WRITES: look.good,
-        LaneState.NO_WRITES: look.downtime_color,
+        LaneState.LEADER: theme.good,
+        LaneState.FOLLOWER: theme.state(NodeState.FOLLOWER),
+        LaneState.NO_LEADER: theme.warn,
+        LaneState.CANDIDATE: theme.accent,
+        LaneState.DOWN: theme.downtime_color,
+        LaneState.UNRESPONSIVE: theme.state(NodeState.SILENT),
+        LaneState.CUT_OFF: theme.state(NodeState.SILENT),
+        LaneState.WRITES: theme.good,
+        LaneState.NO_WRITES: theme.downtime_color,
     }
-    return styles.get(state, look.dim)
+    return styles.get(state, theme.dim)
 
 
-def mark_style(kind: ElectionEventKind, look: ThemeStyles) -> str:
+def mark_style(kind: ElectionEventKind, theme: ThemeStyles) -> str:
     colors = {
-        ElectionEventKind.FAULT: look.warn,
-        ElectionEventKind.STEP_DOWN: look.warn,
-        ElectionEventKind.PRE_VOTE: look.accent,
-        ElectionEventKind.CAMPAIGN: look.accent,
-        ElectionEventKind.VOTE: look.good,
-        ElectionEventKind.WIN: look.good,
-        ElectionEventKind.REJECTION: look.alarm,
+        ElectionEventKind.FAULT: theme.warn,
+        ElectionEventKind.STEP_DOWN: theme.warn,
+        ElectionEventKind.PRE_VOTE: theme.accent,
+        ElectionEventKind.CAMPAIGN: theme.accent,
+        ElectionEventKind.VOTE: theme.good,
+        ElectionEventKind.WIN: theme.good,
+        ElectionEventKind.REJECTION: theme.alarm,
     }
     return f"bold {colors.get(kind, look.text)}"
 
@@ -83,10 +83,10 @@ def _joined(cells: Sequence[_Cell]) -> Content:
 class LaneDrawing:
     """The picture at one width."""
 
-    def __init__(self, picture: ElectionPicture, width: int, look: ThemeStyles) -> None:
+    def __init__(self, picture: ElectionPicture, width: int, theme: ThemeStyles) -> None:
         self._picture = picture
         self._width = width
-        self._look = look
+        self._theme = theme
         self._indent = max(cell_len(short_name(lane.label)) for lane in picture.lanes) + len(GAP)
         self._columns = max(1, width - self._indent)
         self._states = [self._states_by_column(lane) for lane in picture.lanes]
@@ -130,21 +130,21 @@ class LaneDrawing:
 
     def lanes(self, selected_row: int | None = None) -> list[Content]:
         """Return a line for each lane, in which the place of the selected event is highlighted."""
-        look = self._look
-        span_cells = {state: (glyph, _span_style(state, look)) for state, glyph in SPAN_GLYPHS.items()}
+        theme = self._theme
+        span_cells = {state: (glyph, _span_style(state, theme)) for state, glyph in SPAN_GLYPHS.items()}
         selected = None if selected_row is None else self._picture.rows[selected_row].event
         lines = []
         for lane, states, marks in zip(self._picture.lanes, self._states, self._marks, strict=True):
             cells = [span_cells[state] for state in states]
             if set(states) == {LaneState.UNKNOWN} and not marks:
-                cells = [(character, look.dim) for character in pad(LaneState.UNKNOWN, self._columns)]
+                cells = [(character, theme.dim) for character in pad(LaneState.UNKNOWN, self._columns)]
             for column, (character, mark) in marks.items():
-                cells[column] = (character, mark_style(mark.kind, look))
+                cells[column] = (character, mark_style(mark.kind, theme))
             if selected is not None and selected.node == lane.node:
                 own_columns = [column for column, (_, mark) in marks.items() if mark.row == selected_row]
                 for column in own_columns or [self._column(selected.at_s)]:
                     cells[column] = (cells[column][0], f"{cells[column][1]} reverse")
-            lines.append(Content.assemble((pad(short_name(lane.label), self._indent), look.text), _joined(cells)))
+            lines.append(Content.assemble((pad(short_name(lane.label), self._indent), theme.text), _joined(cells)))
         return lines
 
     def phase_list(self) -> list[Content]:
@@ -154,48 +154,48 @@ class LaneDrawing:
         if len(phases) > 1:
             text += f" = {phases[-1].end_s:.2f} s"
         indent = " " * max(0, min(self._indent, self._width - len(text)))
-        return [Content.assemble(indent, (line, self._look.text)) for line in wrap(text, self._width, 2)]
+        return [Content.assemble(indent, (line, self._theme.text)) for line in wrap(text, self._width, 2)]
 
     def phase_ruler(self) -> list[Content]:
         """Return the phases to scale. Those that are too short for their label are named in a second line."""
         phases = self._picture.phases
         if not phases:
             return []
-        look = self._look
+        theme = self._theme
         cells = [(" ", "")] * self._columns
         unlabelled = []
         for phase in phases:
             first = self._column(phase.start_s)
             last = self._column(phase.end_s)
-            cells[first : last + 1] = [("─", look.disabled)] * (last + 1 - first)
-            cells[first] = ("┴", look.disabled)
+            cells[first : last + 1] = [("─", theme.disabled)] * (last + 1 - first)
+            cells[first] = ("┴", theme.disabled)
             label = f" {phase_text(phase)} "
             if len(label) < last - first:
                 start = (first + last + 1 - len(label)) // 2
-                cells[start : start + len(label)] = [(character, look.text) for character in label]
+                cells[start : start + len(label)] = [(character, theme.text) for character in label]
             else:
                 unlabelled.append(phase)
-        cells[self._column(phases[0].start_s)] = ("└", look.disabled)
-        cells[self._column(phases[-1].end_s)] = ("┘", look.disabled)
+        cells[self._column(phases[0].start_s)] = ("└", theme.disabled)
+        cells[self._column(phases[-1].end_s)] = ("┘", theme.disabled)
         return [Content.assemble(" " * self._indent, _joined(cells)), *self._labels_below(unlabelled)]
 
     def _labels_below(self, phases: Sequence[ElectionPhase]) -> list[Content]:
         """Put each label as near to its phase's start as the other labels allow."""
         labels = [phase_text(phase) for phase in phases]
         if len(GAP.join(labels)) > self._width:
-            return wrap_pieces((Content.assemble((label, self._look.text)) for label in labels), self._width)
+            return wrap_pieces((Content.assemble((label, self._theme.text)) for label in labels), self._width)
         text = ""
         for index, phase in enumerate(phases):
             rightmost = self._width - len(GAP.join(labels[index:]))
             text = text.ljust(min(self._indent + self._column(phase.start_s), rightmost)) + labels[index] + GAP
-        return [Content.assemble((text.rstrip(), self._look.text))] if text else []
+        return [Content.assemble((text.rstrip(), self._theme.text))] if text else []
 
     def legend(self) -> list[Content]:
         """Name the glyphs that are drawn and don't explain themselves."""
-        look = self._look
+        theme = self._theme
         kinds = {mark.symbol: mark.kind for marks in self._marks for _, mark in marks.values()}
         entries = [
-            (symbol.glyph, mark_style(kinds[symbol], look), symbol.label)
+            (symbol.glyph, mark_style(kinds[symbol], theme), symbol.label)
             for symbol in self._picture.legend_symbols
             if symbol in kinds
         ]
@@ -204,9 +204,9 @@ class LaneDrawing:
             if marks or set(states) != {LaneState.UNKNOWN}:
                 drawn.update(state for column, state in enumerate(states) if column not in marks)
         entries += [
-            (SPAN_GLYPHS[state].strip() or "blank:", _span_style(state, look), state.value)
+            (SPAN_GLYPHS[state].strip() or "blank:", _span_style(state, theme), state.value)
             for state in self._picture.legend_states
             if state in drawn and state not in (LaneState.WRITES, LaneState.LEADER, LaneState.FOLLOWER)
         ]
-        pieces = (Content.assemble((glyph, style), (f" {label}", look.dim)) for glyph, style, label in entries)
+        pieces = (Content.assemble((glyph, style), (f" {label}", theme.dim)) for glyph, style, label in entries)
         return wrap_pieces(pieces, self._width)

@@ -70,25 +70,25 @@ class _RowBudget:
 
 
 def election_page(
-    picture: ElectionPicture, events: list[ListLine], cursor: int, width: int, height: int, look: ThemeStyles
+    picture: ElectionPicture, events: list[ListLine], cursor: int, width: int, height: int, theme: ThemeStyles
 ) -> ElectionPage:
     """Arrange the picture around ``events``, its `event_lines`."""
-    drawing = LaneDrawing(picture, width, look)
-    title = _title_lines(picture, width, look)
+    drawing = LaneDrawing(picture, width, theme)
+    title = _title_lines(picture, width, theme)
     if height >= _TALL_PANE:
         title.insert(0, Content())
     budget = _RowBudget(height - len(title) - 1, len(events))
     lanes = budget.take_or_list(drawing.lanes(cursor if cursor < len(picture.rows) else None), _FEWEST_LIST_ROWS)
-    explanation = budget.take_or_list(_paragraph([picture.explanation], width, look.strong), _FEWEST_LIST_ROWS)
+    explanation = budget.take_or_list(_paragraph([picture.explanation], width, theme.strong), _FEWEST_LIST_ROWS)
     phases = budget.take_if_free(drawing.phase_ruler(), _ENOUGH_LIST_ROWS + 5) if lanes else []
     phases = phases or budget.take_or_list(drawing.phase_list(), _FEWEST_LIST_ROWS)
-    times = budget.take_or_list(_paragraph([picture.times], width, look.text), _FEW_LIST_ROWS - 1)
-    details = budget.take_or_list(_paragraph(picture.details, width, look.text), _FEW_LIST_ROWS - 1)
-    advice = budget.take_or_list(_paragraph([picture.advice], width, look.text), _FEW_LIST_ROWS - 1)
+    times = budget.take_or_list(_paragraph([picture.times], width, theme.text), _FEW_LIST_ROWS - 1)
+    details = budget.take_or_list(_paragraph(picture.details, width, theme.text), _FEW_LIST_ROWS - 1)
+    advice = budget.take_or_list(_paragraph([picture.advice], width, theme.text), _FEW_LIST_ROWS - 1)
     legend = budget.take_or_list(drawing.legend(), _FEW_LIST_ROWS - 1)
-    hidden_votes = budget.take_or_list(_paragraph([picture.hidden_votes], width, look.dim), _FEW_LIST_ROWS)
+    hidden_votes = budget.take_or_list(_paragraph([picture.hidden_votes], width, theme.dim), _FEW_LIST_ROWS)
     gap_above_lanes = budget.take_if_free([Content()], _ENOUGH_LIST_ROWS)
-    notes = budget.take_or_list(_paragraph(picture.notes, width, look.dim), _MANY_LIST_ROWS)
+    notes = budget.take_or_list(_paragraph(picture.notes, width, theme.dim), _MANY_LIST_ROWS)
     gap_above_notes = budget.take_if_free([Content()], _MANY_LIST_ROWS)
     gap_above_list = budget.take_if_free([Content()], _MANY_LIST_ROWS)
     overflow = [ListLine(line, entry) for entry, line in enumerate(budget.overflow, events[-1].entry + 1)]
@@ -101,7 +101,7 @@ def election_page(
     )
 
 
-def _title_lines(picture: ElectionPicture, width: int, look: ThemeStyles) -> list[Content]:
+def _title_lines(picture: ElectionPicture, width: int, theme: ThemeStyles) -> list[Content]:
     """Break the title between its parts."""
     texts: list[str] = []
     for part in picture.title_parts:
@@ -109,7 +109,7 @@ def _title_lines(picture: ElectionPicture, width: int, look: ThemeStyles) -> lis
             texts[-1] = joined
         else:
             texts.append(part)
-    return [line for text in texts for line in _paragraph([text], width, f"bold {look.accent}")]
+    return [line for text in texts for line in _paragraph([text], width, f"bold {theme.accent}")]
 
 
 def _paragraph(sentences: Iterable[str], width: int, style: str) -> list[Content]:
@@ -117,11 +117,11 @@ def _paragraph(sentences: Iterable[str], width: int, style: str) -> list[Content
     return [Content.assemble((line, style)) for line in lines]
 
 
-def event_lines(picture: ElectionPicture, width: int, look: ThemeStyles) -> list[ListLine]:
+def event_lines(picture: ElectionPicture, width: int, theme: ThemeStyles) -> list[ListLine]:
     """Return the events in columns: time, node, mark, text and source. There is always at least one line."""
     rows = picture.rows
     if not rows:
-        return [ListLine(Content.assemble(("No events were observed.", look.dim)), 0)]
+        return [ListLine(Content.assemble(("No events were observed.", theme.dim)), 0)]
     time_width = max(len(row.time) for row in rows)
     name_width = max(cell_len(short_name(row.node)) for row in rows)
     source_width = max(len(row.source) for row in rows)
@@ -131,17 +131,17 @@ def event_lines(picture: ElectionPicture, width: int, look: ThemeStyles) -> list
     log_line_width = room - text_width - len(GAP)
     lines = []
     for entry, row in enumerate(rows):
-        style = look.strong if row.event.kind in _KEY_EVENTS else look.text
+        style = theme.strong if row.event.kind in _KEY_EVENTS else theme.text
         first, *others = wrap(clean(row.text), text_width, MAX_CHARACTERS)
         source = pad(row.source, source_width)
         if row.line and log_line_width >= _MIN_LOG_LINE_WIDTH:
             source += GAP + fit(clean(message_of(row.line)), log_line_width)
         content = Content.assemble(
-            (row.time.rjust(time_width) + GAP, look.dim),
+            (row.time.rjust(time_width) + GAP, theme.dim),
             (pad(short_name(row.node), name_width), style),
-            (f" {row.glyph or ' '} ", mark_style(row.event.kind, look)),
+            (f" {row.glyph or ' '} ", mark_style(row.event.kind, theme)),
             (pad(first, text_width), style),
-            (GAP + source, look.dim),
+            (GAP + source, theme.dim),
         )
         lines.append(ListLine(content, entry))
         lines += [ListLine(Content.assemble(" " * indent, (text, style)), entry) for text in others]

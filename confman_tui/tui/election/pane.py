@@ -78,30 +78,30 @@ class ElectionPane(Lines):
         """Return all that the pane has, including what is scrolled out of view."""
         if self.picture is None:
             return self._placeholder
-        page = self._page(self.picture, self.content_size.width, _UNLIMITED_HEIGHT, self.look)
+        page = self._page(self.picture, self.content_size.width, _UNLIMITED_HEIGHT, self.theme_styles)
         lines = [*page.above, *(line.content for line in page.listed), *page.below]
         return "\n".join(line.plain.rstrip() for line in lines).strip()
 
-    def _page(self, picture: ElectionPicture, width: int, height: int, look: ThemeStyles) -> ElectionPage:
+    def _page(self, picture: ElectionPicture, width: int, height: int, theme: ThemeStyles) -> ElectionPage:
         # An ongoing election is drawn several times a second, mostly with the same events.
-        inputs = (picture.rows, width, look.dark)
+        inputs = (picture.rows, width, theme.dark)
         if inputs != self._event_lines_inputs:
             self._event_lines_inputs = inputs
-            self._event_lines = event_lines(picture, width, look)
-        return election_page(picture, self._event_lines, self._cursor, width, height, look)
+            self._event_lines = event_lines(picture, width, theme)
+        return election_page(picture, self._event_lines, self._cursor, width, height, theme)
 
-    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_lines(self, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         if self.picture is None:
             self._entry_by_row = {}
-            return [Content.assemble((line, look.text)) for line in ("", *wrap(self._placeholder, width, height))]
-        page = self._page(self.picture, width, height, look)
+            return [Content.assemble((line, theme.text)) for line in ("", *wrap(self._placeholder, width, height))]
+        page = self._page(self.picture, width, height, theme)
         visible = self._scroll_to_cursor(page)
         self._entry_by_row = {row: line.entry for row, line in enumerate(visible, len(page.above) + 1)}
-        lines = [*page.above, self._list_heading(page, len(self.picture.rows), width, look)]
+        lines = [*page.above, self._list_heading(page, len(self.picture.rows), width, theme)]
         for line in visible:
             content = line.content
             if line.entry == self._cursor:
-                content = Content.assemble((content.plain, f"{look.text} reverse"))
+                content = Content.assemble((content.plain, f"{theme.text} reverse"))
             lines.append(content)
         return [*lines, *page.below]
 
@@ -115,11 +115,13 @@ class ElectionPane(Lines):
         self._first_visible = max(0, min(first, selected[0], len(page.listed) - page.list_rows))
         return page.listed[self._first_visible : self._first_visible + page.list_rows]
 
-    def _list_heading(self, page: ElectionPage, events: int, width: int, look: ThemeStyles) -> Content:
+    def _list_heading(self, page: ElectionPage, events: int, width: int, theme: ThemeStyles) -> Content:
         parts = [counted(events, "event", grouped=False)]
         if self._first_visible:
             parts.append(f"↑ {counted(self._first_visible, 'more row', grouped=False)}")
         if (below := len(page.listed) - self._first_visible - page.list_rows) > 0:
             parts.append(f"↓ {counted(below, 'more row', grouped=False)}")
         text = f" {' · '.join(parts)} "
-        return Content.assemble(("─", look.disabled), (text, look.text), ("─" * (width - len(text) - 1), look.disabled))
+        return Content.assemble(
+            ("─", theme.disabled), (text, theme.text), ("─" * (width - len(text) - 1), theme.disabled)
+        )

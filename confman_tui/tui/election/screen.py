@@ -175,7 +175,7 @@ class ElectionScreen(Dialog[None]):
             text = f"{glyph} {fault_text(fault, frame.state.names)}"
         if text != self._last_fault_text:
             self._last_fault_text = text
-            self._last_fault.update(Content.assemble((text, self.look.warn)))
+            self._last_fault.update(Content.assemble((text, self.theme_styles.warn)))
             self._last_fault.display = bool(text)
 
     # -- keys and clicks --------------------------------------------------------------------------------------------

@@ -120,4 +120,4 @@ class ReplyDialog(Dialog[None]):
             requests += f", first seen {time_text(group.first_at)}, last seen {time_text(group.last_at)}"
         keys = ((cast(DialogHost, self.app).shown_key("copy"), "copy"), CLOSE)
         with Box(f"{CAUSE_TEXT[group.cause]} · {node_text(group, self._names)}", keys):
-            yield Static(Content.assemble(reply_text(group), "\n\n", (requests, self.look.dim)))
+            yield Static(Content.assemble(reply_text(group), "\n\n", (requests, self.theme_styles.dim)))

@@ -84,19 +84,19 @@ class FailureList(Lines, can_focus=True):
         self._empty_text = empty_text
         self.redraw()
 
-    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_lines(self, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         if not self.groups:
-            return [Content.styled(self._empty_text, look.dim)]
+            return [Content.styled(self._empty_text, theme.dim)]
         count = self._visible_count
         first = min(self._first_visible, self._cursor, len(self.groups) - count)
         first = self._first_visible = max(first, self._cursor - count + 1, 0)
         heading, *rows = self._lines
-        lines = [Content.styled(f"  {heading}", look.dim)]
+        lines = [Content.styled(f"  {heading}", theme.dim)]
         for place, row in enumerate(rows[first : first + count], first):
             text = pad(fit(row, width - 2), width - 2)
             lines.append(Content.styled(f"› {text}", "reverse") if place == self._cursor else Content(f"  {text}"))
         if len(rows) > count:
-            lines.append(Content.styled(f"  rows {first + 1}–{first + count} of {len(rows)}", look.dim))
+            lines.append(Content.styled(f"  rows {first + 1}–{first + count} of {len(rows)}", theme.dim))
         return lines
 
     def action_select(self, place: int) -> None:

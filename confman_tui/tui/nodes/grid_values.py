@@ -27,11 +27,11 @@ _SPARKLINE_WIDTH = 9
 class NodeValues:
     """What one frame knows of a node. A value that is unknown is left out."""
 
-    def __init__(self, frame: Frame, node: str, look: ThemeStyles) -> None:
+    def __init__(self, frame: Frame, node: str, theme: ThemeStyles) -> None:
         state = frame.state
         self._frame = frame
         self._node = node
-        self._look = look
+        self._theme = theme
         views = state.view.nodes if state.view else ()
         self.view: NodeView | None = next((view for view in views if view.node == node), None)
         members = state.health.members if state.health else ()
@@ -44,8 +44,8 @@ class NodeValues:
 
     def _cell(self, name: str, value: str, *, is_problem: bool = False) -> NamedValue:
         if is_problem:
-            return NamedValue(name, f"▲ {value}", self._look.warn)
-        return NamedValue(name, value, self._look.text)
+            return NamedValue(name, f"▲ {value}", self._theme.warn)
+        return NamedValue(name, value, self._theme.text)
 
     def _has_problem(self, kind: Problem) -> bool:
         health = self._frame.state.health
@@ -59,7 +59,7 @@ class NodeValues:
         if view is None:
             yield self._cell("role", "unknown" if self.member is None else self.member.role_text)
             return
-        yield NamedValue("role", cards.state_text(view, self._frame), f"bold {self._look.state(view.state)}")
+        yield NamedValue("role", cards.state_text(view, self._frame), f"bold {self._theme.state(view.state)}")
         if self.member is not None and not self.member.voter:
             yield self._cell("votes", "no")
         if view.since is not None:
@@ -79,7 +79,7 @@ class NodeValues:
         if self.view is not None and self.view.latency_s is not None and self.view.state not in FAILED_STATES:
             yield self._cell("ping", f"{self.view.latency_s * 1000:.1f} ms")
         if polls := self._frame.history.last_minute_polls(self._node):
-            yield NamedValue("last pings", cards.sparkline(polls, _SPARKLINE_WIDTH).lstrip(), self._look.dim)
+            yield NamedValue("last pings", cards.sparkline(polls, _SPARKLINE_WIDTH).lstrip(), self._theme.dim)
         if (member := self.member) is None:
             return
         if member.lag_entries is not None:

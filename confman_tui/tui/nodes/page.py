@@ -38,22 +38,22 @@ _ONLY_LOCAL = "memory is only known of nodes on this machine, disk space of demo
 class NodePage:
     """Lays out what one frame knows of a node, in lines of at most ``width`` cells."""
 
-    def __init__(self, frame: Frame, node: str, width: int, look: ThemeStyles) -> None:
+    def __init__(self, frame: Frame, node: str, width: int, theme: ThemeStyles) -> None:
         state = frame.state
         self._frame = frame
         self._state = state
         self._node = node
         self._width = width - _LABEL_WIDTH
-        self._look = look
+        self._theme = theme
         self._row = state.running_row or state.last_ended_row
-        self._values = NodeValues(frame, node, look)
+        self._values = NodeValues(frame, node, theme)
         self._view = self._values.view
         self._member = self._values.member
 
     def facts(self) -> list[Content]:
         """Return the grid, and below it what needs a whole line."""
         return [
-            *grid_lines(self._values.groups(), self._width + _LABEL_WIDTH, self._look.dim),
+            *grid_lines(self._values.groups(), self._width + _LABEL_WIDTH, self._theme.dim),
             *self._labelled("health", self._health()),
             *self._labelled("terms", self._terms()),
             *self._labelled("faults", self._faults()),
@@ -68,7 +68,7 @@ class NodePage:
 
     def _labelled(self, label: str, lines: Iterator[Content]) -> list[Content]:
         return [
-            Content.assemble((pad("" if index else label, _LABEL_WIDTH), self._look.dim), line)
+            Content.assemble((pad("" if index else label, _LABEL_WIDTH), self._theme.dim), line)
             for index, line in enumerate(lines)
         ]
 
@@ -76,7 +76,7 @@ class NodePage:
         return (Content.assemble((line, style)) for line in wrap(clean(text), self._width, _MAX_WRAPPED_LINES))
 
     def _note(self, text: str) -> Iterator[Content]:
-        return self._wrapped(text, self._look.dim)
+        return self._wrapped(text, self._theme.dim)
 
     def _name(self, node: str | None) -> str:
         return name_of(node, self._state.names)
@@ -97,15 +97,15 @@ class NodePage:
             for term, states in reversed(states_by_term.items())
         ]
         text = "; ".join([*texts, "…"] if len(periods) > _MAX_ROLES else texts)
-        yield Content.assemble((fit(text, self._width), self._look.text))
+        yield Content.assemble((fit(text, self._width), self._theme.text))
 
     def _faults(self) -> Iterator[Content]:
         """Yield the faults in effect, and the last thing that was done to the node if it is none of them."""
         in_effect = [fault for fault in faults_in_effect(self._frame) if self._node in fault.nodes]
         for fault in in_effect:
-            yield from self._wrapped(f"⚑ {self._fault_text(fault)}", self._look.warn)
+            yield from self._wrapped(f"⚑ {self._fault_text(fault)}", self._theme.warn)
         if (last := self._state.last_fault_by_node.get(self._node)) is not None and last not in in_effect:
-            yield from self._wrapped(f"⚐ {self._fault_text(last)}", self._look.text)
+            yield from self._wrapped(f"⚐ {self._fault_text(last)}", self._theme.text)
 
     def _fault_text(self, fault: Fault) -> str:
         ago = numbers.minutes_and_seconds(max(0.0, self._frame.now - fault.at))
@@ -116,16 +116,16 @@ class NodePage:
         if self._view is None:
             yield from self._note(_NO_MEMBER if member is None else _NOT_POLLED)
         elif why := cards.failure_text(self._frame, self._view):
-            yield from self._wrapped(why, self._look.state(self._view.state))
+            yield from self._wrapped(why, self._theme.state(self._view.state))
         elif member is None:
             yield from self._note("unknown")
         if member is None or self._state.health is None:
             return
         text = member.problem_text or ("up" if member.evidence.serves else "up (serving not checked)")
-        yield from self._wrapped(text, self._look.text if member.works else self._look.warn)
+        yield from self._wrapped(text, self._theme.text if member.works else self._theme.warn)
         for finding in self._state.health.findings:
             if _concerns(finding, member):
-                style = self._look.tone(SEVERITY_TONES[finding.severity])
+                style = self._theme.tone(SEVERITY_TONES[finding.severity])
                 yield from self._wrapped(f"▲ {finding.shown_text}. {finding.advice}", style)
 
     def _why_no_requests(self) -> Iterator[Content]:
@@ -150,7 +150,7 @@ class NodePage:
         groups = self._row.failure_groups
         own = [group for group in groups if group.node == self._node]
         for group in own[:_MAX_FAILURE_GROUPS]:
-            yield from self._wrapped(f"{group.count:,} × {CAUSE_TEXT[group.cause]}: {group.reply}", self._look.alarm)
+            yield from self._wrapped(f"{group.count:,} × {CAUSE_TEXT[group.cause]}: {group.reply}", self._theme.alarm)
         if others := sum(group.count for group in own[_MAX_FAILURE_GROUPS:]):
             yield from self._note(f"{others:,} more")
         if unplaced := sum(group.count for group in groups if group.node not in self._state.names):
@@ -183,15 +183,15 @@ class NodePage:
         return "nothing recorded so far" if self._state.is_replay else "nothing read yet"
 
     def _log_lines(self, rows: int) -> Iterator[Content]:
-        look = self._look
+        theme = self._theme
         lines = self._frame.history.inside_nodes.last_lines(self._node)[-rows:]
         if not lines:
             yield from self._note(self._state.why_no_log(self._node) or self._nothing_yet())
         for line in lines:
             start = f"{numbers.time_of_day(line.at, 0)} "
             text = f"{line.level.name.lower()} {clean(message_of(line.text), self._width)}"
-            style = {LogLevel.INFO: look.text, LogLevel.WARNING: look.warn}.get(line.level, look.alarm)
-            yield Content.assemble((start, look.dim), (text, style)).truncate(self._width, ellipsis=True)
+            style = {LogLevel.INFO: theme.text, LogLevel.WARNING: theme.warn}.get(line.level, theme.alarm)
+            yield Content.assemble((start, theme.dim), (text, style)).truncate(self._width, ellipsis=True)
 
 
 def _concerns(finding: HealthFinding, member: MemberHealth) -> bool:

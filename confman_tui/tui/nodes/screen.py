@@ -54,7 +54,7 @@ class _Text(Lines):
         self.styles.height = len(lines)
         self.redraw()
 
-    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_lines(self, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         return self.lines
 
 
@@ -107,7 +107,7 @@ class NodeScreen(Dialog[None]):
             return
         self._header.show(live)
         width, height = self.app.size - _MARGINS
-        page = NodePage(frame, self.node, width, self.look)
+        page = NodePage(frame, self.node, width, self.theme_styles)
         facts = page.facts()
         if height - len(facts) > _MIN_TIMELINE_ROWS + _MIN_LOG_ROWS:
             facts.append(Content())

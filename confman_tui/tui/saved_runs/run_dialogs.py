@@ -170,7 +170,9 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
             problems.append(self.graph_data.problem)
         head = self.query_one("#kept-head", Static)
         head.display = bool(problems)
-        head.update(Content("\n").join(Content.assemble((f"▲ {clean(one, 400)}", self.look.warn)) for one in problems))
+        head.update(
+            Content("\n").join(Content.assemble((f"▲ {clean(one, 400)}", self.theme_styles.warn)) for one in problems)
+        )
 
     def _draw_graphs(self) -> None:
         found = self.graph_data

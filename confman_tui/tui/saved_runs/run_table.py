@@ -90,10 +90,10 @@ class RunTable(DataTable[Text]):
         before = set(self._marked)
         self._marked = marked_ids
         changed = before ^ set(marked_ids)
-        look = self._theme_styles
+        theme = self._theme_styles
         for row in self._all_rows[: self.row_count]:
             if row.id in changed:
-                self.update_cell(row.id, "mark", self._selection_and_verdict_cell(row, look))
+                self.update_cell(row.id, "mark", self._selection_and_verdict_cell(row, theme))
 
     def on_mount(self) -> None:
         self.app.theme_changed_signal.subscribe(self, lambda _: self._rebuild(self.cursor_run_id()))
@@ -166,9 +166,9 @@ class RunTable(DataTable[Text]):
             self._add_chunk()
 
     def _add_chunk(self) -> None:
-        look = self._theme_styles
+        theme = self._theme_styles
         for row in self._all_rows[self.row_count : self.row_count + CHUNK_ROWS]:
-            self.add_row(self._selection_and_verdict_cell(row, look), *self._row_cells(row, look), key=row.id)
+            self.add_row(self._selection_and_verdict_cell(row, theme), *self._row_cells(row, theme), key=row.id)
 
     def _selection_and_verdict_cell(self, row: RunRow, theme: ThemeStyles) -> Text:
         marked = row.id in self._marked

@@ -35,12 +35,12 @@ class ConfirmDialog(Dialog[bool]):
         self._q_is_yes = q_is_yes
 
     def compose(self) -> ComposeResult:
-        look = self.look
+        theme = self.theme_styles
         with Box(self._title, (("y", ""), ("n", ""), ("esc", ""))):
             for fact in self._message_lines:
-                yield Static(Content.assemble((clean(fact, 600), look.text)), markup=False)
+                yield Static(Content.assemble((clean(fact, 600), theme.text)), markup=False)
             if self._warning:
-                yield Static(Content.assemble((f"▲ {clean(self._warning, 600)}", f"bold {look.warn}")), markup=False)
+                yield Static(Content.assemble((f"▲ {clean(self._warning, 600)}", f"bold {theme.warn}")), markup=False)
             with Container(classes="buttons"):
                 yield Button(f"y  {self._confirm_label}", id="yes", variant="warning", compact=True)
                 yield Button("n  no", id="no", compact=True)

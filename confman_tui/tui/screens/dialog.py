@@ -83,6 +83,6 @@ class Dialog(ModalScreen[Result], ScreenUnderDialogs[Result]):
         return SCROLL, (app.shown_key("copy"), "copy"), (app.shown_key("picture"), "screenshot"), CLOSE
 
     @property
-    def look(self) -> ThemeStyles:
+    def theme_styles(self) -> ThemeStyles:
         """The text styles of the current theme."""
         return ThemeStyles(self.app.current_theme.dark)

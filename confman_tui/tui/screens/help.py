@@ -178,7 +178,7 @@ class HelpDialog(Dialog[None]):
             pane.update(Content("\n").join(build(pane.content_size.width or 60)))
 
     def _key_lines(self, width: int) -> list[Content]:
-        columns = _DefinitionList(self.look, width, KEY_INDENT)
+        columns = _DefinitionList(self.theme_styles, width, KEY_INDENT)
         if self._first_steps:
             columns.add_heading("Start here")
             for action_id, text in self._first_steps:
@@ -193,30 +193,30 @@ class HelpDialog(Dialog[None]):
 
     def _add_key(self, columns: _DefinitionList, action: str, text: str) -> None:
         if action in self._unavailable:
-            columns.add_entry(self._shown_key(action), text, self.look.disabled, self.look.disabled)
+            columns.add_entry(self._shown_key(action), text, self.theme_styles.disabled, self.theme_styles.disabled)
         else:
-            columns.add_entry(self._shown_key(action), text, self.look.strong)
+            columns.add_entry(self._shown_key(action), text, self.theme_styles.strong)
 
     def _glossary_lines(self, width: int) -> list[Content]:
-        columns = _DefinitionList(self.look, width, GLOSSARY_INDENT if width >= 56 else 16)
+        columns = _DefinitionList(self.theme_styles, width, GLOSSARY_INDENT if width >= 56 else 16)
         columns.add_heading("Metrics")
         for name, meaning in _METRIC_HELP:
-            columns.add_entry(name, meaning, self.look.strong)
+            columns.add_entry(name, meaning, self.theme_styles.strong)
         if "zoom_in" in self._table.by_id:
             columns.add_heading("In the panes")
             for keys, meaning in _PANE_KEYS:
-                columns.add_entry(keys, meaning, self.look.strong)
+                columns.add_entry(keys, meaning, self.theme_styles.strong)
         columns.add_heading("Nodes")
         for state, meaning in STATE_HELP.items():
-            columns.add_entry(f"{STATE_GLYPHS[state]} {STATE_TEXT[state]}", meaning, self.look.state(state))
+            columns.add_entry(f"{STATE_GLYPHS[state]} {STATE_TEXT[state]}", meaning, self.theme_styles.state(state))
         return columns.lines
 
 
 class _DefinitionList:
     """Builds help lines: headings, and entries with a key or term on the left and its wrapped text on the right."""
 
-    def __init__(self, look: ThemeStyles, width: int, indent: int) -> None:
-        self._look = look
+    def __init__(self, theme: ThemeStyles, width: int, indent: int) -> None:
+        self._theme = theme
         self._width = width
         self._indent = indent
         self.lines: list[Content] = []
@@ -224,11 +224,11 @@ class _DefinitionList:
     def add_heading(self, text: str) -> None:
         if self.lines:
             self.lines.append(Content(""))
-        self.lines.append(Content.assemble((text, f"bold {self._look.accent}")))
+        self.lines.append(Content.assemble((text, f"bold {self._theme.accent}")))
 
     def add_entry(self, left: str, right: str, style: str, right_style: str = "") -> None:
         indent = self._indent
-        right_style = right_style or self._look.text
+        right_style = right_style or self._theme.text
         if cell_len(left) + 3 > indent:
             self.lines.append(Content.assemble("  ", (left, style)))
             left = ""

@@ -49,34 +49,34 @@ class _LogLines(Lines):
         self.why_missing = ""
         """Why some nodes' lines are not here."""
 
-    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
-        note = [Content.assemble((text, look.warn)) for text in wrap(clean(self.why_missing), width, _MAX_NOTE_ROWS)]
+    def build_lines(self, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
+        note = [Content.assemble((text, theme.warn)) for text in wrap(clean(self.why_missing), width, _MAX_NOTE_ROWS)]
         note = note if self.why_missing and height > len(note) + _MAX_CHOSEN_ROWS else []
-        shown = self._log_rows(width, height - len(note), look)
+        shown = self._log_rows(width, height - len(note), theme)
         return [*shown, *[Content("")] * (height - len(note) - len(shown)), *note] if note else shown
 
-    def _log_rows(self, width: int, height: int, look: ThemeStyles) -> list[Content]:
+    def _log_rows(self, width: int, height: int, theme: ThemeStyles) -> list[Content]:
         if not self.lines:
             self.visible_lines = ()
-            return [Content.assemble(("no such lines yet", look.dim))]
+            return [Content.assemble(("no such lines yet", theme.dim))]
         chosen_text = "" if self.chosen is None else self.lines[self.chosen].text_with_repeats
         whole = clean(chosen_text, width * _MAX_CHOSEN_ROWS)
-        full_text = [Content.assemble((whole[at : at + width], look.dim)) for at in range(0, len(whole), width)]
+        full_text = [Content.assemble((whole[at : at + width], theme.dim)) for at in range(0, len(whole), width)]
         rows = max(1, height - (0 if self.chosen is None else _MAX_CHOSEN_ROWS))
         end = len(self.lines) if self.chosen is None else min(len(self.lines), max(rows, self.chosen + rows // 2 + 1))
         first = max(0, end - rows)
         self.first_visible = first
         self.visible_lines = self.lines[first:end]
-        shown = [self._row(line, at == self.chosen, width, look) for at, line in enumerate(self.visible_lines, first)]
+        shown = [self._row(line, at == self.chosen, width, theme) for at, line in enumerate(self.visible_lines, first)]
         return [*shown, *[Content("")] * (rows - len(shown)), *full_text]
 
-    def _row(self, line: NodeLogLine, chosen: bool, width: int, look: ThemeStyles) -> Content:
-        by_level = {LogLevel.DEBUG: look.dim, LogLevel.INFO: look.text, LogLevel.WARNING: look.warn}
-        style = by_level.get(line.level, look.alarm)
+    def _row(self, line: NodeLogLine, chosen: bool, width: int, theme: ThemeStyles) -> Content:
+        by_level = {LogLevel.DEBUG: theme.dim, LogLevel.INFO: theme.text, LogLevel.WARNING: theme.warn}
+        style = by_level.get(line.level, theme.alarm)
         start = f"{'›' if chosen else ' '}{numbers.time_of_day(line.at, 2)} {name_of(line.node, self.names)} "
         text = f"{mark_glyph(line) if line.marked else ' '} {line.level.name.lower():<7} "
         return Content.assemble(
-            (start, f"bold {look.accent}" if chosen else look.dim),
+            (start, f"bold {theme.accent}" if chosen else theme.dim),
             (
                 text + fit(clean(message_of(line.text), width), width - cell_len(start + text)),
                 f"bold {style}" if chosen or line.marked else style,

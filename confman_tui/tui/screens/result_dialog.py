@@ -62,10 +62,10 @@ class ResultDialog(Dialog[None]):
     def write(self, id: str, *blocks: Block) -> None:
         """Show the blocks below one another in the `Static` with this id."""
         place = self.query_one(f"#{id}", Static)
-        look = self.look
+        theme = self.theme_styles
         box = place.parent if isinstance(place.parent, Box) else None
         width = (place.content_size.width if box is None else box.scrollable_content_region.width) or 60
-        parts = [block(width, look) if callable(block) else table_lines(block, width, look) for block in blocks]
+        parts = [block(width, theme) if callable(block) else table_lines(block, width, theme) for block in blocks]
         if box is not None:
             # a command or a row that is too wide is not wrapped: the box scrolls sideways
             widest = max((line.cell_length for lines in parts for line in lines), default=0)
@@ -98,26 +98,26 @@ def text_block(*sentences: tuple[str, Tone], title: str = "") -> Table:
 def head_block(page: ResultPage) -> Block:
     """Return what every result starts with: the verdict, the tiles, and the warnings and notes with their evidence."""
 
-    def lines(width: int, look: ThemeStyles) -> list[Content]:
+    def lines(width: int, theme: ThemeStyles) -> list[Content]:
         problems = [line for problem in page.file_problems for line in text.paragraph(problem, width, "warn", "▲ ")]
         intro = [line for sentence in page.intro for line in text.paragraph(sentence, width, hang="  ")]
         prominent = (check for check in page.passed_checks if check.is_prominent)
-        remarks = remarks_block((*page.warnings, *page.notes, *prominent))(width, look)
+        remarks = remarks_block((*page.warnings, *page.notes, *prominent))(width, theme)
         return [
-            *_contents([*problems, *text.head_lines(page.head, width), *intro], look),
+            *_contents([*problems, *text.head_lines(page.head, width), *intro], theme),
             *([Content(), *remarks] if remarks else ()),
-            *([Content(), *_contents(text.repeat_lines(page, width), look)] if page.repeat_commands else ()),
+            *([Content(), *_contents(text.repeat_lines(page, width), theme)] if page.repeat_commands else ()),
         ]
 
     return lines
 
 
 def remarks_block(remarks: Sequence[Remark]) -> Callable[[int, ThemeStyles], list[Content]]:
-    return lambda width, look: _contents(text.remark_lines(remarks, width), look)
+    return lambda width, theme: _contents(text.remark_lines(remarks, width), theme)
 
 
 def other_violation_block(other: OtherViolation) -> Block:
-    return lambda width, look: _contents(text.other_violation_lines(other, width), look)
+    return lambda width, theme: _contents(text.other_violation_lines(other, width), theme)
 
 
 def sections_in(page: ResultPage, place: str) -> list[Section]:
@@ -134,11 +134,11 @@ def closing_blocks(page: ResultPage) -> list[Block]:
     return [remarks_block(checks), caveats_block(page)]
 
 
-def table_lines(table: Table | Section, width: int, look: ThemeStyles) -> list[Content]:
-    return _contents(text.section_lines(table if isinstance(table, Section) else Section(table), width), look)
+def table_lines(table: Table | Section, width: int, theme: ThemeStyles) -> list[Content]:
+    return _contents(text.section_lines(table if isinstance(table, Section) else Section(table), width), theme)
 
 
-def _contents(lines: Iterable[StyledLine], look: ThemeStyles) -> list[Content]:
-    styles = {"dim": look.dim, "strong": look.strong, "title": f"bold {look.accent}"}
-    styles |= {tone: look.tone(tone) for tone in get_args(Tone)}
+def _contents(lines: Iterable[StyledLine], theme: ThemeStyles) -> list[Content]:
+    styles = {"dim": theme.dim, "strong": theme.strong, "title": f"bold {theme.accent}"}
+    styles |= {tone: theme.tone(tone) for tone in get_args(Tone)}
     return [Content.assemble(*((part, styles[style]) for part, style in line)) for line in lines]

@@ -23,7 +23,7 @@ from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import closing_blocks, head_block, sections_in
 from confman_tui.tui.screens.result_with_elections import ResultWithElections
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import Part, fit_line
+from confman_tui.tui.text import Part, PartRank, fit_line
 from confman_tui.tui.widgets.so_far import drill_progress_parts
 
 MAX_ROUND_GRAPHS = 10
@@ -46,11 +46,21 @@ class RoundsDialog(ResultWithElections):
 
     def content_version(self) -> object:
         """Return a value that changes when a round or the drill ends, so that the dialog is filled again."""
-        return len(self._state.drill_rounds), self._state.drill_ended, drill_progress_parts(self._state, self.look)
+        return (
+            len(self._state.drill_rounds),
+            self._state.drill_ended,
+            drill_progress_parts(self._state, self.theme_styles),
+        )
 
-    def _verdict_so_far(self, width: int, look: ThemeStyles) -> list[Content]:
-        pending = Part("lost writes: not checked yet", look.dim, 1, "lost: not checked yet", 6)
-        return [fit_line(width, [*drill_progress_parts(self._state, look), pending], gap=" · ")]
+    def _verdict_so_far(self, width: int, theme: ThemeStyles) -> list[Content]:
+        pending = Part(
+            "lost writes: not checked yet",
+            theme.dim,
+            rank=PartRank.PRIMARY,
+            short="lost: not checked yet",
+            short_rank=PartRank.DETAIL,
+        )
+        return [fit_line(width, [*drill_progress_parts(self._state, theme), pending], gap=" · ")]
 
     def update_content(self) -> None:
         state = self._state

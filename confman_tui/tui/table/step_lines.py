@@ -15,19 +15,19 @@ def progress_parts(steps: Steps, now: float, style: str = "") -> list[Part]:
 
 
 def step_line(
-    step: ListedStep, columns: tuple[ScenarioColumn, ...], width: int, look: ThemeStyles, *, at_cursor: bool
+    step: ListedStep, columns: tuple[ScenarioColumn, ...], width: int, theme: ThemeStyles, *, at_cursor: bool
 ) -> Content:
-    accent = f"bold {look.accent}"
+    accent = f"bold {theme.accent}"
     marker = RUNNING_MARKER if step.is_running else "  "
     cells = (fit(clean(step.cells.get(column.title, "")), column.width) for column in columns[1:])
     values = (CURSOR if at_cursor else "", marker + clean(step.name), *cells)
-    return table_line(values, columns, accent, accent if step.is_running else look.tone(step.tone), width)
+    return table_line(values, columns, accent, accent if step.is_running else theme.tone(step.tone), width)
 
 
-def cell_parts(steps: Steps, step: ListedStep, look: ThemeStyles) -> list[Part]:
+def cell_parts(steps: Steps, step: ListedStep, theme: ThemeStyles) -> list[Part]:
     """Return a step's cells for a line without column titles."""
     return [
-        Part(f"{column.title} {clean(value)}", look.text, column.rank + 1)
+        Part(f"{column.title} {clean(value)}", theme.text, rank=column.rank + 1)
         for column in steps.columns
         if (value := step.cells.get(column.title))
     ]

@@ -61,10 +61,10 @@ class SegmentWriter:
             if system is None:
                 parts.append(text if style is None else style.render(text, color_system=None))
                 continue
-            look = _PLAIN if style is None else _sgr_codes(style, system)
-            if look != now:
-                parts.append(_escape_between(now, look))
-                now = look
+            theme = _PLAIN if style is None else _sgr_codes(style, system)
+            if theme != now:
+                parts.append(_escape_between(now, theme))
+                now = theme
             if style is not None and style.link:
                 parts.append(f"\x1b]8;id={style.link_id};{style.link}\x1b\\{text}\x1b]8;;\x1b\\")
             else:

@@ -31,7 +31,7 @@ from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.frame import Frame, ReplayPosition
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import Part, clean
+from confman_tui.tui.text import Part, PartRank, clean
 
 TUI_LAG_LIMIT_S = 0.1
 """From this event-loop lag on, the header says that the TUI, not the cluster, is slow."""
@@ -66,50 +66,71 @@ _PROGRESS_UNITS = {
 _UNREACHABLE = "unreachable from here"
 
 
-def writes_badge(frame: Frame, look: ThemeStyles) -> Part:
+def writes_badge(frame: Frame, theme: ThemeStyles) -> Part:
     """Return the coloured label that says whether writes succeed, stall or are down, or that nothing writes."""
     state = frame.state
     now = frame.now
-    if state.running_scenario is None and (badge := _restart_badge(frame, look)) is not None:
+    if state.running_scenario is None and (badge := _restart_badge(frame, theme)) is not None:
         return badge
     if state.open_downtime is not None:
         reason = main_reason(state.open_downtime.parts[-1:], state.open_downtime.reason)
         why = f": writes {reason.kind}" if reason is not None and reason.had_leader else ""
-        return Part(f" ✕ WRITE DOWNTIME{why} ", look.badge(look.alarm), 0, " ✕ DOWNTIME ", 4)
+        return Part(
+            f" ✕ WRITE DOWNTIME{why} ", theme.badge(theme.alarm), short=" ✕ DOWNTIME ", short_rank=PartRank.CONTEXT
+        )
     if state.running_scenario is not None and (sample := state.sample) is not None and sample.still_stalled:
         users = counted(sample.still_stalled, "user")
-        return Part(f" ▲ client stall · {users} ", look.badge(look.warn), 0, " ▲ stall ", 4)
+        return Part(
+            f" ▲ client stall · {users} ", theme.badge(theme.warn), short=" ▲ stall ", short_rank=PartRank.CONTEXT
+        )
     if state.last_ack is None or now - state.last_ack > MAX_ACK_AGE_S + 0.5:
         if _load_is_refused(state):
-            return Part(" ▲ requests throttled or denied ", look.badge(look.warn), 0, " ▲ refused ", 4)
+            return Part(
+                " ▲ requests throttled or denied ",
+                theme.badge(theme.warn),
+                short=" ▲ refused ",
+                short_rank=PartRank.CONTEXT,
+            )
         # nothing writes, and a probe would take capacity from the run's reads
-        return _reads_badge(state, look) or Part(" ○ no write traffic ", look.badge(look.dim), 0)
+        return _reads_badge(state, theme) or Part(" ○ no write traffic ", theme.badge(theme.dim))
     if state.view is not None and state.view.leader is None and now - state.last_ack > _MAX_ACK_AGE_WITHOUT_LEADER_S:
         # too short yet to count as write downtime
-        return Part(" ▲ writes wait for a leader ", look.badge(look.warn), 0, " ▲ writes wait ", 4)
+        return Part(
+            " ▲ writes wait for a leader ",
+            theme.badge(theme.warn),
+            short=" ▲ writes wait ",
+            short_rank=PartRank.CONTEXT,
+        )
     if state.running_scenario is None:
-        return Part(" ● writes succeed (idle check) ", look.badge(look.good), 0, " ● writes succeed ", 4)
-    return Part(" ● writes succeed ", look.badge(look.good))
+        return Part(
+            " ● writes succeed (idle check) ",
+            theme.badge(theme.good),
+            short=" ● writes succeed ",
+            short_rank=PartRank.CONTEXT,
+        )
+    return Part(" ● writes succeed ", theme.badge(theme.good))
 
 
-def _restart_badge(frame: Frame, look: ThemeStyles) -> Part | None:
+def _restart_badge(frame: Frame, theme: ThemeStyles) -> Part | None:
     """Return the label for nodes that are all away, or only starting, which is no write downtime between runs."""
     state = frame.state
     if state.view is not None and state.view.is_away:
-        return Part(f" ▲ {NO_NODE_RESPONDS} ", look.badge(look.warn), 0)
+        return Part(f" ▲ {NO_NODE_RESPONDS} ", theme.badge(theme.warn))
     downtime = state.open_downtime
     if downtime is not None and frame.history.timeline.is_in_restart_between_runs(downtime.start, frame.now):
-        return Part(" ○ the cluster is starting ", look.badge(look.dim), 0, " ○ starting ", 4)
+        return Part(
+            " ○ the cluster is starting ", theme.badge(theme.dim), short=" ○ starting ", short_rank=PartRank.CONTEXT
+        )
     return None
 
 
-def _reads_badge(state: UiState, look: ThemeStyles) -> Part | None:
+def _reads_badge(state: UiState, theme: ThemeStyles) -> Part | None:
     sample = state.sample
     if sample is None or not (sample.reads_ok or sample.reads_failed):
         return None
     if not sample.reads_ok:
-        return Part(" ✕ ALL READS FAIL ", look.badge(look.alarm), 0)
-    return Part(" ● reads succeed ", look.badge(look.good))
+        return Part(" ✕ ALL READS FAIL ", theme.badge(theme.alarm))
+    return Part(" ● reads succeed ", theme.badge(theme.good))
 
 
 def _load_is_refused(state: UiState) -> bool:
@@ -117,29 +138,43 @@ def _load_is_refused(state: UiState) -> bool:
     return sample is not None and not REFUSAL_CAUSES.isdisjoint(sample.failed)
 
 
-def leader_badge(summary: WatchSummary, frame: Frame, look: ThemeStyles) -> Part:
+def leader_badge(summary: WatchSummary, frame: Frame, theme: ThemeStyles) -> Part:
     view = summary.view
     state = frame.state
     if view is None:
-        return Part(" ○ polling the nodes ", look.badge(look.dim), 0)
+        return Part(" ○ polling the nodes ", theme.badge(theme.dim))
     if view.majority_refuses:
-        return Part(" ▲ leader unknown: polls are refused ", look.badge(look.warn), 0, " ▲ polls refused ", 4)
+        return Part(
+            " ▲ leader unknown: polls are refused ",
+            theme.badge(theme.warn),
+            short=" ▲ polls refused ",
+            short_rank=PartRank.CONTEXT,
+        )
     if view.is_away:
-        return Part(f" ▲ {NO_NODE_RESPONDS} ", look.badge(look.warn), 0)
+        return Part(f" ▲ {NO_NODE_RESPONDS} ", theme.badge(theme.warn))
     if view.leader is None and view.blindness is not None and not view.member_lacks_leader:
-        return Part(f" ▲ leader unknown: {_UNREACHABLE} ", look.badge(look.warn), 0, " ▲ leader unknown ", 4)
+        return Part(
+            f" ▲ leader unknown: {_UNREACHABLE} ",
+            theme.badge(theme.warn),
+            short=" ▲ leader unknown ",
+            short_rank=PartRank.CONTEXT,
+        )
     if unlisted := _why_leader_is_unknown(view, state):
-        return Part(f" ▲ {unlisted} ", look.badge(look.warn), 0, " ▲ leader not listed ", 4)
+        return Part(
+            f" ▲ {unlisted} ", theme.badge(theme.warn), short=" ▲ leader not listed ", short_rank=PartRank.CONTEXT
+        )
     if view.leader is None:
         seconds = numbers.short_seconds(summary.current_leaderless_s(frame.now))
         text = f" ✕ NO LEADER for {seconds} ({no_leader_reason(view, state)}) "
-        return Part(text, look.badge(look.alarm), 0, " ✕ NO LEADER ", 4)
+        return Part(text, theme.badge(theme.alarm), short=" ✕ NO LEADER ", short_rank=PartRank.CONTEXT)
     name = name_of(view.leader, state.names)
     term = "" if view.term is None else f", term {view.term}"
-    return Part(f" ★ {name} leads{term} ", look.badge(look.good), 0, f" ★ {name} leads ", 4)
+    return Part(
+        f" ★ {name} leads{term} ", theme.badge(theme.good), short=f" ★ {name} leads ", short_rank=PartRank.CONTEXT
+    )
 
 
-def election_counts(summary: WatchSummary, look: ThemeStyles) -> Part:
+def election_counts(summary: WatchSummary, theme: ThemeStyles) -> Part:
     """Return the number of elections by cause, and the longest time without a leader."""
     counts = summary.counts_by_cause_label
     total = sum(counts.values())
@@ -148,30 +183,56 @@ def election_counts(summary: WatchSummary, look: ThemeStyles) -> Part:
         return Part("")
     text = numbers.counted(total, "election", grouped=False)
     full_text = f"{text}: {causes} · longest without a leader {numbers.short_seconds(summary.longest_leaderless_s)}"
-    return Part(full_text, look.text, 1, text)
+    return Part(full_text, theme.text, rank=PartRank.PRIMARY, short=text)
 
 
-def leader_status(state: UiState, look: ThemeStyles) -> Part:
+def leader_status(state: UiState, theme: ThemeStyles) -> Part:
     view = state.view
     if view is None:
         return Part("")
     if view.majority_refuses:
-        return Part("leader unknown: polls are refused", look.warn, 1, "polls refused", 4)
+        return Part(
+            "leader unknown: polls are refused",
+            theme.warn,
+            rank=PartRank.PRIMARY,
+            short="polls refused",
+            short_rank=PartRank.CONTEXT,
+        )
     if view.leader is not None:
         term = f", term {view.term}" if view.term is not None else ""
         name = name_of(view.leader, state.names)
-        return Part(f"★ {name} leads{term}", look.strong, 1, f"★ {name}", 4)
+        return Part(
+            f"★ {name} leads{term}", theme.strong, rank=PartRank.PRIMARY, short=f"★ {name}", short_rank=PartRank.CONTEXT
+        )
     if view.is_away:
-        return Part("leader unknown", look.warn, 1)
+        return Part("leader unknown", theme.warn, rank=PartRank.PRIMARY)
     if view.blindness is not None and not view.member_lacks_leader:
-        return Part(f"leader unknown: {_UNREACHABLE}", look.warn, 1, "leader unknown", 4)
+        return Part(
+            f"leader unknown: {_UNREACHABLE}",
+            theme.warn,
+            rank=PartRank.PRIMARY,
+            short="leader unknown",
+            short_rank=PartRank.CONTEXT,
+        )
     if unlisted := _why_leader_is_unknown(view, state):
-        return Part(unlisted, f"bold {look.warn}", 1, "leader not listed", 4)
+        return Part(
+            unlisted,
+            f"bold {theme.warn}",
+            rank=PartRank.PRIMARY,
+            short="leader not listed",
+            short_rank=PartRank.CONTEXT,
+        )
     reason = no_leader_reason(view, state)
-    return Part(f"no leader ({reason})", f"bold {look.alarm}", 1, "no leader", 4)
+    return Part(
+        f"no leader ({reason})",
+        f"bold {theme.alarm}",
+        rank=PartRank.PRIMARY,
+        short="no leader",
+        short_rank=PartRank.CONTEXT,
+    )
 
 
-def failed_nodes(frame: Frame, look: ThemeStyles) -> list[Part]:
+def failed_nodes(frame: Frame, theme: ThemeStyles) -> list[Part]:
     """Return the nodes that are down or otherwise failed now, for as long as that lasts."""
     state = frame.state
     failed = [node for node in state.view.present if node.state in ALARMING_STATES] if state.view else []
@@ -179,7 +240,9 @@ def failed_nodes(frame: Frame, look: ThemeStyles) -> list[Part]:
         return []
     texts = (f"{STATE_GLYPHS[one.state]} {name_of(one.node, state.names)} {STATE_TEXT[one.state]}" for one in failed)
     short = "" if len(failed) == 1 else f"✕ {len(failed)} nodes failed"
-    return [Part("  ".join(texts), f"bold {look.alarm}", 2, short, 5)]
+    return [
+        Part("  ".join(texts), f"bold {theme.alarm}", rank=PartRank.SECONDARY, short=short, short_rank=PartRank.EXTRA)
+    ]
 
 
 def unlisted_leader_text(leader: str, state: UiState) -> str:
@@ -209,7 +272,7 @@ def no_leader_reason(view: ClusterView, state: UiState) -> str:
     return f"{term}, electing"
 
 
-def _phase_progress_parts(frame: Frame, look: ThemeStyles, width: int, bar_rank: int = 5) -> list[Part]:
+def _phase_progress_parts(frame: Frame, theme: ThemeStyles, width: int, bar_rank: int = 5) -> list[Part]:
     """Return a progress bar with its counts or, if the total is unknown, the time that the phase has taken."""
     state = frame.state
     parts = []
@@ -217,28 +280,30 @@ def _phase_progress_parts(frame: Frame, look: ThemeStyles, width: int, bar_rank:
     if progress is not None and progress.total > 0:
         unit = _PROGRESS_UNITS.get(progress.activity, "")
         bar = numbers.progress_bar(progress.done / progress.total, 16 if width >= 100 else 8)
-        parts.append(Part(bar, look.accent, bar_rank))
+        parts.append(Part(bar, theme.accent, rank=bar_rank))
         done = f"{numbers.count(progress.done)}/{numbers.count(progress.total)} {unit}".rstrip()
-        parts.append(Part(done, look.text, 3))
+        parts.append(Part(done, theme.text, rank=PartRank.SUPPORTING))
         if progress.rate > 0 and progress.activity not in (Phase.FINDING, Phase.WAITING):
-            parts.append(Part(f"{numbers.rate(progress.rate)}/s", look.text, 7))
+            parts.append(Part(f"{numbers.rate(progress.rate)}/s", theme.text, rank=PartRank.FINE_DETAIL))
         if progress.left_s is not None:
-            parts.append(Part(f"{numbers.minutes_and_seconds(progress.left_s + 0.5)} left", look.text, 6))
+            parts.append(
+                Part(f"{numbers.minutes_and_seconds(progress.left_s + 0.5)} left", theme.text, rank=PartRank.DETAIL)
+            )
     else:
-        parts.append(Part(numbers.minutes_and_seconds(frame.now - state.phase_since), look.text, 6))
+        parts.append(Part(numbers.minutes_and_seconds(frame.now - state.phase_since), theme.text, rank=PartRank.DETAIL))
         if state.phase_detail:
-            parts.append(Part(clean(state.phase_detail, 120), look.dim, 9))
+            parts.append(Part(clean(state.phase_detail, 120), theme.dim, rank=PartRank.DIAGNOSTIC))
     return parts
 
 
-def activity_parts(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
+def activity_parts(frame: Frame, theme: ThemeStyles, width: int) -> list[Part]:
     """Return pieces that show what the session is doing, its progress if known, and the key that stops it."""
     state = frame.state
     if frame.quit_started_at is not None:
-        return _quitting_parts(frame, frame.now - frame.quit_started_at, look, width)
+        return _quitting_parts(frame, frame.now - frame.quit_started_at, theme, width)
     row = None if state.running_row is state.drill_row else state.running_row
     if row is not None and row.start_event is not None and state.phase in (Phase.RUNNING, Phase.STOPPING):
-        return _run_progress_parts(frame, row, look, width)
+        return _run_progress_parts(frame, row, theme, width)
     word = _PHASE_LABELS[state.phase]
     if state.phase is Phase.DRILL and state.drill_rounds:
         last = state.drill_rounds[-1]
@@ -246,110 +311,159 @@ def activity_parts(frame: Frame, look: ThemeStyles, width: int) -> list[Part]:
     if state.phase is Phase.DRILL and state.rate is not None:
         word += f" at {numbers.format_target_rate(state.rate)}"
     if state.phase in (Phase.IDLE, Phase.CLOSED):
-        return [Part(word, look.dim, 3)]
+        return [Part(word, theme.dim, rank=PartRank.SUPPORTING)]
     if state.phase is Phase.OFFLINE:
-        return [Part("offline", f"bold {look.alarm}", 1)]
-    parts = [Part(f"▸ {word}", f"bold {look.accent}", 1)]
-    parts += _phase_progress_parts(frame, look, width)
-    parts += _next_scenario_parts(state, look)
+        return [Part("offline", f"bold {theme.alarm}", rank=PartRank.PRIMARY)]
+    parts = [Part(f"▸ {word}", f"bold {theme.accent}", rank=PartRank.PRIMARY)]
+    parts += _phase_progress_parts(frame, theme, width)
+    parts += _next_scenario_parts(state, theme)
     if not state.is_replay:
         does = "cancels" if state.deferred_run is not None and not state.deferred_run.after else "stops"
-        parts.append(Part(f"{shown_key('stop', state.keymap)} {does} it", look.dim, 8))
+        parts.append(Part(f"{shown_key('stop', state.keymap)} {does} it", theme.dim, rank=PartRank.HINT))
     return parts
 
 
-def _quitting_parts(frame: Frame, elapsed_s: float, look: ThemeStyles, width: int) -> list[Part]:
+def _quitting_parts(frame: Frame, elapsed_s: float, theme: ThemeStyles, width: int) -> list[Part]:
     state = frame.state
     word = {Phase.IDLE: "stopping", Phase.VERIFYING: "checking"}.get(state.phase, _PHASE_LABELS[state.phase])
     doing = "ending the session" if state.ends_only_session else "quitting"
-    parts = [Part(f"{doing}: {word}", f"bold {look.warn}", 1, doing)]
+    parts = [Part(f"{doing}: {word}", f"bold {theme.warn}", rank=PartRank.PRIMARY, short=doing)]
     if state.phase in (Phase.VERIFYING, Phase.CLEANING):
-        parts += _phase_progress_parts(frame, look, width, bar_rank=2)
+        parts += _phase_progress_parts(frame, theme, width, bar_rank=2)
     else:
-        parts.append(Part(numbers.short_seconds(elapsed_s), look.text, 3))
+        parts.append(Part(numbers.short_seconds(elapsed_s), theme.text, rank=PartRank.SUPPORTING))
     if state.has_checks_to_skip:
-        return [*parts, Part(f"{shown_key('stop', state.keymap)} skips the checks", look.dim, 10)]
-    return [*parts, Part(f"{shown_key('quit', state.keymap)} quits at once", look.dim, 6)]
+        return [
+            *parts,
+            Part(f"{shown_key('stop', state.keymap)} skips the checks", theme.dim, rank=PartRank.FINE_DIAGNOSTIC),
+        ]
+    return [*parts, Part(f"{shown_key('quit', state.keymap)} quits at once", theme.dim, rank=PartRank.DETAIL)]
 
 
-def _next_scenario_parts(state: UiState, look: ThemeStyles) -> list[Part]:
+def _next_scenario_parts(state: UiState, theme: ThemeStyles) -> list[Part]:
     if not state.pending_scenarios:
         return []
     following = f"next: {clean(state.pending_scenarios[0], 40)}"
     more = f" and {len(state.pending_scenarios) - 1} more" if len(state.pending_scenarios) > 1 else ""
-    return [Part(following + more, look.text, 4, following)]
+    return [Part(following + more, theme.text, rank=PartRank.CONTEXT, short=following)]
 
 
-def _run_progress_parts(frame: Frame, row: Row, look: ThemeStyles, width: int) -> list[Part]:
+def _run_progress_parts(frame: Frame, row: Row, theme: ThemeStyles, width: int) -> list[Part]:
     state = frame.state
     assert row.start_event is not None
     elapsed = max(0.0, frame.now - (row.started_at or row.start_event.at))
     planned = row.start_event.duration_s
-    parts = [Part(f"▸ {row.name}", f"bold {look.accent}", 1)]
+    parts = [Part(f"▸ {row.name}", f"bold {theme.accent}", rank=PartRank.PRIMARY)]
     if position := state.batch.position(row.scenario.name):
-        parts.append(Part(position, look.accent, 2))
+        parts.append(Part(position, theme.accent, rank=PartRank.SECONDARY))
     if elapsed < row.start_event.warmup_s:
-        parts.append(Part("warming up", look.warn, 3))
+        parts.append(Part("warming up", theme.warn, rank=PartRank.SUPPORTING))
         planned = row.start_event.warmup_s
     else:
         elapsed -= row.start_event.warmup_s
     if planned:
         elapsed = min(elapsed, planned)
-        parts.append(Part(numbers.progress_bar(elapsed / planned, 16 if width >= 100 else 8), look.accent, 5))
         parts.append(
-            Part(f"{numbers.minutes_and_seconds(elapsed)}/{numbers.minutes_and_seconds(planned)}", look.text, 3)
+            Part(numbers.progress_bar(elapsed / planned, 16 if width >= 100 else 8), theme.accent, rank=PartRank.EXTRA)
+        )
+        parts.append(
+            Part(
+                f"{numbers.minutes_and_seconds(elapsed)}/{numbers.minutes_and_seconds(planned)}",
+                theme.text,
+                rank=PartRank.SUPPORTING,
+            )
         )
     else:
-        parts.append(Part(numbers.minutes_and_seconds(elapsed), look.text, 3))
+        parts.append(Part(numbers.minutes_and_seconds(elapsed), theme.text, rank=PartRank.SUPPORTING))
     if state.rate is not None:
-        parts.append(Part(numbers.format_target_rate(state.rate), look.text, 4))
+        parts.append(Part(numbers.format_target_rate(state.rate), theme.text, rank=PartRank.CONTEXT))
         if state.sample is not None and state.sample.not_started:
-            parts.append(Part(f"{numbers.count(state.sample.not_started)} waiting", f"bold {look.warn}", 4))
+            parts.append(
+                Part(f"{numbers.count(state.sample.not_started)} waiting", f"bold {theme.warn}", rank=PartRank.CONTEXT)
+            )
     if state.phase is Phase.STOPPING:
         flight = f", {state.sample.in_flight} in flight" if state.sample and state.sample.in_flight else ""
-        parts.append(Part(f"stopping{flight}", f"bold {look.warn}", 2, "stopping", 4))
-    parts += _next_scenario_parts(state, look)
+        parts.append(
+            Part(
+                f"stopping{flight}",
+                f"bold {theme.warn}",
+                rank=PartRank.SECONDARY,
+                short="stopping",
+                short_rank=PartRank.CONTEXT,
+            )
+        )
+    parts += _next_scenario_parts(state, theme)
     if row.start_event.step:
-        parts.append(Part(clean(row.start_event.step, 60), look.dim, 6))
+        parts.append(Part(clean(row.start_event.step, 60), theme.dim, rank=PartRank.DETAIL))
     if text := read_routing_text(row.start_event.reads):
-        parts.append(Part(text, look.dim, 6))
+        parts.append(Part(text, theme.dim, rank=PartRank.DETAIL))
     if row.start_event.runs > 1:
-        parts.append(Part(f"run {row.start_event.run} of {row.start_event.runs}", look.dim, 6))
+        parts.append(Part(f"run {row.start_event.run} of {row.start_event.runs}", theme.dim, rank=PartRank.DETAIL))
     return parts
 
 
-def generator_status(frame: Frame, look: ThemeStyles) -> list[Part]:
+def generator_status(frame: Frame, theme: ThemeStyles) -> list[Part]:
     """Return what limits the run, as a badge; or else what filled the machine or the generator in the last second."""
     sample: SecondSample | None = frame.state.sample
     limit = frame.state.generator_bound
     used = frame.state.generator_sample
     if limit is not None:
         label = limit.bottleneck.label
-        parts = [Part(f" ▲ {label} for {limit.seconds} s ", look.badge(look.warn), 2, f" ▲ {label} ", 4)]
-        parts.append(Part(clean(limit.reason, 160), look.warn, 7, _generator_overload_reason(frame)))
+        parts = [
+            Part(
+                f" ▲ {label} for {limit.seconds} s ",
+                theme.badge(theme.warn),
+                rank=PartRank.SECONDARY,
+                short=f" ▲ {label} ",
+                short_rank=PartRank.CONTEXT,
+            )
+        ]
+        parts.append(
+            Part(
+                clean(limit.reason, 160), theme.warn, rank=PartRank.FINE_DETAIL, short=_generator_overload_reason(frame)
+            )
+        )
         if limit.fitting_advice:
-            parts.append(Part(f"try {clean(limit.fitting_advice, 80)}", f"bold {look.warn}", 8))
+            parts.append(Part(f"try {clean(limit.fitting_advice, 80)}", f"bold {theme.warn}", rank=PartRank.HINT))
         return parts
     if sample is not None and (bottleneck := bottleneck_of_second(sample, used)) is not None:
-        return [Part(f"● {bottleneck.label}", look.warn, 4), Part(_generator_overload_reason(frame), look.warn, 7)]
+        return [
+            Part(f"● {bottleneck.label}", theme.warn, rank=PartRank.CONTEXT),
+            Part(_generator_overload_reason(frame), theme.warn, rank=PartRank.FINE_DETAIL),
+        ]
     machine = None if sample is None or used is None else used.machine
     if machine is not None and machine.filled_by is not None:
-        return [Part(f"● {machine.filled_by.label}", look.warn, 4), Part(machine.users_text, look.warn, 7)]
-    return _generator_diagnostics(frame, look) if frame.state.verbose else []
+        return [
+            Part(f"● {machine.filled_by.label}", theme.warn, rank=PartRank.CONTEXT),
+            Part(machine.users_text, theme.warn, rank=PartRank.FINE_DETAIL),
+        ]
+    return _generator_diagnostics(frame, theme) if frame.state.verbose else []
 
 
-def _generator_diagnostics(frame: Frame, look: ThemeStyles) -> list[Part]:
+def _generator_diagnostics(frame: Frame, theme: ThemeStyles) -> list[Part]:
     sample = frame.state.sample
     if frame.tui_lag_s >= TUI_LAG_LIMIT_S:
-        return [Part(f"generator ● ok, dashboard lag {frame.tui_lag_s * 1000:.0f} ms", look.warn, 4)]
-    parts = [Part("load generator ● ok", look.good, 4, "generator ● ok", 7)]
+        return [
+            Part(f"generator ● ok, dashboard lag {frame.tui_lag_s * 1000:.0f} ms", theme.warn, rank=PartRank.CONTEXT)
+        ]
+    parts = [
+        Part(
+            "load generator ● ok",
+            theme.good,
+            rank=PartRank.CONTEXT,
+            short="generator ● ok",
+            short_rank=PartRank.FINE_DETAIL,
+        )
+    ]
     if sample is not None:
-        parts.append(Part(f"cpu {numbers.per_cent(_busiest_cpu(sample))}", look.dim, 8))
+        parts.append(Part(f"cpu {numbers.per_cent(_busiest_cpu(sample))}", theme.dim, rank=PartRank.HINT))
     lag = max(sample.hub_lag_s if sample is not None else frame.state.event_loop_lag_s, frame.tui_lag_s)
-    parts.append(Part(f"event-loop lag {lag * 1000:.1f} ms", look.dim, 9))
+    parts.append(Part(f"event-loop lag {lag * 1000:.1f} ms", theme.dim, rank=PartRank.DIAGNOSTIC))
     if sample is not None:
         oldest = f", oldest {numbers.short_seconds(sample.oldest_in_flight_s)}" if sample.in_flight else ""
-        parts.append(Part(f"{numbers.count(sample.in_flight)} in flight{oldest}", look.dim, 10))
+        parts.append(
+            Part(f"{numbers.count(sample.in_flight)} in flight{oldest}", theme.dim, rank=PartRank.FINE_DIAGNOSTIC)
+        )
     return parts
 
 
@@ -368,20 +482,25 @@ def _generator_overload_reason(frame: Frame) -> str:
     return f"cpu {numbers.per_cent(cpu)}" if cpu > CPU_LIMIT else "no free core"
 
 
-def polling_interval(state: UiState, look: ThemeStyles) -> list[Part]:
+def polling_interval(state: UiState, theme: ThemeStyles) -> list[Part]:
     mode = state.polling_mode
     if mode is None or not (mode.alert or state.verbose):
         return []
     every = numbers.short_interval(mode.pace.poll_interval_s(mode.alert))
     text = f"polling every {every}"
-    return [Part(text, look.dim, 7 if mode.alert else 11)]
+    return [Part(text, theme.dim, rank=PartRank.FINE_DETAIL if mode.alert else PartRank.FILLER)]
 
 
-def replay_badge(position: ReplayPosition, look: ThemeStyles) -> Part:
+def replay_badge(position: ReplayPosition, theme: ThemeStyles) -> Part:
     place = f"{numbers.minutes_and_seconds(position.position_s)} of {numbers.minutes_and_seconds(position.length_s)}"
     speed = f"{position.speed:g} ×"
     glyph, word = ("■", "ended") if position.ended else ("‖", f"paused, {speed}") if position.paused else ("▶", speed)
-    return Part(f" {glyph} REPLAY {place} · {word} ", look.badge(look.accent), 0, f" {glyph} REPLAY {place} ", 4)
+    return Part(
+        f" {glyph} REPLAY {place} · {word} ",
+        theme.badge(theme.accent),
+        short=f" {glyph} REPLAY {place} ",
+        short_rank=PartRank.CONTEXT,
+    )
 
 
 def _chosen_parameter_texts(config: NextRuns) -> list[str]:
@@ -409,36 +528,71 @@ def _chosen_parameter_texts(config: NextRuns) -> list[str]:
     return changed
 
 
-def _data_part(config: ConfigurationChanged, look: ThemeStyles) -> Part:
+def _data_part(config: ConfigurationChanged, theme: ThemeStyles) -> Part:
     size = format_size(config.payload_bytes)
     keys = numbers.count(config.namespaces * config.keys_per_namespace)
-    return Part(f"tier {config.tier}: seeds {keys} keys · {size}", look.text, 5, f"tier {config.tier} · {size}", 8)
+    return Part(
+        f"tier {config.tier}: seeds {keys} keys · {size}",
+        theme.text,
+        rank=PartRank.EXTRA,
+        short=f"tier {config.tier} · {size}",
+        short_rank=PartRank.HINT,
+    )
 
 
-def cluster_summary(state: UiState, look: ThemeStyles) -> list[Part]:
+def cluster_summary(state: UiState, theme: ThemeStyles) -> list[Part]:
     """Return pieces that describe the cluster, its seeded data, and the settings of the next runs."""
     config = state.config
     if config is None:
         return []
     entry = clean(config.entry, 60)
-    parts = [Part(clean(config.system, 40), look.text, 2), Part(entry, look.text, 3, entry.removeprefix("http://"), 7)]
+    parts = [
+        Part(clean(config.system, 40), theme.text, rank=PartRank.SECONDARY),
+        Part(
+            entry,
+            theme.text,
+            rank=PartRank.SUPPORTING,
+            short=entry.removeprefix("http://"),
+            short_rank=PartRank.FINE_DETAIL,
+        ),
+    ]
     if config.insecure:
-        parts.append(Part("insecure: certificates not checked", look.alarm, 4, "insecure"))
+        parts.append(Part("insecure: certificates not checked", theme.alarm, rank=PartRank.CONTEXT, short="insecure"))
     of_ours = "demo cluster, fsync" if config.fsync else "demo cluster"
     of_ours = of_ours if config.demo else numbers.counted(len(config.nodes), "node")
     if config.launch:
-        parts.append(Part(f"launched from {clean(config.launch, 40)}", look.dim, 2, "launched", 7))
+        parts.append(
+            Part(
+                f"launched from {clean(config.launch, 40)}",
+                theme.dim,
+                rank=PartRank.SECONDARY,
+                short="launched",
+                short_rank=PartRank.FINE_DETAIL,
+            )
+        )
     else:
-        parts.append(Part(of_ours, look.dim, 2, "demo", 7) if config.demo else Part(of_ours, look.dim, 7))
+        parts.append(
+            Part(of_ours, theme.dim, rank=PartRank.SECONDARY, short="demo", short_rank=PartRank.FINE_DETAIL)
+            if config.demo
+            else Part(of_ours, theme.dim, rank=PartRank.FINE_DETAIL)
+        )
     if config.rtt_ms:
-        parts.append(Part(f"RTT {config.rtt_ms} ms", look.text, 1))
+        parts.append(Part(f"RTT {config.rtt_ms} ms", theme.text, rank=PartRank.PRIMARY))
     if timing := timing_text(config.election_timeout_ms, config.heartbeat_ms):
         timeout = timeout_range_text(config.election_timeout_ms)
-        parts.append(Part(timing, look.dim, 7, timeout and f"timeout {timeout} ms", 9))
+        parts.append(
+            Part(
+                timing,
+                theme.dim,
+                rank=PartRank.FINE_DETAIL,
+                short=timeout and f"timeout {timeout} ms",
+                short_rank=PartRank.DIAGNOSTIC,
+            )
+        )
     if state.watch_summary is not None or state.is_step_of_runner:
         return parts
     if state.verbose or config.tier != DEFAULT_TIER or config.payload_bytes != KB:
-        parts.append(_data_part(config, look))
+        parts.append(_data_part(config, theme))
     if changed := _chosen_parameter_texts(config):
-        parts.append(Part(f"next runs: {', '.join(changed)}", look.text, 4))
+        parts.append(Part(f"next runs: {', '.join(changed)}", theme.text, rank=PartRank.CONTEXT))
     return parts

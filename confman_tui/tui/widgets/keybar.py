@@ -34,7 +34,7 @@ class KeyBar(Lines):
             self._hints = hints
             self.redraw()
 
-    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_lines(self, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         rows = pack_rows(self._hints, width, height)
         self._click_areas = []
         lines = []
@@ -52,7 +52,7 @@ class KeyBar(Lines):
                     second = KeyHint(key, hint.label, hint.rank, hint.second.id, hint.second.help)
                     self._click_areas.append((number, keys_end - cell_len(key), keys_end + 1, second))
                 self._click_areas.append((number, at, end, hint))
-                spans += [(hint.key, f"bold {look.accent}"), (f" {hint.label}", look.text)]
+                spans += [(hint.key, f"bold {theme.accent}"), (f" {hint.label}", theme.text)]
                 at = end
             lines.append(Content.assemble(*spans))
         return lines

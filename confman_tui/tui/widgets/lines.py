@@ -53,12 +53,12 @@ class Lines(DirectCellsWidget):
         self._shown_width = -1
         self._strips: dict[int, tuple[Content, Style, int, Strip]] = {}
 
-    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_lines(self, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         """Return at most ``height`` lines for a content area of this size."""
         return ()
 
     @property
-    def look(self) -> ThemeStyles:
+    def theme_styles(self) -> ThemeStyles:
         """The text styles of the current theme."""
         return ThemeStyles(self.app.current_theme.dark)
 
@@ -66,7 +66,7 @@ class Lines(DirectCellsWidget):
         width, height = self.content_size
         if not self.is_attached or width < 1 or height < 1:
             return
-        lines = list(self.build_lines(width, height, self.look))[:height]
+        lines = list(self.build_lines(width, height, self.theme_styles))[:height]
         old = self._shown
         if width != self._shown_width or len(lines) != len(old):
             self._shown, self._shown_width = lines, width
@@ -124,9 +124,9 @@ class FrameLines(Lines):
         self._frame = frame
         self.redraw()
 
-    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
-        return () if self._frame is None else self.build_frame_lines(self._frame, width, height, look)
+    def build_lines(self, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
+        return () if self._frame is None else self.build_frame_lines(self._frame, width, height, theme)
 
-    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         """Return at most ``height`` lines that show the frame."""
         raise NotImplementedError

@@ -25,30 +25,30 @@ def opening_hint(election: Election | None, state: UiState) -> str:
     return f"{shown_key('election', state.keymap)} opens it"
 
 
-def title_line(entry: LogLine, state: UiState, width: int, look: ThemeStyles, now: float) -> Content:
+def title_line(entry: LogLine, state: UiState, width: int, theme: ThemeStyles, now: float) -> Content:
     """Return the entry's time to the second, and the longest of its titles that fits."""
-    color = look.level(present_level(entry, state))
-    head = _time_and_glyph(entry, numbers.log_time(entry.at, now, 0), color, look)
+    color = theme.level(present_level(entry, state))
+    head = _time_and_glyph(entry, numbers.log_time(entry.at, now, 0), color, theme)
     room = width - head.cell_length
     titles = entry.titles or (entry.text,)
     title = next((title for title in titles if cell_len(title) <= room), None) or fit(titles[-1], room)
-    line = head + Content.assemble((title, color if entry.election is None else look.strong))
+    line = head + Content.assemble((title, color if entry.election is None else theme.strong))
     hint = opening_hint(entry.election, state)
     has_room_for_hint = hint and cell_len(title + GAP + hint) <= room
-    return line + Content.assemble(GAP, (hint, look.accent)) if has_room_for_hint else line
+    return line + Content.assemble(GAP, (hint, theme.accent)) if has_room_for_hint else line
 
 
-def entry_lines(entry: LogLine, state: UiState, width: int, look: ThemeStyles, now: float) -> list[Content]:
+def entry_lines(entry: LogLine, state: UiState, width: int, theme: ThemeStyles, now: float) -> list[Content]:
     """Return the entry's time to a hundredth of a second, its whole text, and an election's explanation."""
-    color = look.level(present_level(entry, state))
-    head = _time_and_glyph(entry, numbers.log_time(entry.at, now), color, look)
+    color = theme.level(present_level(entry, state))
+    head = _time_and_glyph(entry, numbers.log_time(entry.at, now), color, theme)
     indent = head.cell_length if width >= _MIN_WIDTH_FOR_INDENT else 2
     first, *_ = wrap(entry.text, width - head.cell_length, MAX_CHARACTERS) or [""]
-    style = color if entry.election is None else look.strong
+    style = color if entry.election is None else theme.strong
     rest = [(text, style) for text in wrap(entry.text[len(first) :].strip(), width - indent, MAX_CHARACTERS)]
-    rest += [(text, look.text) for text in wrap(entry.explanation, width - indent, MAX_CHARACTERS)]
+    rest += [(text, theme.text) for text in wrap(entry.explanation, width - indent, MAX_CHARACTERS)]
     return [head + Content.assemble((first, style)), *(Content.assemble(" " * indent, row) for row in rest)]
 
 
-def _time_and_glyph(entry: LogLine, time: str, color: str, look: ThemeStyles) -> Content:
-    return Content.assemble((time, look.dim), (f" {entry.glyph} ", f"bold {color}"))
+def _time_and_glyph(entry: LogLine, time: str, color: str, theme: ThemeStyles) -> Content:
+    return Content.assemble((time, theme.dim), (f" {entry.glyph} ", f"bold {color}"))

@@ -234,22 +234,22 @@ class EventLogPane(Lines, can_focus=True):
         self.border_keys = keys
         self._update_border_titles()
 
-    def build_lines(self, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_lines(self, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         if not self.entries:
             self._entry_by_row = []
             hint = f"{self._filter_key} shows other lines"
             text = "nothing yet" if self.topic is None else f"nothing about {self.topic.value}; {hint}"
             if self.searched_words:
                 text = "no event has these words"
-            return (Content.assemble((fit(text, width), look.dim)),)
-        shown = self._visible_rows(self._first_visible, width, height, look)
+            return (Content.assemble((fit(text, width), theme.dim)),)
+        shown = self._visible_rows(self._first_visible, width, height, theme)
         while shown and shown[-1].entry < self.cursor:
             self._first_visible += 1
-            shown = self._visible_rows(self._first_visible, width, height, look)
+            shown = self._visible_rows(self._first_visible, width, height, theme)
         self._entry_by_row = [row.entry for row in shown]
         return [row.content for row in shown]
 
-    def _visible_rows(self, first_entry: int, width: int, height: int, look: ThemeStyles) -> list[_PaneRow]:
+    def _visible_rows(self, first_entry: int, width: int, height: int, theme: ThemeStyles) -> list[_PaneRow]:
         rows: list[_PaneRow] = []
         self._selected_rows_hidden_below = 0
         for index in range(first_entry, len(self.entries)):
@@ -257,7 +257,7 @@ class EventLogPane(Lines, can_focus=True):
             left = height - len(rows)
             if left <= 0:
                 break
-            lines = self._entry_rows(self.entries[index], width, look)
+            lines = self._entry_rows(self.entries[index], width, theme)
             if rows and len(lines) > left:
                 if chosen:
                     break
@@ -270,11 +270,11 @@ class EventLogPane(Lines, can_focus=True):
             rows.extend(_PaneRow(index, content) for content in lines)
         return rows[:height]
 
-    def _entry_rows(self, entry: LogLine, width: int, look: ThemeStyles) -> list[Content]:
+    def _entry_rows(self, entry: LogLine, width: int, theme: ThemeStyles) -> list[Content]:
         assert self._state is not None
         if self._in_full or self.is_maximised:
-            return entry_lines(entry, self._state, width, look, self._now)
-        return [title_line(entry, self._state, width, look, self._now)]
+            return entry_lines(entry, self._state, width, theme, self._now)
+        return [title_line(entry, self._state, width, theme, self._now)]
 
 
 def _conditions(state: UiState) -> object:
@@ -310,7 +310,7 @@ class LastEvent(FrameLines):
     def on_click(self) -> None:
         self.post_message(self.Opened())
 
-    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         if self._line is None:
-            return (Content.assemble(("no event yet", look.dim)),)
-        return (title_line(self._line, frame.state, width, look, frame.now),)
+            return (Content.assemble(("no event yet", theme.dim)),)
+        return (title_line(self._line, frame.state, width, theme, frame.now),)

@@ -29,7 +29,7 @@ class MembersPane(NodeSelector, FrameLines):
         if spot is not None and 1 <= spot.y <= len(self.listed_nodes):
             self.select_or_open(self.listed_nodes[spot.y - 1])
 
-    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         health = frame.state.health
         if health is None:
             return ()
@@ -40,16 +40,16 @@ class MembersPane(NodeSelector, FrameLines):
             more = (
                 f" (+{len(others)} more)" if others else ""
             ) + f" · {shown_key('members', frame.state.keymap)} for advice"
-            style = look.tone(SEVERITY_TONES[worst.severity])
-            finding = Content.assemble((fit(worst.shown_text, width - len(more) - 4), style), (more, look.dim))
+            style = theme.tone(SEVERITY_TONES[worst.severity])
+            finding = Content.assemble((fit(worst.shown_text, width - len(more) - 4), style), (more, theme.dim))
         if not finding.is_same(self._finding):
             self._finding = self.border_subtitle = finding
         table = members_table(health)
         lines = table.lines(width)
-        shown = [Content.assemble(" ", (heading, look.dim)) for heading in lines[:1]]
+        shown = [Content.assemble(" ", (heading, theme.dim)) for heading in lines[:1]]
         for member, line, tone in zip(health.members, lines[1:], table.tones, strict=True):
             if node_of(member) == self.selected_node:
-                shown.append(Content.assemble(SELECTION_MARK, (line, f"reverse {look.tone(tone)}")))
+                shown.append(Content.assemble(SELECTION_MARK, (line, f"reverse {theme.tone(tone)}")))
             else:
-                shown.append(Content.assemble(" ", (line, look.tone(tone))))
+                shown.append(Content.assemble(" ", (line, theme.tone(tone))))
         return shown

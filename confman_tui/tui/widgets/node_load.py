@@ -10,7 +10,7 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.outliers import is_outlier
 from confman_tui.tui.state.rows import has_a_rate
-from confman_tui.tui.text import Part
+from confman_tui.tui.text import Part, PartRank
 
 MAX_SAMPLE_AGE_S = 3.0
 _SHORTENED_AT_RANK = 2
@@ -24,28 +24,36 @@ def current_sample(frame: Frame) -> SecondSample | None:
     return sample if has_a_rate(sample) and frame.now - sample.end <= MAX_SAMPLE_AGE_S else None
 
 
-def load_parts(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
+def load_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
     """Return the node's successful requests per second and their p99; nothing if they are unknown. Failed and hanging
     requests are in neither, so a narrow card keeps those longest: the node must not look fast."""
     sample = current_sample(frame)
     if sample is None or (requests := sample.of_node(node)) is None:
         return []
     per_s = requests.ok / (sample.end - sample.start)
-    style = look.strong if requests.ok else look.dim
-    problems = _problem_parts(requests, look)
-    parts = [Part(f"{numbers.rate(per_s) if per_s else 0} req/s", style, 1, compact_rate(per_s), _SHORTENED_AT_RANK)]
+    style = theme.strong if requests.ok else theme.dim
+    problems = _problem_parts(requests, theme)
+    parts = [
+        Part(
+            f"{numbers.rate(per_s) if per_s else 0} req/s",
+            style,
+            rank=PartRank.PRIMARY,
+            short=compact_rate(per_s),
+            short_rank=_SHORTENED_AT_RANK,
+        )
+    ]
     if requests.p99_us is not None:
         text = f"p99 {numbers.milliseconds(requests.p99_us)} ms"
         short = compact_seconds(requests.p99_us / 1e6)
         mark = ""
         if is_outlier(sample, node):
             mark = "▲"
-            style = f"bold {look.warn}"
+            style = f"bold {theme.warn}"
         parts.append(
             Part(
                 f"{mark} {text}".lstrip(),
                 style,
-                rank=1 if problems else 0,
+                rank=PartRank.PRIMARY if problems else PartRank.ESSENTIAL,
                 short=f"{mark}p99 {short}",
                 short_rank=_SHORTENED_AT_RANK,
                 terse=(f"{mark}{short}",),
@@ -54,12 +62,12 @@ def load_parts(frame: Frame, node: str, look: ThemeStyles) -> list[Part]:
     return [*parts, *problems]
 
 
-def _problem_parts(requests: NodeSample, look: ThemeStyles) -> list[Part]:
+def _problem_parts(requests: NodeSample, theme: ThemeStyles) -> list[Part]:
     parts = []
     if requests.failed:
-        parts.append(Part(f"{requests.failed:,} failed", look.alarm, terse=("fails",)))
+        parts.append(Part(f"{requests.failed:,} failed", theme.alarm, terse=("fails",)))
     if requests.is_hanging:
         text = f"waiting {numbers.short_seconds(requests.waiting_s)}"
         short = f"wait {compact_seconds(requests.waiting_s)}"
-        parts.append(Part(text, look.warn, 0, short, _SHORTENED_AT_RANK, ("waits",)))
+        parts.append(Part(text, theme.warn, short=short, short_rank=_SHORTENED_AT_RANK, terse=("waits",)))
     return parts

@@ -45,16 +45,16 @@ class OfflinePanel(FrameLines):
             key, _ = self.keys_and_labels[index]
             self.app.simulate_key(name_of_shown_key(key))
 
-    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         state = frame.state
-        color = look.alarm if state.phase is Phase.OFFLINE else look.accent
+        color = theme.alarm if state.phase is Phase.OFFLINE else theme.accent
         heading = Content.assemble((fit(_heading(frame), width), f"bold {color}"))
         keys = [
-            Content.assemble((f"{key:>6}", f"bold {look.accent}"), (f"  {fit(label, width - 8)}", look.text))
+            Content.assemble((f"{key:>6}", f"bold {theme.accent}"), (f"  {fit(label, width - 8)}", theme.text))
             for key, label in self.keys_and_labels
         ]
         middle: list[Content] = []
-        for text, style in _paragraphs(state, look):
+        for text, style in _paragraphs(state, theme):
             middle += [Content(""), *(Content.assemble((line, style)) for line in wrap(text, width, 5))]
         room = max(0, height - len(keys) - 2)
         if len(middle) > room:
@@ -73,26 +73,26 @@ def _heading(frame: Frame) -> str:
     return f"{doing} · {numbers.minutes_and_seconds(frame.now - state.phase_since)}"
 
 
-def _paragraphs(state: UiState, look: ThemeStyles) -> Iterator[tuple[str, str]]:
+def _paragraphs(state: UiState, theme: ThemeStyles) -> Iterator[tuple[str, str]]:
     """Yield (text, style) of what is known about the nodes, the most important first."""
     view = state.view
     hint = _HINT_WITH_FORM if state.can_change_endpoints else _HINT
     if view is not None and view.nodes and all(node.state is NodeState.REFUSED for node in view.nodes):
         addresses = ", ".join(node_display_name(node.node) for node in view.nodes)
-        yield clean(f"Nothing listens at {addresses} (connection refused)."), look.text
-        yield hint, look.text
+        yield clean(f"Nothing listens at {addresses} (connection refused)."), theme.text
+        yield hint, theme.text
         return
     if state.phase_detail:
-        yield clean(state.phase_detail), look.text
+        yield clean(state.phase_detail), theme.text
     if view is not None and view.unconfigured_leader is not None and state.phase is not Phase.OFFLINE:
-        yield unlisted_leader_text(view.unconfigured_leader, state), f"bold {look.warn}"
+        yield unlisted_leader_text(view.unconfigured_leader, state), f"bold {theme.warn}"
         if state.health is not None and (finding := state.health.why_unknown) is not None:
-            yield clean(finding.advice_with_command), look.text
+            yield clean(finding.advice_with_command), theme.text
     alike: dict[tuple[NodeState, str], list[str]] = {}
     for node in view.nodes if view is not None else ():
         alike.setdefault((node.state, clean(node.detail, 200)), []).append(name_of(node.node, state.names))
     for (node_state, detail), names in alike.items():
         note = f" · {detail}" if detail and detail not in state.phase_detail else ""
-        yield f"{STATE_GLYPHS[node_state]} {', '.join(names)}  {STATE_TEXT[node_state]}{note}", look.state(node_state)
+        yield f"{STATE_GLYPHS[node_state]} {', '.join(names)}  {STATE_TEXT[node_state]}{note}", theme.state(node_state)
     if view is None and state.phase is Phase.OFFLINE:
-        yield hint, look.dim
+        yield hint, theme.dim

@@ -155,7 +155,7 @@ def beyond_noise(change: Change) -> bool:
     return change.beyond_drift
 
 
-def change_style(change: Change, look: ThemeStyles) -> str:
+def change_style(change: Change, theme: ThemeStyles) -> str:
     if not beyond_noise(change):
-        return look.dim
-    return f"bold {look.good if change.change > 0 else look.alarm}"
+        return theme.dim
+    return f"bold {theme.good if change.change > 0 else look.alarm}"

@@ -14,7 +14,7 @@ from confman_tui.tui.state.rows import Row, RowStatus
 from confman_tui.tui.state.steps import ListedStep, Steps
 from confman_tui.tui.state.ui_state import UiState
 from confman_tui.tui.table.step_lines import cell_parts, progress_parts
-from confman_tui.tui.text import Part, clean, fit_line
+from confman_tui.tui.text import Part, PartRank, clean, fit_line
 from confman_tui.tui.verdict import verdict_style
 from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.row_fields import (
@@ -36,19 +36,19 @@ def running_or_last_row(state: UiState) -> Row | None:
 class RunningRow(FrameLines):
     """One line with the selected, current or last run's metrics."""
 
-    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         steps = frame.state.steps
-        if steps is not None and (parts := _step_parts(frame, steps, look)):
+        if steps is not None and (parts := _step_parts(frame, steps, theme)):
             return (fit_line(width, parts),)
         row = frame.selected if isinstance(frame.selected, Row) else running_or_last_row(frame.state)
         if row is None:
-            return (fit_line(width, [Part("no scenario has run yet", look.dim)]),)
+            return (fit_line(width, [Part("no scenario has run yet", theme.dim)]),)
         fields = row_fields(frame, row)
         if row.status is RowStatus.RUNNING and frame.state.phase is Phase.VERIFYING:
-            metrics = [Part(f"{fields['requests']} requests; results follow after verification", look.dim)]
+            metrics = [Part(f"{fields['requests']} requests; results follow after verification", theme.dim)]
         else:
-            metrics = _metric_parts(frame.state, row, fields, look)
-        return (fit_line(width, [*_head_parts(frame, row, fields, look), *metrics], _count_parts(row, fields, look)),)
+            metrics = _metric_parts(frame.state, row, fields, theme)
+        return (fit_line(width, [*_head_parts(frame, row, fields, theme), *metrics], _count_parts(row, fields, theme)),)
 
     def on_click(self) -> None:
         if self._frame is not None and self._frame.state.table_row_count:
@@ -61,64 +61,89 @@ class RunningRow(FrameLines):
         await self.run_action("screen.move(1)")
 
 
-def _step_parts(frame: Frame, steps: Steps, look: ThemeStyles) -> list[Part]:
+def _step_parts(frame: Frame, steps: Steps, theme: ThemeStyles) -> list[Part]:
     """Return the selected step, or the progress while no load runs; nothing if the line is about a row."""
     if isinstance(step := frame.selected, ListedStep):
-        return [Part(clean(step.name), look.tone(step.tone)), *cell_parts(steps, step, look)]
+        return [Part(clean(step.name), theme.tone(step.tone)), *cell_parts(steps, step, theme)]
     if steps.has_ended or frame.selected is not None or frame.state.running_row is not None:
         return []
-    return progress_parts(steps, frame.now, look.accent)
+    return progress_parts(steps, frame.now, theme.accent)
 
 
-def _head_parts(frame: Frame, row: Row, fields: Mapping[str, str], look: ThemeStyles) -> list[Part]:
+def _head_parts(frame: Frame, row: Row, fields: Mapping[str, str], theme: ThemeStyles) -> list[Part]:
     """Return what ran. The header names a running scenario, and the verdict line usually the last one."""
     parts = []
     if frame.selected is not None:
-        parts.append(Part(row.name, look.text))
+        parts.append(Part(row.name, theme.text))
     elif (steps := frame.state.steps) is not None and not steps.has_ended:
-        parts += progress_parts(steps, frame.now, look.accent)
+        parts += progress_parts(steps, frame.now, theme.accent)
     elif row.verdict is not None and not is_verdict_of_last_run(frame):
         badge = badge_of(row.verdict)
         name = f"{badge.glyph} {row.name}"
-        parts.append(Part(f"{name} {badge.state}", verdict_style(badge, look), 0, name, 2))
+        parts.append(
+            Part(f"{name} {badge.state}", verdict_style(badge, theme), short=name, short_rank=PartRank.SECONDARY)
+        )
     if shown_users(row):
         users = fields["users"]
-        parts.append(Part("1 user" if users == "1" else f"{users} users", look.dim, 1 if row.changed_users else 5))
+        parts.append(
+            Part(
+                "1 user" if users == "1" else f"{users} users",
+                theme.dim,
+                rank=PartRank.PRIMARY if row.changed_users else PartRank.EXTRA,
+            )
+        )
     if rate := fields.get("rate"):
-        parts.append(Part(f"at {rate}", look.text, 2, rate))
+        parts.append(Part(f"at {rate}", theme.text, rank=PartRank.SECONDARY, short=rate))
     return parts
 
 
-def _count_parts(row: Row, fields: Mapping[str, str], look: ThemeStyles) -> list[Part]:
+def _count_parts(row: Row, fields: Mapping[str, str], theme: ThemeStyles) -> list[Part]:
     parts = []
     if (keys := fields.get("keys")) and not both_key_counts_text(row.result):
-        parts.append(Part(f"{keys} keys at start", look.dim, 7))
+        parts.append(Part(f"{keys} keys at start", theme.dim, rank=PartRank.FINE_DETAIL))
     if waiting := fields.get("waiting"):
         word = "waiting" if row.status is RowStatus.RUNNING else "never sent"
-        parts.append(Part(f"{waiting} {word}", f"bold {look.warn}", 0))
+        parts.append(Part(f"{waiting} {word}", f"bold {theme.warn}"))
     if row.failures:
-        parts.append(Part(f"{fields['failed']} failed", f"bold {look.alarm}", 0))
+        parts.append(Part(f"{fields['failed']} failed", f"bold {theme.alarm}"))
     return parts
 
 
-def _metric_parts(state: UiState, row: Row, fields: Mapping[str, str], look: ThemeStyles) -> list[Part]:
+def _metric_parts(state: UiState, row: Row, fields: Mapping[str, str], theme: ThemeStyles) -> list[Part]:
     if "req/s" not in fields:
         return []
-    style = look.accent if row.status is RowStatus.RUNNING else look.text
+    style = theme.accent if row.status is RowStatus.RUNNING else theme.text
     parts = [Part(f"{fields['req/s']} req/s", style)]
     if row.is_paced_by_think_time:
         pace = pace_text(state, row)
-        parts.append(Part(f"({pace})", look.dim, 1, f"({pace.removeprefix('paced by ')})", 3, ("(think time)",)))
+        parts.append(
+            Part(
+                f"({pace})",
+                theme.dim,
+                rank=PartRank.PRIMARY,
+                short=f"({pace.removeprefix('paced by ')})",
+                short_rank=PartRank.SUPPORTING,
+                terse=("(think time)",),
+            )
+        )
     if (change := throughput_change_of(row.result)) is not None:
         key_counts = both_key_counts_text(row.result)
         text = f"{fields['change']} ({key_counts} keys)" if key_counts else fields["change"]
-        parts.append(Part(text, change_style(change, look), 1))
+        parts.append(Part(text, change_style(change, theme), rank=PartRank.PRIMARY))
     parts += [
-        Part(f"p50 {fields['p50']}", style, 3),
-        Part(f"p95 {fields['p95']}", style, 6),
-        Part(f"p99 {fields['p99']} ms", style, 1),
-        Part(f"max {fields['max']}", style, 4),
+        Part(f"p50 {fields['p50']}", style, rank=PartRank.SUPPORTING),
+        Part(f"p95 {fields['p95']}", style, rank=PartRank.DETAIL),
+        Part(f"p99 {fields['p99']} ms", style, rank=PartRank.PRIMARY),
+        Part(f"max {fields['max']}", style, rank=PartRank.CONTEXT),
     ]
     if uncorrected := fields.get("uncorrected"):
-        parts.append(Part(f"uncorrected p99 {uncorrected}", look.text, 3, f"uncorr. {uncorrected}", 8))
+        parts.append(
+            Part(
+                f"uncorrected p99 {uncorrected}",
+                theme.text,
+                rank=PartRank.SUPPORTING,
+                short=f"uncorr. {uncorrected}",
+                short_rank=PartRank.HINT,
+            )
+        )
     return parts

@@ -88,7 +88,7 @@ class ScenarioMenu(FrameLines):
             if (column := spot.x * line.columns // self.content_size.width) < len(line.entries):
                 self.post_message(ScenarioTable.RowStarted(line.entries[column].starts))
 
-    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         suite, scenarios, others = menu_entries(frame.state)
         entries = (suite, *scenarios, *others)
         key_width = max(cell_len(entry.key) for entry in entries) + len(GAP)
@@ -100,11 +100,11 @@ class ScenarioMenu(FrameLines):
         def cell(entry: MenuEntry, columns: int) -> Content:
             room = max(width // columns - key_width - name_width, 0)
             line = Content.assemble(
-                (pad(entry.key, key_width), f"bold {look.accent}"),
-                (pad(entry.name, name_width), look.strong if entry is suite else look.text),
-                (pad(fit(entry.description, room) if columns == 1 else "", room), look.dim),
+                (pad(entry.key, key_width), f"bold {theme.accent}"),
+                (pad(entry.name, name_width), theme.strong if entry is suite else theme.text),
+                (pad(fit(entry.description, room) if columns == 1 else "", room), theme.dim),
             )
-            return line if entry.is_available else Content.assemble((line.plain, look.disabled))
+            return line if entry.is_available else Content.assemble((line.plain, theme.disabled))
 
         return [Content.assemble(*(cell(entry, line.columns) for entry in line.entries)) for line in self._lines]
 

@@ -33,7 +33,7 @@ from confman_tui.tui.table.columns import (
 )
 from confman_tui.tui.table.selection import EntryKey, TableSelection, scenario_entries, step_entries
 from confman_tui.tui.table.step_lines import progress_parts, step_line
-from confman_tui.tui.text import GAP, Part, clean, fit_line
+from confman_tui.tui.text import GAP, Part, PartRank, clean, fit_line
 from confman_tui.tui.verdict import verdict_style
 from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.row_fields import (
@@ -99,9 +99,9 @@ class ScenarioTable(FrameLines, can_focus=True):
         if isinstance(row, Row) and row.history is not None and state.earlier is not None:
             parts.insert(0, Part(state.earlier.label))
         if isinstance(row, Row) and (baseline := baseline_text(row.result, frame.now)):
-            parts.append(Part(baseline, rank=1))
+            parts.append(Part(baseline, rank=PartRank.PRIMARY))
         if isinstance(row, Row) and row.is_paced_by_think_time:
-            parts.append(Part(f"req/s: {pace_text(state, row)}", rank=1, short="req/s: think time"))
+            parts.append(Part(f"req/s: {pace_text(state, row)}", rank=PartRank.PRIMARY, short="req/s: think time"))
         hint = fit_line(width - 2, parts, gap=" · ").plain
         if Content(hint).markup != (self.border_subtitle or ""):
             self.border_subtitle = Content(hint)
@@ -132,7 +132,7 @@ class ScenarioTable(FrameLines, can_focus=True):
         elif clicked := [name for line, end, name in self._key_areas if line == spot.y and spot.x < end]:
             self.post_message(self.RowStarted(clicked[0]))
 
-    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         state = frame.state
         self._key_areas = []
         steps = self._selection.listed_steps(state)
@@ -141,11 +141,11 @@ class ScenarioTable(FrameLines, can_focus=True):
         self._update_title(frame, steps, len(entries), width)
         self._update_hint(frame, width)
         if steps is not None:
-            return self._step_lines(steps, width, look)
-        lines = self._scenario_lines(frame, width, look)
+            return self._step_lines(steps, width, theme)
+        lines = self._scenario_lines(frame, width, theme)
         if state.is_replay or state.command or len(lines) >= height:  # results matter more than the line of keys
             return lines
-        return [*lines, self._line_of_keys(state, len(lines), width, look)]
+        return [*lines, self._line_of_keys(state, len(lines), width, theme)]
 
     def _scroll_to_cursor(self, keys: list[EntryKey], rows: int) -> None:
         cursor = keys.index(self._selection.cursor) if self._selection.cursor in keys else 0
@@ -156,43 +156,49 @@ class ScenarioTable(FrameLines, can_focus=True):
     def _update_title(self, frame: Frame, listed_steps: Steps | None, total: int, width: int) -> None:
         """Name what is listed, and the way to the other list. A running command's progress is shown over both."""
         steps = frame.state.steps
-        parts = [Part("scenarios"), Part("latency in ms", rank=3)]
+        parts = [Part("scenarios"), Part("latency in ms", rank=PartRank.SUPPORTING)]
         if listed_steps is not None:
-            parts = [Part(clean(listed_steps.title), rank=1), *progress_parts(listed_steps, frame.now)]
+            parts = [Part(clean(listed_steps.title), rank=PartRank.PRIMARY), *progress_parts(listed_steps, frame.now)]
         elif steps is not None and not steps.has_ended:
             parts = [Part("scenarios"), *progress_parts(steps, frame.now)]
         visible = len(self._visible_keys)
         if visible < total and listed_steps is None:
-            parts.append(Part(f"{self._first_visible + 1}–{self._first_visible + visible} of {total} ↑ ↓", rank=1))
+            parts.append(
+                Part(f"{self._first_visible + 1}–{self._first_visible + visible} of {total} ↑ ↓", rank=PartRank.PRIMARY)
+            )
         if listed_steps is not None and frame.state.shown_rows:
-            parts.append(Part("↑ more, scenarios" if self._first_visible else "↑ scenarios", rank=1, short="↑ more"))
+            parts.append(
+                Part(
+                    "↑ more, scenarios" if self._first_visible else "↑ scenarios", rank=PartRank.PRIMARY, short="↑ more"
+                )
+            )
         elif listed_steps is None and steps is not None and steps.entries:
-            parts.append(Part(f"↓ {steps.noun}s", rank=1))
+            parts.append(Part(f"↓ {steps.noun}s", rank=PartRank.PRIMARY))
         elif visible < total and listed_steps is not None:
-            parts.append(Part("↑ ↓ more", rank=1))
+            parts.append(Part("↑ ↓ more", rank=PartRank.PRIMARY))
         elif visible == total > 1:
-            parts.append(Part("↑ ↓ select", rank=1))
+            parts.append(Part("↑ ↓ select", rank=PartRank.PRIMARY))
         title = fit_line(width - 2, parts, gap=" · ").plain
         if title != self._title:
             self._title = title
             self.border_title = Content(title)
 
-    def _step_lines(self, steps: Steps, width: int, look: ThemeStyles) -> list[Content]:
+    def _step_lines(self, steps: Steps, width: int, theme: ThemeStyles) -> list[Content]:
         if not steps.entries:
-            return [Content.assemble((f"no {steps.noun} has run yet", look.dim))]
+            return [Content.assemble((f"no {steps.noun} has run yet", theme.dim))]
         entries = step_entries(steps)
         columns = step_columns_for(width, steps)
-        lines = [_titles_line("", columns, width, look)]
+        lines = [_titles_line("", columns, width, theme)]
         for key in self._visible_keys:
-            line = step_line(entries[key], columns, width, look, at_cursor=key == self._selection.cursor)
+            line = step_line(entries[key], columns, width, theme, at_cursor=key == self._selection.cursor)
             lines.append(self._highlighted(line, key, width))
         return lines
 
-    def _scenario_lines(self, frame: Frame, width: int, look: ThemeStyles) -> list[Content]:
+    def _scenario_lines(self, frame: Frame, width: int, theme: ThemeStyles) -> list[Content]:
         state = frame.state
         entries = scenario_entries(state)
         if not entries:
-            return [Content.assemble(("no scenario has run yet", look.dim))]
+            return [Content.assemble(("no scenario has run yet", theme.dim))]
         columns = columns_for(
             width,
             open_loop=any(row.rate is not None for row in state.rows.values()),
@@ -201,9 +207,9 @@ class ScenarioTable(FrameLines, can_focus=True):
             changed_users=(users_text(row) for row in state.shown_rows if row.changed_users),
             key_counts=filter(None, (both_key_counts_text(row.result) for row in state.shown_rows)),
         )
-        lines = [_titles_line("key", columns, width, look)]
+        lines = [_titles_line("key", columns, width, theme)]
         for key in self._visible_keys:
-            line = self._row_line(frame, entries[key], columns, look, width, at_cursor=key == self._selection.cursor)
+            line = self._row_line(frame, entries[key], columns, theme, width, at_cursor=key == self._selection.cursor)
             lines.append(self._highlighted(line, key, width))
         return lines
 
@@ -212,12 +218,12 @@ class ScenarioTable(FrameLines, can_focus=True):
             return line
         return line.pad_right(max(0, width - line.cell_length)).stylize("reverse")
 
-    def _line_of_keys(self, state: UiState, line: int, width: int, look: ThemeStyles) -> Content:
+    def _line_of_keys(self, state: UiState, line: int, width: int, theme: ThemeStyles) -> Content:
         """Return the key of the default scenarios, and those of the scenarios without a row, as many as fit."""
         listed = {row.scenario.name for row in state.shown_rows}
         others = [row.scenario for row in state.supported_rows if row.scenario.name not in listed]
         keys_and_names = tuple((scenario.key, scenario.name) for scenario in others)
-        content, ends = _fitted_keys(keys_and_names, shown_key("suite", state.keymap), width, look.accent, look.dim)
+        content, ends = _fitted_keys(keys_and_names, shown_key("suite", state.keymap), width, theme.accent, theme.dim)
         self._key_areas = [(line, end, name) for end, name in ends]
         return content
 
@@ -232,7 +238,7 @@ class ScenarioTable(FrameLines, can_focus=True):
         frame: Frame,
         row: Row,
         columns: tuple[ScenarioColumn, ...],
-        look: ThemeStyles,
+        theme: ThemeStyles,
         width: int,
         *,
         at_cursor: bool,
@@ -246,17 +252,17 @@ class ScenarioTable(FrameLines, can_focus=True):
             *(fields.get(column.title, "") for column in columns),
         )
         is_current = row.status is not RowStatus.NOT_RUN and row.history is None
-        base = look.accent if running else (look.text if is_current else look.dim)
-        styles = {"failed": f"bold {look.alarm}"} if row.failures else {}
+        base = theme.accent if running else (theme.text if is_current else theme.dim)
+        styles = {"failed": f"bold {theme.alarm}"} if row.failures else {}
         if (change := throughput_change_of(row.result)) is not None:
-            styles["change"] = change_style(change, look)
+            styles["change"] = change_style(change, theme)
         if row.verdict is not None and row.verdict.reasons:
-            styles["time"] = verdict_style(badge_of(row.verdict), look)
-        return table_line(values, columns, f"bold {look.accent}", base, width, tuple(styles.items()))
+            styles["time"] = verdict_style(badge_of(row.verdict), theme)
+        return table_line(values, columns, f"bold {theme.accent}", base, width, tuple(styles.items()))
 
 
-def _titles_line(first: str, columns: tuple[ScenarioColumn, ...], width: int, look: ThemeStyles) -> Content:
-    return table_line((first, *(column.title for column in columns)), columns, look.dim, look.dim, width)
+def _titles_line(first: str, columns: tuple[ScenarioColumn, ...], width: int, theme: ThemeStyles) -> Content:
+    return table_line((first, *(column.title for column in columns)), columns, theme.dim, theme.dim, width)
 
 
 def _warning_parts(state: UiState, selected: Row) -> list[Part]:
@@ -268,7 +274,7 @@ def _warning_parts(state: UiState, selected: Row) -> list[Part]:
         if row is not selected:
             return [Part(f"▲ {clean(row.result.shown_name, 40)}: {reason}")]
         key = shown_key("details", state.keymap)
-        return [Part(f"▲ {reason}: {key} for details", short=f"▲ {reason}", short_rank=2)]
+        return [Part(f"▲ {reason}: {key} for details", short=f"▲ {reason}", short_rank=PartRank.SECONDARY)]
     return []
 
 

@@ -22,7 +22,7 @@ from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_summary import cost_text, election_duration_s, headline_text
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import Part
+from confman_tui.tui.text import Part, PartRank
 
 _SAME_INCIDENT_S = 0.5
 """A write downtime or a stall belongs to an election if it is no further from it than this."""
@@ -90,21 +90,33 @@ def _is_news(election: Election, timeline: RunTimeline) -> bool:
     return (election.is_restart or not election.stalled) and not timeline.is_part_of_restart_between_runs(election)
 
 
-def incident_parts(frame: Frame, look: ThemeStyles) -> list[Part]:
+def incident_parts(frame: Frame, theme: ThemeStyles) -> list[Part]:
     """Return the last election or else the totals, as far as no verdict covers them."""
     incidents = incidents_since(frame)
     if not incidents and (frame.state.last_result is not None or _may_be_restarting(frame)):
         return []
-    parts = _downtime_parts(frame, incidents, look)
+    parts = _downtime_parts(frame, incidents, theme)
     if (stall := incidents.stall) is not None:
         length = f"{'' if incidents.election else 'max '}{seconds(stall.seconds)}"
         if _is_stall_of_election_open(frame.state, incidents.election):
             length = f"≥ {length}"
-        style = f"bold {look.warn}" if stall.users else look.text
-        parts.append(Part(f"client stall {length}", style, 2, f"stall {length}", 5))
+        style = f"bold {theme.warn}" if stall.users else theme.text
+        parts.append(
+            Part(
+                f"client stall {length}",
+                style,
+                rank=PartRank.SECONDARY,
+                short=f"stall {length}",
+                short_rank=PartRank.EXTRA,
+            )
+        )
     if incidents.election is not None:
-        return [*_election_parts(frame, incidents.election, incidents.election_count, look), *parts]
-    return [Part("so far", look.dim, 3), *parts] if parts and not frame.state.drill_is_running else parts
+        return [*_election_parts(frame, incidents.election, incidents.election_count, theme), *parts]
+    return (
+        [Part("so far", theme.dim, rank=PartRank.SUPPORTING), *parts]
+        if parts and not frame.state.drill_is_running
+        else parts
+    )
 
 
 def _is_stall_of_election_open(state: UiState, election: Election | None) -> bool:
@@ -120,7 +132,7 @@ def _may_be_restarting(frame: Frame) -> bool:
     return _is_away_between_runs(frame.state) or frame.history.timeline.is_in_restart_between_runs(frame.now)
 
 
-def _election_parts(frame: Frame, election: Election, count: int, look: ThemeStyles) -> list[Part]:
+def _election_parts(frame: Frame, election: Election, count: int, theme: ThemeStyles) -> list[Part]:
     state = frame.state
     is_ongoing = election is state.ongoing_election
     row = state.running_row
@@ -128,51 +140,90 @@ def _election_parts(frame: Frame, election: Election, count: int, look: ThemeSty
     if row is not None and row.started_at is not None:
         when = f"{election.origin - row.started_at:.1f} s"  # as on the time axis
     head = headline_text(election, state.names, ongoing=is_ongoing)
-    parts = [Part(f"at {when}", look.dim, 8), Part(head, look.strong, 6, head.rpartition(", ")[0], 7)]
+    parts = [
+        Part(f"at {when}", theme.dim, rank=PartRank.HINT),
+        Part(head, theme.strong, rank=PartRank.DETAIL, short=head.rpartition(", ")[0], short_rank=PartRank.FINE_DETAIL),
+    ]
     if count > 1:
-        parts.insert(0, Part(f"last of {count} elections", look.dim, 7, "last election", 9))
+        parts.insert(
+            0,
+            Part(
+                f"last of {count} elections",
+                theme.dim,
+                rank=PartRank.FINE_DETAIL,
+                short="last election",
+                short_rank=PartRank.DIAGNOSTIC,
+            ),
+        )
     times = times_of(election)
     if times.serving_s is not None:
         if times.elected_s is not None:
-            parts.append(Part(f"elected {seconds(times.elected_s)}", f"bold {look.good}", 3))
-        parts.append(Part(f"serving {seconds(times.serving_s)}", look.text, 10 if times.serves_at_once else 4))
+            parts.append(Part(f"elected {seconds(times.elected_s)}", f"bold {theme.good}", rank=PartRank.SUPPORTING))
+        parts.append(
+            Part(
+                f"serving {seconds(times.serving_s)}",
+                theme.text,
+                rank=PartRank.FINE_DIAGNOSTIC if times.serves_at_once else PartRank.CONTEXT,
+            )
+        )
     elif is_ongoing and state.open_downtime is None and state.watch_summary is None:  # which count the time themselves
-        parts.append(Part(f"for {numbers.short_seconds(frame.now - election.origin)}", f"bold {look.alarm}", 3))
+        parts.append(
+            Part(
+                f"for {numbers.short_seconds(frame.now - election.origin)}",
+                f"bold {theme.alarm}",
+                rank=PartRank.SUPPORTING,
+            )
+        )
     return parts
 
 
-def _downtime_parts(frame: Frame, incidents: Incidents, look: ThemeStyles) -> list[Part]:
+def _downtime_parts(frame: Frame, incidents: Incidents, theme: ThemeStyles) -> list[Part]:
     """Return the write downtime that is going on, or else the election's, or else the longest."""
     lengths = [outage.seconds for outage in incidents.outages]
     election = incidents.election
     if election is not None and election.without_writes_s is not None:
         length = seconds(election.without_writes_s)
     elif election is not None and election.first_write_s is not None:
-        return [Part(cost_text(election), look.text, 1)]
+        return [Part(cost_text(election), theme.text, rank=PartRank.PRIMARY)]
     elif (ongoing := frame.state.open_downtime) is not None:
         length = f"≥ {numbers.short_seconds(frame.now - ongoing.start)}"
     elif lengths:
         length = f"{'max ' if len(lengths) > 1 else ''}{seconds(max(lengths))}"
     else:
         return []
-    return [Part(f"write downtime {length}", f"bold {look.alarm}", 1, f"downtime {length}", 4)]
+    return [
+        Part(
+            f"write downtime {length}",
+            f"bold {theme.alarm}",
+            rank=PartRank.PRIMARY,
+            short=f"downtime {length}",
+            short_rank=PartRank.CONTEXT,
+        )
+    ]
 
 
-def drill_progress_parts(state: UiState, look: ThemeStyles) -> list[Part]:
+def drill_progress_parts(state: UiState, theme: ThemeStyles) -> list[Part]:
     """Return a running drill's verdict so far, and its rounds. Nothing has passed before the writes are checked."""
     if failure := _failure_so_far(state):
-        verdict = Part(f"✗ drill so far: {failure}", f"bold {look.alarm}", 0, f"✗ {failure}", 5)
+        verdict = Part(
+            f"✗ drill so far: {failure}", f"bold {theme.alarm}", short=f"✗ {failure}", short_rank=PartRank.EXTRA
+        )
     elif warning := _warning_so_far(state):
-        verdict = Part(f"▲ drill so far: {warning}", f"bold {look.warn}", 0, f"▲ {warning}", 5)
+        verdict = Part(
+            f"▲ drill so far: {warning}", f"bold {theme.warn}", short=f"▲ {warning}", short_rank=PartRank.EXTRA
+        )
     elif state.is_replay:  # a recording does not have the limit of the write downtime
-        verdict = Part("▸ drill: no verdict yet", look.text, 0, "▸ no verdict yet", 5)
+        verdict = Part("▸ drill: no verdict yet", theme.text, short="▸ no verdict yet", short_rank=PartRank.EXTRA)
     else:
-        verdict = Part("▸ drill: no failure so far", look.text, 0, "▸ no failure yet", 5)
+        verdict = Part("▸ drill: no failure so far", theme.text, short="▸ no failure yet", short_rank=PartRank.EXTRA)
     rounds = state.drill_rounds
     if not rounds:
-        return [verdict, Part("round 1", look.text, 0)]
+        return [verdict, Part("round 1", theme.text)]
     progress = drill_headline_metrics(rounds)[0].text
-    return [verdict, Part(progress, look.text, 0, f"{len(rounds)}/{rounds[-1].total} rounds", 5)]
+    return [
+        verdict,
+        Part(progress, theme.text, short=f"{len(rounds)}/{rounds[-1].total} rounds", short_rank=PartRank.EXTRA),
+    ]
 
 
 def _failure_so_far(state: UiState) -> str:

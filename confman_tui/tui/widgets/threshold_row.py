@@ -23,18 +23,18 @@ _STATES_BY_PRIORITY = (ThresholdState.FAILED, ThresholdState.UNKNOWN, ThresholdS
 class ThresholdRow(FrameLines):
     """The thresholds in one line, shown from a run's start until the next run starts."""
 
-    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
+    def build_frame_lines(self, frame: Frame, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         thresholds = frame.state.thresholds
         if (selected := frame.selected) is not None:
             result = frame.selected_result
             if result is None or not result.thresholds:
-                return (Content.assemble((f"{clean(selected.name)} has no thresholds of its own", look.dim)),)
+                return (Content.assemble((f"{clean(selected.name)} has no thresholds of its own", theme.dim)),)
             thresholds = result.thresholds
         if not thresholds:
-            return (Content.assemble(("no threshold checked yet", look.dim)),)
-        pieces = [(_threshold_text(one), _threshold_style(one, look)) for one in thresholds]
+            return (Content.assemble(("no threshold checked yet", theme.dim)),)
+        pieces = [(_threshold_text(one), _threshold_style(one, theme)) for one in thresholds]
         if cell_len(_GAP.join(text for text, _ in pieces)) > width:
-            pieces = _styled_texts_that_fit(thresholds, width, look)
+            pieces = _styled_texts_that_fit(thresholds, width, theme)
         return (Content(_GAP).join(map(Content.assemble, pieces)),)
 
 
@@ -47,23 +47,23 @@ def _threshold_text(threshold: ThresholdOutcome) -> str:
     return f"{THRESHOLD_GLYPHS[threshold.state]} {clean(condition, 200)}: {current_value_text(threshold)}"
 
 
-def _threshold_style(threshold: ThresholdOutcome, look: ThemeStyles) -> str:
+def _threshold_style(threshold: ThresholdOutcome, theme: ThemeStyles) -> str:
     if threshold.failed:
-        return f"bold {look.alarm}"
-    return look.good if threshold.state is ThresholdState.PASSED else look.dim
+        return f"bold {theme.alarm}"
+    return theme.good if threshold.state is ThresholdState.PASSED else theme.dim
 
 
 def _styled_texts_that_fit(
-    thresholds: Sequence[ThresholdOutcome], width: int, look: ThemeStyles
+    thresholds: Sequence[ThresholdOutcome], width: int, theme: ThemeStyles
 ) -> list[tuple[str, str]]:
     ordered = sorted(thresholds, key=lambda one: _STATES_BY_PRIORITY.index(one.state))
     for shown in range(len(ordered), 0, -1):
-        pieces = [(_threshold_text(one), _threshold_style(one, look)) for one in ordered[:shown]]
+        pieces = [(_threshold_text(one), _threshold_style(one, theme)) for one in ordered[:shown]]
         rest = ordered[shown:]
         counts = {state: sum(one.state is state for one in rest) for state in _STATES_BY_PRIORITY}
         more = [f"{count} {THRESHOLD_GLYPHS[state]} {STATE_LABELS[state]}" for state, count in counts.items() if count]
         if more:
-            pieces.append((f"and {', '.join(more)}", look.dim))
+            pieces.append((f"and {', '.join(more)}", theme.dim))
         if cell_len(_GAP.join(text for text, _ in pieces)) <= width:
             return pieces
-    return [(fit(_threshold_text(ordered[0]), width), _threshold_style(ordered[0], look))]
+    return [(fit(_threshold_text(ordered[0]), width), _threshold_style(ordered[0], theme))]

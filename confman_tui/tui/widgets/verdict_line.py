@@ -19,7 +19,7 @@ from confman_tui.tui.state.rows import Row
 from confman_tui.tui.state.runner_status import RunnerStatus
 from confman_tui.tui.state.steps import ListedStep
 from confman_tui.tui.state.ui_state import UiState
-from confman_tui.tui.text import Part, clean, fit, fit_line
+from confman_tui.tui.text import Part, PartRank, clean, fit, fit_line
 from confman_tui.tui.verdict import LOST_TILE, LOST_WRITES_RANK, verdict_parts
 from confman_tui.tui.widgets.lines import FrameLines
 from confman_tui.tui.widgets.so_far import drill_progress_parts, incident_parts, incidents_since
@@ -37,17 +37,23 @@ def _headline(build: Callable[[], Headline], *sources: object) -> Headline:
     return _last_built[0][1]
 
 
-def _unchecked_writes_part(why: str, look: ThemeStyles) -> Part:
-    return Part(f"lost writes: {why}", look.dim, LOST_WRITES_RANK, f"lost: {why}", HeadlineTopic.OTHER + 1)
+def _unchecked_writes_part(why: str, theme: ThemeStyles) -> Part:
+    return Part(
+        f"lost writes: {why}",
+        theme.dim,
+        rank=LOST_WRITES_RANK,
+        short=f"lost: {why}",
+        short_rank=HeadlineTopic.OTHER + 1,
+    )
 
 
-def _parts_with_lost_writes(head: Headline, name: str, look: ThemeStyles) -> list[Part]:
-    parts = verdict_parts(head, name, look)
+def _parts_with_lost_writes(head: Headline, name: str, theme: ThemeStyles) -> list[Part]:
+    parts = verdict_parts(head, name, theme)
     lost = next((tile for tile in head.tiles if tile.name == LOST_TILE), None)
     if lost is not None and lost.phrase is not None:
         return parts
     why = lost.details[0] if lost is not None and lost.details else "not checked"
-    return [*parts, _unchecked_writes_part(why, look)]
+    return [*parts, _unchecked_writes_part(why, theme)]
 
 
 def _without_numbers_of_the_row(head: Headline) -> Headline:
@@ -55,7 +61,7 @@ def _without_numbers_of_the_row(head: Headline) -> Headline:
     return replace(head, phrases=tuple(phrase for phrase in head.phrases if phrase.text not in in_row))
 
 
-def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
+def batch_parts(state: UiState, theme: ThemeStyles) -> list[Part]:
     """Return the text parts with the overall verdict and metrics of scenarios started together; empty until all end."""
     batch = state.batch
     if not (batch.finished and batch.results):
@@ -69,26 +75,26 @@ def batch_parts(state: UiState, look: ThemeStyles) -> list[Part]:
         name += ":"
     if len(batch.results) > 1:  # a headline of several starts with their number
         head = replace(head, phrases=head.phrases[1:])
-    return _parts_with_lost_writes(head, name, look)
+    return _parts_with_lost_writes(head, name, theme)
 
 
-def result_parts(state: UiState, result: ScenarioResult, look: ThemeStyles) -> list[Part]:
+def result_parts(state: UiState, result: ScenarioResult, theme: ThemeStyles) -> list[Part]:
     """Return the text parts with the verdict and metrics of a run, or of the drill whose load it was."""
     if (drill := state.last_drill) is not None:
-        return _drill_parts(drill, result.name, look)
-    return _run_parts(result, result.shown_name, look)
+        return _drill_parts(drill, result.name, theme)
+    return _run_parts(result, result.shown_name, theme)
 
 
-def _run_parts(result: ScenarioResult, name: str, look: ThemeStyles) -> list[Part]:
+def _run_parts(result: ScenarioResult, name: str, theme: ThemeStyles) -> list[Part]:
     head = _headline(lambda: headline_of(result), result)
     if len(result.repeats) < 2:  # the row has only the last repeat
         head = _without_numbers_of_the_row(head)
-    return _parts_with_lost_writes(head, name, look)
+    return _parts_with_lost_writes(head, name, theme)
 
 
-def _drill_parts(drill: DrillEnded, name: str, look: ThemeStyles) -> list[Part]:
+def _drill_parts(drill: DrillEnded, name: str, theme: ThemeStyles) -> list[Part]:
     head = _without_numbers_of_the_row(_headline(lambda: headline_of(drill), drill))
-    verdict, rounds, *others = _parts_with_lost_writes(head, name, look)
+    verdict, rounds, *others = _parts_with_lost_writes(head, name, theme)
     return [verdict, replace(rounds, rank=HeadlineTopic.CAPACITY), *others]
 
 
@@ -101,12 +107,12 @@ def _ended_search(state: UiState) -> RunSeries | None:
     return series if last is not None and series.results[-1].outcome.started == last.outcome.started else None
 
 
-def _ended_parts(state: UiState, last: ScenarioResult, look: ThemeStyles) -> list[Part]:
-    if together := batch_parts(state, look):
+def _ended_parts(state: UiState, last: ScenarioResult, theme: ThemeStyles) -> list[Part]:
+    if together := batch_parts(state, theme):
         return together
     if (search := _ended_search(state)) is not None:
-        return _parts_with_lost_writes(_headline(lambda: headline_of(search), search), "capacity", look)
-    return result_parts(state, last, look)
+        return _parts_with_lost_writes(_headline(lambda: headline_of(search), search), "capacity", theme)
+    return result_parts(state, last, theme)
 
 
 def is_verdict_of_last_run(frame: Frame) -> bool:
@@ -116,46 +122,48 @@ def is_verdict_of_last_run(frame: Frame) -> bool:
     return state.last_result is not None and not is_of_several and not incidents_since(frame)
 
 
-def _selected_parts(frame: Frame, selected: Row | ListedStep, look: ThemeStyles) -> list[Part]:
+def _selected_parts(frame: Frame, selected: Row | ListedStep, theme: ThemeStyles) -> list[Part]:
     result = frame.selected_result
     if selected is frame.state.drill_row:  # its load may have passed although the drill has not
         drill = frame.state.drill_ended
-        return drill_progress_parts(frame.state, look) if drill is None else _drill_parts(drill, selected.name, look)
-    parts = [] if result is None else _run_parts(result, selected.name, look)
+        return drill_progress_parts(frame.state, theme) if drill is None else _drill_parts(drill, selected.name, theme)
+    parts = [] if result is None else _run_parts(result, selected.name, theme)
     if isinstance(selected, ListedStep) and (selected.summary or not parts):
         text = clean(": ".join(filter(None, (selected.name, selected.summary))))
         shorter = tuple(fit(text, width) for width in _SUMMARY_WIDTHS)
-        return [Part(text, look.tone(selected.tone), terse=shorter), *parts[1:]]
+        return [Part(text, theme.tone(selected.tone), terse=shorter), *parts[1:]]
     return parts
 
 
-def _runner_parts(runner: RunnerStatus, look: ThemeStyles) -> list[Part]:
-    answer, *phrases = verdict_parts(runner.answer, f"{runner.name}:" if runner.has_ended else "", look)
+def _runner_parts(runner: RunnerStatus, theme: ThemeStyles) -> list[Part]:
+    answer, *phrases = verdict_parts(runner.answer, f"{runner.name}:" if runner.has_ended else "", theme)
     if runner.answer.badge.tone == "plain":
-        answer = replace(answer, style=look.text)
+        answer = replace(answer, style=theme.text)
     return [answer, *phrases]
 
 
-def verdict_line_parts(frame: Frame, look: ThemeStyles) -> list[Part]:
+def verdict_line_parts(frame: Frame, theme: ThemeStyles) -> list[Part]:
     if frame.selected is not None:
-        parts = _selected_parts(frame, frame.selected, look)
+        parts = _selected_parts(frame, frame.selected, theme)
         if isinstance(frame.selected, Row) and frame.selected.history is not None and frame.state.earlier is not None:
-            parts.insert(0, Part(frame.state.earlier.label, look.dim, 1))
+            parts.insert(0, Part(frame.state.earlier.label, theme.dim, rank=PartRank.PRIMARY))
         return parts
     state = frame.state
-    incidents = incident_parts(frame, look)
+    incidents = incident_parts(frame, theme)
     if state.watch_summary is not None:
-        return incidents or [Part("no election yet", look.dim)]
+        return incidents or [Part("no election yet", theme.dim)]
     if (runner := state.runner) is not None and (state.is_step_of_runner or not incidents):
-        return _runner_parts(runner, look)
+        return _runner_parts(runner, theme)
     if state.drill_is_running:
-        return [*drill_progress_parts(state, look), *incidents, _unchecked_writes_part("not checked yet", look)]
+        return [*drill_progress_parts(state, theme), *incidents, _unchecked_writes_part("not checked yet", theme)]
     if state.running_scenario is not None:
-        waiting = Part(f"{state.running_name}: no verdict yet", look.dim, 1, "no verdict yet")
-        return [*(incidents or [waiting]), _unchecked_writes_part("not checked yet", look)]
+        waiting = Part(
+            f"{state.running_name}: no verdict yet", theme.dim, rank=PartRank.PRIMARY, short="no verdict yet"
+        )
+        return [*(incidents or [waiting]), _unchecked_writes_part("not checked yet", theme)]
     if incidents:
-        return [*incidents, _unchecked_writes_part("not checked", look)]
-    return [] if state.last_result is None else _ended_parts(state, state.last_result, look)
+        return [*incidents, _unchecked_writes_part("not checked", theme)]
+    return [] if state.last_result is None else _ended_parts(state, state.last_result, theme)
 
 
 class VerdictLine(FrameLines):
@@ -178,8 +186,8 @@ class VerdictLine(FrameLines):
             self._last_drawn_inputs = stamp
             super().show(frame)
 
-    def build_frame_lines(self, frame: Frame, width: int, height: int, look: ThemeStyles) -> Sequence[Content]:
-        parts = verdict_line_parts(frame, look)
+    def build_frame_lines(self, frame: Frame, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
+        parts = verdict_line_parts(frame, theme)
         if frame.state.has_lost_keys_in_restart:
-            parts.insert(0, Part("✗ keys lost in restart", f"bold {look.alarm}", 0))
+            parts.insert(0, Part("✗ keys lost in restart", f"bold {theme.alarm}"))
         return (fit_line(width, parts, gap=" · "),)
