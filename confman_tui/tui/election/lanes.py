@@ -68,7 +68,7 @@ def mark_style(kind: ElectionEventKind, theme: ThemeStyles) -> str:
         ElectionEventKind.WIN: theme.good,
         ElectionEventKind.REJECTION: theme.alarm,
     }
-    return f"bold {colors.get(kind, look.text)}"
+    return f"bold {colors.get(kind, theme.text)}"
 
 
 def short_name(name: str) -> str:

@@ -158,4 +158,4 @@ def beyond_noise(change: Change) -> bool:
 def change_style(change: Change, theme: ThemeStyles) -> str:
     if not beyond_noise(change):
         return theme.dim
-    return f"bold {theme.good if change.change > 0 else look.alarm}"
+    return f"bold {theme.good if change.change > 0 else theme.alarm}"
