@@ -1,4 +1,7 @@
-"""The one name by which each node is shown."""
+"""The one name by which each node is shown.
+
+Code that words a sentence takes the node as data, and calls a `NodeNames` for its name. Only a text that exists before
+it is shown goes through `NodeNames.in_quoted_text`."""
 
 from __future__ import annotations
 
@@ -9,6 +12,7 @@ from functools import cached_property
 
 from confman_tui.clients.node_names import full_name, short_names
 from confman_tui.cluster.health.model import ClusterHealth
+from confman_tui.history.write_verdict import Verification
 from confman_tui.results.formatting import node_display_name, one_line
 
 _IN_BACKTICKS = r"`[^`]*`"
@@ -27,7 +31,7 @@ def display_names(nodes: Iterable[str], health: ClusterHealth | None) -> dict[st
 
 
 class NodeNames:
-    """Resolves references to nodes. Calling it with a base URL returns the node's name, or else its address."""
+    """Calling it with a base URL returns the node's name, or else its address."""
 
     def __init__(self, names_by_url: Mapping[str, str]) -> None:
         self.by_url = {node: one_line(name, 60) for node, name in names_by_url.items()}
@@ -45,15 +49,19 @@ class NodeNames:
             form: name for node, name in self.by_url.items() for form in (node, full_name(node), ports.get(node, node))
         }
 
-    def resolve(self, sentence: str) -> str:
-        """Return a recorded text, such as a server's error or a line of evidence, with names for the addresses in it.
-        What is in backticks stays as it is. A finding needs none of this: its statements hold their nodes."""
-        addresses = sorted((one for one in self._by_address if ":" in one), key=len, reverse=True)
-        if not addresses or ":" not in sentence:
-            return sentence
+    def in_quoted_text(self, text: str) -> str:
+        """Return an error's message, or a text that runs are saved with, with names for the addresses in it. Pass that
+        text alone, not the sentence that quotes it. A command in backticks keeps its addresses."""
+        addresses = sorted((address for address in self._by_address if ":" in address), key=len, reverse=True)
+        if not addresses or ":" not in text:
+            return text
         pattern = rf"{_IN_BACKTICKS}|(?<![\w./\]-])(?:{'|'.join(map(re.escape, addresses))})(?![\w/])"
-        return re.sub(pattern, lambda found: self._by_address.get(found[0], found[0]), sentence)
+        return re.sub(pattern, lambda found: self._by_address.get(found[0], found[0]), text)
 
 
 NO_NAMES = NodeNames({})
 """Shows each node by its address."""
+
+
+def verification_note(verification: Verification, names: NodeNames) -> str:
+    return names.in_quoted_text(verification.note)

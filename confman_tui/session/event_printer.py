@@ -4,7 +4,6 @@ pipe gets plain lines, so that a CI log stays readable."""
 from __future__ import annotations
 
 import asyncio
-from dataclasses import replace
 from typing import TextIO
 
 from confman_tui.cluster.states import FactKind
@@ -15,7 +14,6 @@ from confman_tui.presentation.tables.terminal import terminal_of
 from confman_tui.results.shown_names import NO_NAMES, NodeNames, display_names
 from confman_tui.session.event_text import EventLine, Topic, log_line_of
 from confman_tui.session.events import (
-    CheckEnded,
     DrillEnded,
     ElectionMeasured,
     Event,
@@ -97,9 +95,6 @@ class Printer(WarningsOnlyPrinter):
             self._names = NodeNames(self._names.by_url | display_names(endpoints, event.health))
         self._print_phase_or_progress(event)
         line = None if isinstance(event, PhaseChanged) else self._log_line_for(event)
-        # notices and health findings advise on addresses, and a check's finding has its names already
-        if line is not None and not isinstance(event, NoticeGiven | HealthChanged | CheckEnded):
-            line = replace(line, text=self._names.resolve(line.text))
         if line is not None and (self._bar is None or self._with_log or self._bar.is_news(event, line)):
             self._print_log_line(event, line)
         if self._bar is not None:

@@ -25,6 +25,7 @@ from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.checks import durability_text
 from confman_tui.presentation.building.headline import headline_of
+from confman_tui.presentation.tables.drill_table import with_named_reasons
 from confman_tui.presentation.tables.finding_line import STATUS_GLYPHS as STATUS_GLYPHS
 from confman_tui.presentation.tables.finding_line import finding_line
 from confman_tui.presentation.tables.result_notes import (
@@ -32,10 +33,9 @@ from confman_tui.presentation.tables.result_notes import (
     read_routing_text,
     slower_failures_note,
 )
-from confman_tui.results.formatting import NodeNamer
 from confman_tui.results.model import RunSeries, ScenarioResult
 from confman_tui.results.number import duration, format_number
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.statistics.drill_rounds import round_downtime
 from confman_tui.results.thresholds.text import pass_fail_count_text, threshold_failure_text
 from confman_tui.results.timeline.incident_text import (
@@ -111,7 +111,7 @@ class EventLine:
 
 
 def _election_line(
-    event: ElectionMeasured, node_name: NodeNamer, logged_election_starts: Collection[float], now: float
+    event: ElectionMeasured, names: NodeNames, logged_election_starts: Collection[float], now: float
 ) -> EventLine | None:
     match event:
         case ElectionMeasured(downtime_revised=True):
@@ -124,68 +124,64 @@ def _election_line(
             level = Level.WARNING if election.stalled_users else Level.INFO
             return EventLine(now, "…", str(worst_stall([election])), Topic.CLUSTER, level)
         case ElectionMeasured(election, freed=True):
-            return EventLine(now, "…", stalled_writes_text(election, node_name), Topic.CLUSTER, Level.WARNING)
+            return EventLine(now, "…", stalled_writes_text(election, names), Topic.CLUSTER, Level.WARNING)
         case ElectionMeasured(election, explained=True):
-            return _later_finding_line(election, explanation_text(election, node_name), node_name, now)
+            return _later_finding_line(election, explanation_text(election, names), names, now)
         case ElectionMeasured(election) if election.origin in logged_election_starts:
             return _throughput_recovery_line(election)
     one = event.election
-    return EventLine(shown_elected_at(one), "◔", election_text(one, node_name), Topic.CLUSTER, election_log_level(one))
+    return EventLine(shown_elected_at(one), "◔", election_text(one, names), Topic.CLUSTER, election_log_level(one))
 
 
-def _later_finding_line(election: Election, text: str, node_name: NodeNamer, now: float) -> EventLine:
-    return EventLine(now, "◔", f"election of {node_name(election.new_leader)}: {text}", Topic.CLUSTER)
+def _later_finding_line(election: Election, text: str, names: NodeNames, now: float) -> EventLine:
+    return EventLine(now, "◔", f"election of {names(election.new_leader)}: {text}", Topic.CLUSTER)
 
 
 def log_line_of(
-    event: Event, node_name: NodeNamer, logged_election_starts: Collection[float], now: float
+    event: Event, names: NodeNames, logged_election_starts: Collection[float], now: float
 ) -> EventLine | None:
     """Return the event's log line; None for samples, progress and periodic readings. ``logged_election_starts`` has the
     start times of the elections already logged. ``now`` is the timestamp for events that have none."""
     match event:
         case FactObserved(fact):
-            return cluster_change_line(fact, node_name)
+            return cluster_change_line(fact, names)
         case HealthChanged():
             return _health_line(event)
         case FaultCaused(fault):
-            return EventLine(fault.at, "⚑", fault_text(fault, node_name), Topic.FAULTS, Level.WARNING)
+            return EventLine(fault.at, "⚑", fault_text(fault, names), Topic.FAULTS, Level.WARNING)
         case WindowClosed(window) if window.end is not None:
             return _downtime_line(window, window.end)
         case WindowRevised():
             return _revised_downtime_line(event, now)
         case DowntimeDiagnosed(changes_causes=True):
-            return _diagnosed_downtime_line(event, node_name, now)
+            return _diagnosed_downtime_line(event, names, now)
         case TimeNotObserved(gap):
-            return EventLine(gap.end or gap.start, "▲", unobserved_text(gap, node_name), Topic.CLUSTER, Level.WARNING)
+            return EventLine(gap.end or gap.start, "▲", unobserved_text(gap, names), Topic.CLUSTER, Level.WARNING)
         case ClusterRestarted(restart) if restart.settled_at is None:
             level = Level.INFO if restart.is_between_runs else Level.WARNING
             return EventLine(restart.back_at, "↻", restart_text(restart.away_s), Topic.CLUSTER, level)
         case ElectionMeasured():
-            return _election_line(event, node_name, logged_election_starts, now)
+            return _election_line(event, names, logged_election_starts, now)
         case ElectionEventsAdded(election, changes_explanation=True) if not election.stalled:
-            return _later_finding_line(election, explanation_text(election, node_name), node_name, now)
+            return _later_finding_line(election, explanation_text(election, names), names, now)
         case ReturnMeasured(recovery):
-            return _node_recovery_line(recovery, node_name)
+            return _node_recovery_line(recovery, names)
         case _:
-            return (
-                _check_line(event, node_name, now) or _notice_line(event, now) or _run_event_line(event, node_name, now)
-            )
+            return _check_line(event, names, now) or _notice_line(event, now) or _run_event_line(event, names, now)
 
 
-def _check_line(event: Event, node_name: NodeNamer, now: float) -> EventLine | None:
+def _check_line(event: Event, names: NodeNames, now: float) -> EventLine | None:
     match event:
         case VerificationEnded(scenario, result):
-            return _finding_event_line(scenario, _with_all_counts(result, node_name), node_name, now)
+            return _finding_event_line(scenario, _with_all_counts(result, names), names, now)
         case LateWritesFound(scenario, at, keys):
             return EventLine(at, "✗", late_phantoms_text(scenario, keys), Topic.PROBLEMS, Level.ERROR)
         case RegistersRead(first=first) if first is not None:
-            return EventLine(
-                first.at, "◐", format_stale_read(first, node_name(first.node)), Topic.PROBLEMS, Level.WARNING
-            )
+            return EventLine(first.at, "◐", format_stale_read(first, names(first.node)), Topic.PROBLEMS, Level.WARNING)
         case ReadsJudged(scenario, verdict):
-            return _finding_event_line(scenario, reads_finding(verdict, strict=event.strict), node_name, now)
+            return _finding_event_line(scenario, reads_finding(verdict, strict=event.strict), names, now)
         case CheckEnded(scenario, finding):
-            return _finding_event_line(scenario, finding, node_name, now)
+            return _finding_event_line(scenario, finding, names, now)
         case _:
             return None
 
@@ -205,14 +201,13 @@ def _notice_line(event: Event, now: float) -> EventLine | None:
             return None
 
 
-def _with_all_counts(verification: Verification, node_name: NodeNamer) -> Finding:
+def _with_all_counts(verification: Verification, names: NodeNames) -> Finding:
     finding = durability_finding(verification)
-    text = durability_text(verification, node_name if isinstance(node_name, NodeNames) else NO_NAMES)
+    text = durability_text(verification, names)
     return replace(finding, summary=text, statements=()) if text else finding
 
 
-def _finding_event_line(scenario: str, finding: Finding, node_name: NodeNamer, now: float) -> EventLine:
-    names = node_name if isinstance(node_name, NodeNames) else NO_NAMES
+def _finding_event_line(scenario: str, finding: Finding, names: NodeNames, now: float) -> EventLine:
     level = {FindingStatus.PASSED: Level.INFO, FindingStatus.FAILED: Level.ERROR}.get(finding.status, Level.WARNING)
     topic = Topic.PROBLEMS if finding.affects_verdict else Topic.RUNS
     return EventLine(
@@ -220,7 +215,7 @@ def _finding_event_line(scenario: str, finding: Finding, node_name: NodeNamer, n
     )
 
 
-def _run_event_line(event: Event, node_name: NodeNamer, now: float) -> EventLine | None:
+def _run_event_line(event: Event, names: NodeNames, now: float) -> EventLine | None:
     match event:
         case ScenarioStarted():
             return EventLine(event.at, "▸", _scenario_started_text(event), Topic.RUNS)
@@ -241,7 +236,7 @@ def _run_event_line(event: Event, node_name: NodeNamer, now: float) -> EventLine
             text = f"{scenario}: {'; '.join(map(threshold_failure_text, broken))}"
             return EventLine(at, "✖", text, Topic.PROBLEMS, Level.WARNING)
         case DrillRoundEnded(ended):
-            return _drill_round_line(ended, node_name, now)
+            return _drill_round_line(with_named_reasons(ended, names), names, now)
         case DrillEnded():
             return EventLine(now, "◆", f"drill {headline_of(event).sentence}", Topic.RUNS, _verdict_level(event))
         case SweepRefused():
@@ -289,13 +284,13 @@ def downtime_reason_text(window: WriteWindow) -> str:
     return parts_text_with_advice(window.parts, window.reason)
 
 
-def _diagnosed_downtime_line(event: DowntimeDiagnosed, node_name: NodeNamer, now: float) -> EventLine | None:
+def _diagnosed_downtime_line(event: DowntimeDiagnosed, names: NodeNames, now: float) -> EventLine | None:
     diagnosis = event.diagnosis
     reason = main_reason(event.window.parts, event.window.reason)
     if event.window.reason is not None and event.window.reason.continues:
         return None
     is_news = not diagnosis.is_unknown and DiagnosedCause.FAULT not in diagnosis.causes
-    texts = [downtime_diagnosis_text(diagnosis, node_name)] if is_news else []
+    texts = [downtime_diagnosis_text(diagnosis, names)] if is_news else []
     if reason is not None and reason.advice and diagnosis.may_be_only_slow:
         texts.append(reason.advice)
     return EventLine(now, "↻", f"write downtime: {'; '.join(texts)}", Topic.CLUSTER) if texts else None
@@ -317,12 +312,13 @@ def sweep_refusal_text(event: SweepRefused) -> str:
     )
 
 
-def cluster_change_line(fact: Fact, node_name: NodeNamer) -> EventLine:
+def cluster_change_line(fact: Fact, names: NodeNames) -> EventLine:
+    saved_detail = names.in_quoted_text(fact.detail)
     if fact.kind.changes_membership:
-        return EventLine(fact.at, "±", fact.detail, Topic.CLUSTER, Level.INFO)
-    node = node_name(fact.node)
+        return EventLine(fact.at, "±", saved_detail, Topic.CLUSTER, Level.INFO)
+    node = names(fact.node)
     term = f", term {fact.term}" if fact.term is not None else ""
-    detail = f" ({fact.detail})" if fact.detail else ""
+    detail = f" ({saved_detail})" if saved_detail else ""
     news = Level.INFO
     bad = Level.WARNING
     glyph, text, level = {
@@ -351,9 +347,9 @@ def election_log_level(election: Election) -> Level:
     return Level.WARNING if worse else Level.INFO
 
 
-def _node_recovery_line(recovery: NodeRecovery, node_name: NodeNamer) -> EventLine | None:
+def _node_recovery_line(recovery: NodeRecovery, names: NodeNames) -> EventLine | None:
     """Return a line with the steps of a node's recovery or, once it is complete, with any impact on clients."""
-    node = node_name(recovery.node)
+    node = names(recovery.node)
     at = recovery.at + (recovery.total_s or 0.0)
     if recovery.over:
         cost = recovery_impact_text(recovery)
@@ -413,13 +409,13 @@ def _scenario_ended_line(result: ScenarioResult) -> EventLine:
     return EventLine(outcome.ended, "■", text, Topic.RUNS, _verdict_level(result))
 
 
-def _drill_round_line(round_: DrillRound, node_name: NodeNamer, now: float) -> EventLine:
+def _drill_round_line(round_: DrillRound, names: NodeNames, now: float) -> EventLine:
     head = f"drill round {round_.number} of {round_.total}"
     back = ""
     if round_.return_s is not None:
         back = f", back after {numbers.short_seconds(round_.return_s)}"
     elif round_.no_return:
-        back = f"; {node_name(round_.fault.node) if round_.fault else 'the node'} {round_.no_return}"
+        back = f"; {names(round_.fault.node) if round_.fault else 'the node'} {round_.no_return}"
     if not round_.judged:
         return EventLine(now, "◆", f"{head} inconclusive: {round_.reason}{back}", Topic.RUNS, Level.WARNING)
     gap = round_downtime(round_)

@@ -152,9 +152,9 @@ class Session:
         names = self.chosen_names
         if names.by_url and isinstance(event, NoticeGiven):
             worded = "" if event.statement is None else statements_text([event.statement], names)
-            return replace(event, text=names.resolve(worded or event.text))
+            return replace(event, text=names.in_quoted_text(worded or event.text))
         if names.by_url and isinstance(event, PhaseChanged) and not event.nodes:
-            return replace(event, detail=names.resolve(event.detail))
+            return replace(event, detail=names.in_quoted_text(event.detail))
         return event
 
     @contextlib.contextmanager
@@ -164,7 +164,7 @@ class Session:
             yield
         except ClusterError as error:
             if self.chosen_names.by_url:
-                error.args = (self.chosen_names.resolve(str(error)),)
+                error.args = (self.chosen_names.in_quoted_text(str(error)),)
             raise
 
     def _record_for_result(self, event: Event) -> None:

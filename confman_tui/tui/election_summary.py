@@ -52,9 +52,8 @@ def cost_text(election: Election) -> str:
 
 def why_text(election: Election, names: Mapping[str, str]) -> str:
     """Return the election's explanation or, if it has none, the evidence for a cause that is not our fault."""
-    shown = NodeNames(names)
-    evidence = shown.resolve(election.evidence) if election.fault is None else ""
-    return clean(explanation_text(election, shown) or evidence)
+    evidence = election.evidence if election.fault is None else ""
+    return clean(explanation_text(election, NodeNames(names)) or evidence)
 
 
 def election_summary_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:

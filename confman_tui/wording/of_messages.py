@@ -35,11 +35,11 @@ class QuoteWording(Wording[Quote]):
     advice = Advice.to_look_at_nodes("verdict", when="a health finding")
 
     def sentence(self, found: Quote, names: NodeNames) -> str:
-        return names.resolve(found.text)
+        return names.in_quoted_text(found.text)
 
 
 class NotCheckedAgainWording(Wording[NotCheckedAgain]):
     advice = ON_ANY_REASON
 
     def sentence(self, found: NotCheckedAgain, names: NodeNames) -> str:
-        return f"as recorded, not checked again: {names.resolve(found.text)}"
+        return f"as recorded, not checked again: {names.in_quoted_text(found.text)}"

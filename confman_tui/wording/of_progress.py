@@ -31,12 +31,12 @@ _CAUSE_TEXT = {
 }
 
 
-def _faults_text(faults: str) -> str:
-    return f"while {faults}" if faults else "with no fault in effect"
+def _faults_text(faults: str, names: NodeNames) -> str:
+    return f"while {names.in_quoted_text(faults)}" if faults else "with no fault in effect"
 
 
-def _error_text(error: str) -> str:
-    return f" (last error: {error})" if error else ""
+def _error_text(error: str, names: NodeNames) -> str:
+    return f" (last error: {names.in_quoted_text(error)})" if error else ""
 
 
 def _awaited_text(found: ProgressAwaited | ProgressUndecided, names: NodeNames) -> str:
@@ -60,12 +60,13 @@ class MajorityWithoutWritesWording(Wording[MajorityWithoutWrites]):
     )
 
     def sentence(self, found: MajorityWithoutWrites, names: NodeNames) -> str:
-        state = f"{found.leader} was the leader" if found.leader else "none of them was seen to lead"
+        leader = names.by_url.get(found.leader, found.leader)
+        state = f"{leader} was the leader" if leader else "none of them was seen to lead"
         if found.silent:
-            state = f"{found.silent} did not respond"
-        return names.resolve(
+            state = f"{names.in_quoted_text(found.silent)} did not respond"
+        return (
             f"{nodes_text(found, names)}, a connected majority, acknowledged no write for {found.seconds:.0f} s "
-            f"{_faults_text(found.faults)}: {state}{_error_text(found.error)}"
+            f"{_faults_text(found.faults, names)}: {state}{_error_text(found.error, names)}"
         )
 
     def advice_on(self, found: MajorityWithoutWrites, context: AdviceContext) -> Advice:
@@ -87,9 +88,9 @@ class NodeStuckWording(Wording[NodeStuck]):
         failure = "catch up" if found.responds else "respond"
         time = f"for {found.seconds:.0f} s under a serving leader, the last {found.without_load_s:.0f} s without load"
         past = f"{found.last_fault} earlier" if found.last_fault else "never hit by a fault"
-        return names.resolve(
-            f"{nodes_text(found, names)} ({past}) did not {failure} {time}, {_faults_text(found.faults)}: "
-            f"it was still {found.why}{_error_text(found.error)}"
+        return (
+            f"{nodes_text(found, names)} ({past}) did not {failure} {time}, {_faults_text(found.faults, names)}: "
+            f"it was still {found.why}{_error_text(found.error, names)}"
         )
 
     def advice_on(self, found: NodeStuck, context: AdviceContext) -> Advice:
@@ -103,9 +104,9 @@ class OperationFailsWording(Wording[OperationFails]):
     )
 
     def sentence(self, found: OperationFails, names: NodeNames) -> str:
-        return names.resolve(
+        return (
             f"{found.subject} worked at first, but then failed all {found.retries:,} retries in {found.seconds:.0f} s "
-            f"under a serving leader, {_faults_text(found.faults)}{_error_text(found.error)}"
+            f"under a serving leader, {_faults_text(found.faults, names)}{_error_text(found.error, names)}"
         )
 
 
@@ -116,7 +117,7 @@ class ProgressUndecidedWording(Wording[ProgressUndecided]):
 
     def sentence(self, found: ProgressUndecided, names: NodeNames) -> str:
         wait = f"after {found.seconds:.0f} s of waiting for {_awaited_text(found, names)}"
-        return names.resolve(f"{_CAUSE_TEXT[found.cause]} {wait}{_error_text(found.error)}")
+        return f"{_CAUSE_TEXT[found.cause]} {wait}{_error_text(found.error, names)}"
 
     def advice_on(self, found: ProgressUndecided, context: AdviceContext) -> Advice:
         by_cause = {UndecidedCause.STOPPED: self.stopped, UndecidedCause.NEXT_FAULT: self.next_fault}

@@ -53,7 +53,7 @@ class UnexplainedFailuresWording(Wording[UnexplainedFailures]):
     advice = Advice(Reason.REQUESTS_FAILED, "look up their cause, and read the nodes' logs")
 
     def sentence(self, found: UnexplainedFailures, names: NodeNames) -> str:
-        error = names.resolve(shown_error_text(found.error or ""))
+        error = names.in_quoted_text(shown_error_text(found.error or ""))
         example = in_brackets(f"most often {error}" if found.errors > 1 else error)
         return f"{found.count:,} of {found.requests:,} requests failed outside any fault or election{example}"
 
@@ -102,7 +102,7 @@ class RequestsFailedInPluginWording(Wording[RequestsFailedInPlugin]):
 
 
 def _refused_requests(found: RefusedRequests, cause: Cause, what_happened: str, names: NodeNames) -> str:
-    example = names.resolve(found.error or "").removeprefix(f"{CAUSE_TEXT[cause]}: ")
+    example = names.in_quoted_text(found.error or "").removeprefix(f"{CAUSE_TEXT[cause]}: ")
     return f"{found.count:,} of {found.requests:,} requests {what_happened}{in_brackets(example)}"
 
 

@@ -22,6 +22,7 @@ from confman_tui.results.disruptions import RunFault
 from confman_tui.results.model import Trend
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.reasons.statements import DowntimeNotChecked, RoundsNotChecked
+from confman_tui.results.shown_names import NO_NAMES
 from confman_tui.results.statistics.repeats import repeated, spread_by_metric
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.event_text import log_line_of
@@ -146,7 +147,7 @@ def test_a_fault_that_was_never_undone_is_the_advice_for_its_effects():
 
 def test_a_run_that_ends_with_its_schedule_says_so():
     started = ScenarioStarted("write-10u", START, 10, None, 100, 1024, ends_with="schedule")
-    assert "until its fault schedule ends" in log_line_of(started, str, (), START).text
+    assert "until its fault schedule ends" in log_line_of(started, NO_NAMES, (), START).text
 
 
 def test_a_claim_that_our_fault_took_with_other_writes_is_not_blamed_on_a_restore():

@@ -218,7 +218,7 @@ def test_a_node_that_has_a_name_is_called_by_it_everywhere():
 def test_a_command_keeps_its_addresses():
     names = NodeNames({NODES[0]: "n1", NODES[1]: "n2"})
     command = f"`etcdctl --endpoints {NODES[0]} alarm disarm`"
-    assert names.resolve(f"{NODES[0]} is down {command}; {NODES[1]} too") == f"n1 is down {command}; n2 too"
+    assert names.in_quoted_text(f"{NODES[0]} is down {command}; {NODES[1]} too") == f"n1 is down {command}; n2 too"
     advice = f"to restart it, run: up {NODES[0]}"
     down = DownAgain(nodes=(NODES[0],), advice=advice)
     assert statement_text(down, names) == f"n1 came back, but is down again ({advice})"

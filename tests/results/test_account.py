@@ -8,6 +8,7 @@ from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.elections.election import ElectionCause
 from confman_tui.results.disruptions import RunFault
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline.cluster_events import ElectionMeasured, FaultCaused, WindowClosed, WritesAcknowledged
 from confman_tui.results.timeline.incident_text import IncidentKind, outage_text
 from confman_tui.results.timeline.incidents import incidents_of
@@ -60,7 +61,7 @@ def test_the_account_is_in_order_and_names_nodes_as_asked():
         RunFault(FaultKind.MUTE, "", 1.0, "schedule", not_done="no node leads"),
     )
     held = replace(result(), faults=faults, returns=(node_return(),))
-    found = incidents_of(held, lambda node: f":{(node or '?')[-4:]}")
+    found = incidents_of(held, NodeNames({node: node[-5:] for node in NODES}))
     assert [(round(one.at - START, 2), one.kind) for one in found] == [
         (1.0, IncidentKind.FAULT),
         (5.0, IncidentKind.FAULT),

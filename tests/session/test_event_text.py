@@ -4,11 +4,13 @@ from dataclasses import replace
 
 import pytest
 
+from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.session.event_text import Topic, log_line_of
 from confman_tui.session.events import (
     DeferredRunDropped,
@@ -36,14 +38,11 @@ from tests.support import result_samples, screen_story
 NODES = screen_story.NODES
 LOST = Fact(FactKind.LEADER_LOST, 100.0, NODES[0], 6, "connection refused")
 VERIFIED = Verification(acknowledged=640, refused=50, checked=690)
-
-
-def port(node):
-    return "?" if node is None else f":{node.rpartition(':')[2]}"
+PORTS = NodeNames(short_names(NODES))
 
 
 def line(event, *known):
-    found = log_line_of(event, port, known, 160.0)
+    found = log_line_of(event, PORTS, known, 160.0)
     assert found is not None
     return found
 
@@ -106,8 +105,8 @@ def test_the_words_of_an_event(event, text):
 
 
 def test_events_without_news_have_no_line():
-    assert log_line_of(LeftoversFound(()), port, (), 160.0) is None
-    assert log_line_of(screen_story.acknowledgements(100.0, 20), port, (), 160.0) is None
+    assert log_line_of(LeftoversFound(()), PORTS, (), 160.0) is None
+    assert log_line_of(screen_story.acknowledgements(100.0, 20), PORTS, (), 160.0) is None
 
 
 def test_a_result_states_the_reasons_against_its_metrics():
@@ -129,7 +128,7 @@ def test_an_election_that_has_a_line_gets_another_about_its_recovery_only():
     election = measured()
     assert line(ElectionMeasured(election)).text.startswith(":6200 elected in term 7 after 1.50 s; ")
     assert line(ElectionMeasured(election), election.origin).text == "throughput back after 2.40 s"
-    assert log_line_of(ElectionMeasured(replace(election, recover90_s=None)), port, (election.origin,), 160.0) is None
+    assert log_line_of(ElectionMeasured(replace(election, recover90_s=None)), PORTS, (election.origin,), 160.0) is None
     assert line(ElectionMeasured(replace(election, new_leader=None))).text.startswith("election without a winner")
 
 
@@ -165,7 +164,7 @@ def test_a_recovery_has_one_line_for_its_steps_and_one_for_its_cost():
     cost = "write throughput at 62 % for 1.40 s, 3 writes failed, leader lost again after 0.31 s"
     assert line(ReturnMeasured(found)).text == f"recovery of :6100: {cost}"
     free = replace(found, dip_s=0.0, writes_failed=0, election_s=None)
-    assert log_line_of(ReturnMeasured(free), port, (), 160.0) is None
+    assert log_line_of(ReturnMeasured(free), PORTS, (), 160.0) is None
     away = line(ReturnMeasured(replace(found, over=False, follows_s=None, caught_up_s=None)))
     assert (away.text, away.level) == ("recovery of :6100: responds after 0.02 s, does not follow", Level.WARNING)
 

@@ -22,7 +22,7 @@ from confman_tui.results.findings import measured_runs
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.reasons.labels import in_present_words
-from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.shown_names import NodeNames, verification_note
 from confman_tui.results.statistics.repeats import merge_reads_verdicts, merge_verifications
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.results.tree import AnyResult, runs_in
@@ -98,7 +98,7 @@ def _read_back_problems(v: Verification, names: NodeNames) -> Iterator[str]:
     if v.stale:
         yield f"{counted(v.stale, 'write')} reached a node only seconds later"
     if v.note:
-        yield names.resolve(v.note)
+        yield verification_note(v, names)
         return
     for absent in v.without:
         yield f"checked without {names(absent.node)} ({absent.why})"
@@ -137,10 +137,5 @@ def evidence_beside_example(finding: Finding) -> Evidence:
 
 
 def named_evidence(evidence: Evidence, names: NodeNames) -> Evidence:
-    bars = (
-        replace(
-            bar, lane=names(bar.lane) if "://" in bar.lane else names.resolve(bar.lane), label=names.resolve(bar.label)
-        )
-        for bar in evidence.bars
-    )
-    return replace(evidence, notes=tuple(map(names.resolve, evidence.notes)), bars=tuple(bars))
+    bars = (replace(bar, lane=names(bar.lane)) if "://" in bar.lane else bar for bar in evidence.bars)
+    return replace(evidence, notes=tuple(map(names.in_quoted_text, evidence.notes)), bars=tuple(bars))

@@ -74,7 +74,7 @@ def election_gallery(elections: Sequence[Election], names: NodeNames) -> Electio
 
 def elections_as_events(labelled: Sequence[tuple[str, Election]], names: NodeNames) -> Section:
     """Return a line for each (label, election), for a page that has no timeline."""
-    rows = [(label, names.resolve(election_text(election, names))) for label, election in labelled]
+    rows = [(label, election_text(election, names)) for label, election in labelled]
     table = replace(Table.of_pairs("What happened", *rows), ranks=_ranks([election for _, election in labelled]))
     return Section(table, table.first(_BRIEF_EXPLANATIONS), min_rows=1)
 
@@ -85,7 +85,7 @@ def leader_change_notes(labelled: Sequence[tuple[str, Election]], names: NodeNam
     for index in sorted(_longest_first([election for _, election in labelled])[:_BRIEF_LEADER_CHANGES]):
         label, election = labelled[index]
         text = "; ".join(filter(None, (election_outcome_text(election, names), election_cause_text(election, names))))
-        notes.append(Remark("election", "note", f"{label}: {names.resolve(text)}"))
+        notes.append(Remark("election", "note", f"{label}: {text}"))
     if left_out := len(labelled) - len(notes):
         notes.append(Remark("election", "note", f"and {counted(left_out, 'other election')}"))
     return notes

@@ -75,7 +75,7 @@ def scenarios_page(results: Sequence[ScenarioResult], labels: Sequence[str] = ()
         scenarios_headline(results, labels=labels),
         **_shared_fields(remarks, sections, results, measurement_notes(results, names)),
         repeat_commands=_repeat_commands(results),
-        events=events_section(events, names),
+        events=events_section(events),
         graphs=() if several else latency_graphs(results[0].outcome),
     )
 
@@ -121,7 +121,7 @@ def drill_page(drill: DrillEnded) -> ResultPage:
         for run in loads
         for incident in _incidents_with_violations(run, names)
     ]
-    happened = events_section(events, names)
+    happened = events_section(events)
     is_violated = any(incident.kind is IncidentKind.VIOLATION for _, incident in events)
     sections.insert(0, rounds_section(drill.rounds, names, explained=not is_violated))
     return ResultPage(
@@ -258,10 +258,10 @@ def _shared_fields(
     }
 
 
-def events_section(events: Sequence[tuple[str, Incident]], names: NodeNames) -> Section:
+def events_section(events: Sequence[tuple[str, Incident]]) -> Section:
     """Tabulate (time label, incident) pairs. A brief page has the most important ones, and at least one election."""
     incidents = [incident for _, incident in events]
-    rows = [(at, one.text if one.kind is IncidentKind.OTHER else names.resolve(one.text)) for at, one in events]
+    rows = [(at, incident.text) for at, incident in events]
     table = Table("What happened", (), rows, texts=2, ranks=importance_ranks(incidents))
     brief = table
     if len(events) > _BRIEF_EVENTS:

@@ -84,8 +84,7 @@ def saved_page(data: RunData) -> ResultPage:
     if data.final_result is None:
         origin = charts.origin if charts is not None else data.started or 0.0
         timed = [(f"{incident.at - origin:.2f} s", incident) for incident in incidents]
-        happened = events_section(timed, events.node_names)
-        page = replace(page, elections=tuple(events.elections), events=happened)
+        page = replace(page, elections=tuple(events.elections), events=events_section(timed))
         sections.insert(0, elections_section(events.elections, events.node_names))
     names = names_of(data.series.results if data.series is not None else filter(None, [result]))
     sections += [Section(table, place="setup") for table in setup_tables(data)]

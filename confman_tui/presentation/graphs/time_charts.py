@@ -151,7 +151,7 @@ def _hover_data(chart: TimeChartData) -> dict[str, Any]:
         ", ".join(f"{count:,} {CAUSE_TEXT[cause]}" for cause, count in row.failed.items()) if row.failed else 0
         for row in rows
     ]
-    marks = {index: tuple(map(chart.name_of.resolve, row.marks)) for index, row in enumerate(rows) if row.marks}
+    marks = {index: tuple(map(chart.name_of.in_quoted_text, row.marks)) for index, row in enumerate(rows) if row.marks}
     return {
         "length": round(chart.length_s, 3),
         "t": [round(row.at - chart.origin, 3) for row in rows],

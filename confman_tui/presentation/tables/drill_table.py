@@ -206,6 +206,12 @@ def faulted_node_name(round_: DrillRound, name_of: NodeNames, *, recovering: boo
     return name_of(round_.fault.node) if round_.fault else UNKNOWN_TEXT
 
 
+def with_named_reasons(round_: DrillRound, name_of: NodeNames) -> DrillRound:
+    """Return the round for display: its reasons are saved as texts, with addresses."""
+    reason = name_of.in_quoted_text(round_.reason)
+    return replace(round_, reason=reason, no_return=name_of.in_quoted_text(round_.no_return))
+
+
 def _metric_cells(round_: DrillRound, fields: Iterable[str]) -> list[str]:
     metrics = round_metrics(round_)
     return [two_decimals(metrics[measure]) for measure in fields]
@@ -218,10 +224,11 @@ def _term_change(round_: DrillRound) -> str:
 
 def _round_problems(round_: DrillRound, name_of: NodeNames) -> Iterator[str]:
     head = f"round {round_.number}"
+    round_ = with_named_reasons(round_, name_of)
     if not round_.judged:
-        yield f"{head} inconclusive: {name_of.resolve(round_.reason)}"
+        yield f"{head} inconclusive: {round_.reason}"
     if round_.no_return:
-        yield f"{head}: {faulted_node_name(round_, name_of)} {name_of.resolve(round_.no_return)}"
+        yield f"{head}: {faulted_node_name(round_, name_of)} {round_.no_return}"
     if round_.back is not None and round_.back.election_s is not None:
         yield f"{head}: the leader was lost again {round_.back.election_s:.2f} s after the node was brought back"
 

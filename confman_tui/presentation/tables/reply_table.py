@@ -46,11 +46,11 @@ def result_failures_table(result: ScenarioResult, names: NodeNames, label: str =
     )
     table = failed_requests_table(tally.groups, names, partial(time_in_run_text, result))
     unrecorded = {group.cause for group in tally.groups if group.node is None}
-    notes = [names.resolve(note) for note in _error_text_notes(outcomes, unrecorded)]
+    notes = list(_error_text_notes(outcomes, unrecorded, names))
     return replace(table, title=", ".join(filter(None, (table.title, label))), notes=notes)
 
 
-def _error_text_notes(outcomes: Sequence[RunOutcome], causes: set[Cause]) -> Iterator[str]:
+def _error_text_notes(outcomes: Sequence[RunOutcome], causes: set[Cause], names: NodeNames) -> Iterator[str]:
     """Yield the error texts of the causes whose replies were not recorded, as in the runs of earlier releases."""
     texts = Counter[str]()
     for outcome in outcomes if causes else ():
@@ -58,6 +58,7 @@ def _error_text_notes(outcomes: Sequence[RunOutcome], causes: set[Cause]) -> Ite
             text = shown_error_text(saved_text)
             if outcome.error_causes.get(saved_text) in (*causes, None) and text not in CAUSE_TEXT.values():
                 texts[text] += requests
-    yield from (f"{requests:,} × {text}" for text, requests in texts.most_common(_MAX_ERROR_TEXTS))
+    for text, requests in texts.most_common(_MAX_ERROR_TEXTS):
+        yield f"{requests:,} × {names.in_quoted_text(text)}"
     if len(texts) > _MAX_ERROR_TEXTS:
         yield f"{len(texts) - _MAX_ERROR_TEXTS:,} more: the run's _summary.json"

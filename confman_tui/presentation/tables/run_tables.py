@@ -33,7 +33,7 @@ from confman_tui.results.formatting import NodeNamer, node_display_name
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
+from confman_tui.results.shown_names import NO_NAMES, NodeNames, verification_note
 from confman_tui.results.statistics.noise import relative_margin_text, shown_interval
 from confman_tui.results.statistics.repeats import repetitions_of, spread_by_metric
 from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS, threshold_state_text
@@ -245,7 +245,7 @@ def verification_table(v: Verification | None, name_of: NodeNames = NO_NAMES, in
     """Tabulate the durability check ``v``, which read the acknowledged writes back after the run."""
     if v is None:
         return NO_TABLE
-    note = name_of.resolve(v.note)
+    note = verification_note(v, name_of)
     broken = [_broken_write_row(write, name_of) for write in v.broken[:_MAX_TABLE_NOTES]]
     notes = [note] if v.conclusive else []
     if (more := max(len(v.broken), v.lost + v.diverged + v.phantom) - len(broken)) > 0:

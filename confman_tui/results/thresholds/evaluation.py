@@ -17,7 +17,7 @@ from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model import merged_latencies
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
-from confman_tui.results.shown_names import NodeNames
+from confman_tui.results.shown_names import NO_NAMES, NodeNames, verification_note
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved
 from confman_tui.results.thresholds.metrics import (
     ALWAYS_KNOWN_COUNTS,
@@ -117,8 +117,8 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
     outcome = result.outcome
     family = threshold.definition.family
     if family is MetricFamily.WRITE_VERIFICATION:
-        value, why = _verification_value(threshold, result.verification)
-        return check_value(threshold, value, NodeNames(result.node_names).resolve(why))
+        value, why = _verification_value(threshold, result.verification, NodeNames(result.node_names))
+        return check_value(threshold, value, why)
     if family is MetricFamily.RESULT:
         ((row, value),) = values_in(result, lambda row: row.name == threshold.definition.field)
         return check_value(threshold, value, f"{row.label} was not measured")
@@ -232,7 +232,9 @@ def election_value(threshold: Threshold, elections: Sequence[Election]) -> float
     return aggregate(steps, threshold.aggregation, threshold.as_percentile)
 
 
-def _verification_value(threshold: Threshold, verified: Verification | None) -> tuple[float | None, str]:
+def _verification_value(
+    threshold: Threshold, verified: Verification | None, names: NodeNames = NO_NAMES
+) -> tuple[float | None, str]:
     """Return (count, "") from the write verification, or (None, reason), as for a count of 0 that is inconclusive."""
     if verified is None:
         return None, "no writes were verified"
@@ -241,7 +243,7 @@ def _verification_value(threshold: Threshold, verified: Verification | None) -> 
         return float(count), ""
     if not verified.asked:
         return None, "the writes were not verified (--verify off)"
-    return None, f"the writes could not be checked: {verified.note or 'nothing was read back'}"
+    return None, f"the writes could not be checked: {verification_note(verified, names) or 'nothing was read back'}"
 
 
 def _stale_reads_value(threshold: Threshold, verdict: ReadsVerdict | None) -> tuple[float | None, str]:

@@ -14,8 +14,8 @@ from confman_tui.elections.election import Election
 from confman_tui.elections.record.times import times_of
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.results.disruptions import Outage, RunFault, downtime_events
-from confman_tui.results.formatting import NodeNamer, node_display_name
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.timeline.incident_text import (
     Incident,
     IncidentKind,
@@ -55,12 +55,12 @@ def time_in_run_text(result: ScenarioResult, at: float) -> str:
     return f"run {result.repeats[index].number}, {seconds(at - zeros[index])}"
 
 
-def incidents_of(result: ScenarioResult, name_of: NodeNamer = node_display_name) -> tuple[Incident, ...]:
+def incidents_of(result: ScenarioResult, name_of: NodeNames = NO_NAMES) -> tuple[Incident, ...]:
     incidents = [incident for run in result.parts or [result] for incident in _incidents_of_run(run, name_of)]
     return tuple(sorted(incidents, key=lambda incident: incident.at))
 
 
-def _incidents_of_run(run: ScenarioResult, name_of: NodeNamer) -> Iterator[Incident]:
+def _incidents_of_run(run: ScenarioResult, name_of: NodeNames) -> Iterator[Incident]:
     zero = first_request_at(run)
     for group in _simultaneous_faults(run.faults):
         yield Incident(zero + group[0].offset_s, IncidentKind.FAULT, _faults_text(group, name_of))
@@ -98,14 +98,14 @@ def _is_same_action(first: RunFault, other: RunFault) -> bool:
     return is_alike and other.offset_s - first.offset_s <= _SIMULTANEOUS_S
 
 
-def _faults_text(group: Sequence[RunFault], name_of: NodeNamer) -> str:
+def _faults_text(group: Sequence[RunFault], name_of: NodeNames) -> str:
     first = group[0]
     nodes = name_list(name_of(fault.node) if fault.node else "a node" for fault in group)
     text = f"{format_fault(first.kind, nodes, first.amount, first.peer and name_of(first.peer))} ({first.by})"
-    return f"{text} was not possible: {first.not_done}" if first.not_done else text
+    return f"{text} was not possible: {name_of.in_quoted_text(first.not_done)}" if first.not_done else text
 
 
-def _fault_details(fault: RunFault, name_of: NodeNamer) -> Iterator[tuple[float, str]]:
+def _fault_details(fault: RunFault, name_of: NodeNames) -> Iterator[tuple[float, str]]:
     """Yield (seconds since the first request, text) for an early return, and for what the fault's command did."""
     if fault.returned_early_s is not None:
         yield fault.returned_early_s, f"{name_of(fault.node)} returned early, before the fault was undone"
@@ -125,7 +125,7 @@ def cluster_incidents(
     elections: Sequence[Election],
     outages: Sequence[Outage],
     recoveries: Sequence[NodeRecovery],
-    name_of: NodeNamer = node_display_name,
+    name_of: NodeNames = NO_NAMES,
     listed_faults: Sequence[Fault] = (),
 ) -> Iterator[Incident]:
     """Yield the elections, write downtime and recoveries. A fault that caused any of them gets an entry too, unless it
@@ -140,7 +140,7 @@ def cluster_incidents(
         yield from _election_incidents(election, name_of)
     election_causes = {saved_cause_text(election) for election in elections}
     for event in downtime_events(outages):
-        cause = "" if event[0].cause in election_causes else event[0].cause
+        cause = "" if event[0].cause in election_causes else name_of.in_quoted_text(event[0].cause)
         text = _downtime_event_text(event, cause, name_of)
         cost_s = max(outage.seconds for outage in event)
         yield Incident(_start_after_its_fault(event[0], faults), IncidentKind.OUTAGE, text, cost_s, event[0].fault)
@@ -171,7 +171,7 @@ def election_cost_s(election: Election) -> float:
     return max(election.without_writes_s or 0.0, times_of(election).serving_s or 0.0)
 
 
-def _election_incidents(election: Election, name_of: NodeNamer) -> Iterator[Incident]:
+def _election_incidents(election: Election, name_of: NodeNames) -> Iterator[Incident]:
     if election.lost_s is not None and not election.is_restart:
         text = f"{name_of(election.old_leader)} is no longer the leader"
         yield Incident(election.origin + election.lost_s, IncidentKind.LEADER_LOST, text)
@@ -184,7 +184,7 @@ def _election_incidents(election: Election, name_of: NodeNamer) -> Iterator[Inci
         yield Incident(resumed_at, IncidentKind.OTHER, stalled_writes_text(election, name_of))
 
 
-def _downtime_event_text(event: Sequence[Outage], cause: str, name_of: NodeNamer) -> str:
+def _downtime_event_text(event: Sequence[Outage], cause: str, name_of: NodeNames) -> str:
     longest = max(event, key=lambda outage: outage.seconds)
     # a fault and an election have entries of their own
     text = outage_text(replace(longest, fault=None, cause=cause, diagnosis=longest.own_diagnosis), name_of)

@@ -15,4 +15,4 @@ def is_in_summary(notice: NoticeGiven, result: CommandResult) -> bool:
     if notice.statement is not None:
         return any(notice.statement in finding.statements for finding in findings)
     names = NodeNames(result.node_names)
-    return names.resolve(notice.text) in (names.resolve(finding_text(finding)) for finding in findings)
+    return names.in_quoted_text(notice.text) in (names.in_quoted_text(finding_text(finding)) for finding in findings)

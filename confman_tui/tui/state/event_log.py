@@ -13,7 +13,6 @@ from confman_tui.cluster.restarts.model import ClusterRestart
 from confman_tui.cluster.states import FactKind
 from confman_tui.core.text import numbers
 from confman_tui.elections.election import Election
-from confman_tui.results.shown_names import NodeNames
 from confman_tui.results.timeline import incident_text
 from confman_tui.results.timeline.watch_summary import PROBLEMS_OF_A_RESTART
 from confman_tui.session import event_text
@@ -30,6 +29,7 @@ from confman_tui.session.events import (
     LeftoversFound,
     Level,
     NoticeGiven,
+    PhaseChanged,
     ReadsJudged,
     RunDeferred,
     TimeNotObserved,
@@ -41,7 +41,7 @@ from confman_tui.settings.faults.kinds import ALL_FAULTS
 from confman_tui.tui.charts.palette import FAULT_UNDONE_GLYPH
 from confman_tui.tui.election_summary import election_duration_s, why_text
 from confman_tui.tui.election_summary import election_summary_text as election_text
-from confman_tui.tui.node_names import name_of
+from confman_tui.tui.node_names import DashboardNames, name_of
 from confman_tui.tui.state.event_titles import Titles, election_titles, event_titles
 from confman_tui.tui.text import clean
 from confman_tui.wording.finding_text import statements_text
@@ -247,19 +247,17 @@ def log_line_for(
     logged."""
     if isinstance(event, ElectionMeasured):
         return election_line(event.election, names)
-    shown = NodeNames(names)
-    is_worded = isinstance(event, CheckEnded)
-    line = event_text.log_line_of(
-        event, shown if is_worded else lambda node: name_of(node, names), logged_elections, now
-    )
+    shown = DashboardNames(names)
+    line = event_text.log_line_of(event, shown, logged_elections, now)
     if line is None:
         return None
     way_out = "; 'remove leftovers' deletes them" if isinstance(event, LeftoversFound) else ""
     fact = event if isinstance(event, FactObserved) else None
+    text = line.text
     if isinstance(event, NoticeGiven) and event.statement is not None:
-        text = statements_text([event.statement], shown) or line.text
-    else:
-        text = line.text if is_worded else shown.resolve(line.text)
+        text = statements_text([event.statement], shown) or text
+    elif isinstance(event, NoticeGiven | PhaseChanged | HealthChanged):  # these come as finished texts
+        text = shown.in_quoted_text(text)
     return LogLine(
         line.at,
         FAULT_UNDONE_GLYPH if isinstance(event, FaultCaused) and event.fault.kind not in ALL_FAULTS else line.glyph,
@@ -269,7 +267,7 @@ def log_line_for(
         election_step_node=_election_step_node(event),
         source_event=fact,
         fault=event.fault if isinstance(event, FaultCaused) else None,
-        titles=tuple(clean(shown.resolve(title)) for title in event_titles(event, names)),
+        titles=tuple(map(clean, event_titles(event, names))),
         raised_findings=tuple(event_text.logged_health_changes(event)[0]) if isinstance(event, HealthChanged) else (),
         is_routine=isinstance(event, CheckEnded | VerificationEnded | ReadsJudged) and line.level is Level.INFO,
         may_be_of_restart=_may_be_of_restart(event),

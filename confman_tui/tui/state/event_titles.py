@@ -18,7 +18,7 @@ from confman_tui.results.verdict import finding_label, label_of, verdict_of
 from confman_tui.session import event_text, events
 from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.tui.election_summary import cause_label, headline_text, outcome_text
-from confman_tui.tui.node_names import name_of
+from confman_tui.tui.node_names import DashboardNames, name_of
 
 Titles = tuple[str, ...]
 """The forms of one title, the longest first. An event without any is listed by its whole text."""
@@ -56,7 +56,7 @@ def _cluster_titles(event: events.Event, names: Mapping[str, str]) -> Titles:
         case events.FactObserved(fact):
             return _fact_titles(fact, names)
         case events.HealthChanged():
-            return _health_titles(event)
+            return tuple(map(DashboardNames(names).in_quoted_text, _health_titles(event)))
         case events.WindowClosed():
             return ("writes resumed",)
         case events.WindowRevised():
@@ -83,7 +83,7 @@ def _fact_titles(fact: Fact, names: Mapping[str, str]) -> Titles:
     forms = [replace(fact, detail="")]
     if fact.kind is not FactKind.TERM_ADVANCED:
         forms.append(replace(fact, detail="", term=None))
-    return tuple(event_text.cluster_change_line(form, lambda node: name_of(node, names)).text for form in forms)
+    return tuple(event_text.cluster_change_line(form, DashboardNames(names)).text for form in forms)
 
 
 def _health_titles(event: events.HealthChanged) -> Titles:

@@ -10,7 +10,7 @@ from confman_tui.core.text.numbers import two_decimals
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.presentation.building.headline import badge_of
 from confman_tui.presentation.page import Tone
-from confman_tui.presentation.tables.drill_table import faulted_node_name, winner_name
+from confman_tui.presentation.tables.drill_table import faulted_node_name, winner_name, with_named_reasons
 from confman_tui.presentation.tables.series_table import trial_outcome_text
 from confman_tui.results.capacity import Trial, TrialOutcome
 from confman_tui.results.model import DrillRound, ScenarioResult, SeriesKind
@@ -117,7 +117,8 @@ def with_round(step: ListedStep, round_: DrillRound, names: Mapping[str, str], l
         "stall": numbers.UNKNOWN_TEXT if stall_s is None else f"{two_decimals(stall_s)} s",
         _RESULT.title: outcome,
     }
-    facts = [outcome, f"write downtime {cells['downtime']}" if round_.judged else name_of.resolve(round_.reason)]
+    reason = with_named_reasons(round_, name_of).reason
+    facts = [outcome, f"write downtime {cells['downtime']}" if round_.judged else reason]
     if stall_s is not None:
         facts.append(f"client stall {cells['stall']}")
     start = max(step.start, (round_.began or step.start) - _SHOWN_BEFORE_FAULT_S)
