@@ -17,7 +17,7 @@ from confman_tui.tui.node_names import name_of
 from confman_tui.tui.nodes.grid import NamedValue
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import clean
-from confman_tui.tui.widgets import cards
+from confman_tui.tui.widgets import card_parts
 from confman_tui.tui.widgets.node_load import current_sample
 from confman_tui.tui.widgets.node_selector import node_of
 
@@ -59,7 +59,7 @@ class NodeValues:
         if view is None:
             yield self._cell("role", "unknown" if self.member is None else self.member.role_text)
             return
-        yield NamedValue("role", cards.state_text(view, self._frame), f"bold {self._theme.state(view.state)}")
+        yield NamedValue("role", card_parts.state_text(view, self._frame), f"bold {self._theme.state(view.state)}")
         if self.member is not None and not self.member.voter:
             yield self._cell("votes", "no")
         if view.since is not None:
@@ -79,7 +79,7 @@ class NodeValues:
         if self.view is not None and self.view.latency_s is not None and self.view.state not in FAILED_STATES:
             yield self._cell("ping", f"{self.view.latency_s * 1000:.1f} ms")
         if polls := self._frame.history.last_minute_polls(self._node):
-            yield NamedValue("last pings", cards.sparkline(polls, _SPARKLINE_WIDTH).lstrip(), self._theme.dim)
+            yield NamedValue("last pings", card_parts.sparkline(polls, _SPARKLINE_WIDTH).lstrip(), self._theme.dim)
         if (member := self.member) is None:
             return
         if member.lag_entries is not None:
@@ -123,9 +123,9 @@ class NodeValues:
         now = self._frame.now
         until = history.last_span_end(self._node)
         recent = minute = None
-        if until is not None and now - until <= cards.MAX_SCRAPE_AGE_S and not self.is_silent:
-            recent = history.activity(self._node, until - cards.DURATIONS_WINDOW_S, until)
-            minute = history.activity(self._node, now - cards.EVENT_COUNTS_WINDOW_S, now)
+        if until is not None and now - until <= card_parts.MAX_SCRAPE_AGE_S and not self.is_silent:
+            recent = history.activity(self._node, until - card_parts.DURATIONS_WINDOW_S, until)
+            minute = history.activity(self._node, now - card_parts.EVENT_COUNTS_WINDOW_S, now)
         if recent is not None:
             yield from self._durations("heartbeat", recent.heartbeats)
             yield from self._durations("fsync", recent.flushes)

@@ -23,7 +23,7 @@ from confman_tui.tui.nodes.grid_values import NodeValues
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.text import clean, fit, pad, wrap
-from confman_tui.tui.widgets import cards
+from confman_tui.tui.widgets import card_parts
 from confman_tui.tui.widgets.node_load import current_sample
 
 _LABEL_WIDTH = MIN_NAME_WIDTH + 1
@@ -115,7 +115,7 @@ class NodePage:
         member = self._member
         if self._view is None:
             yield from self._note(_NO_MEMBER if member is None else _NOT_POLLED)
-        elif why := cards.failure_text(self._frame, self._view):
+        elif why := card_parts.failure_text(self._frame, self._view):
             yield from self._wrapped(why, self._theme.state(self._view.state))
         elif member is None:
             yield from self._note("unknown")

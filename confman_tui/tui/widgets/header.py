@@ -41,11 +41,7 @@ class Header(FrameLines):
             left = [header_parts.leader_badge(state.watch_summary, frame, theme)]
             right = [header_parts.election_counts(state.watch_summary, theme)]
         is_away = state.view is not None and state.view.is_away
-        if (
-            state.health is not None
-            and not is_away
-            and (blocked := _unavailable_badge(state.health, theme)) is not None
-        ):
+        if not is_away and (blocked := _unavailable_badge(state.health, theme)) is not None:
             left = [blocked, header_parts.leader_status(state, theme)]
         left += header_parts.failed_nodes(frame, theme)
         if height == 1 and frame.replay is not None:
@@ -81,17 +77,12 @@ def _health_parts(health: ClusterHealth | None, theme: ThemeStyles) -> list[Part
     return [Part(f"{word}, {failure_tolerance_text(health)}", style, short=word, short_rank=PartRank.DETAIL)]
 
 
-def _unavailable_badge(health: ClusterHealth, theme: ThemeStyles) -> Part | None:
+def _unavailable_badge(health: ClusterHealth | None, theme: ThemeStyles) -> Part | None:
     """Return a badge if the cluster is unavailable although it has a leader, else None."""
     leaderless = (Problem.NO_LEADER, Problem.NO_QUORUM, Problem.LEADER_NOT_LISTED)
-    if health.state is not Health.UNAVAILABLE or health.findings[0].kind in leaderless:
+    if health is None or health.state is not Health.UNAVAILABLE or health.findings[0].kind in leaderless:
         return None
     if (kind := health.findings[0].kind) is not Problem.ALARM:
         return Part(f" ✕ {kind.replace('_', ' ').upper()} ", theme.badge(theme.alarm))
     alarms = ", ".join(health.alarms)
-    return Part(
-        f" ✕ WRITES BLOCKED: {alarms} alarm ",
-        theme.badge(theme.alarm),
-        short=f" ✕ {alarms} ",
-        short_rank=PartRank.ESSENTIAL,
-    )
+    return Part(f" ✕ WRITES BLOCKED: {alarms} alarm ", theme.badge(theme.alarm), short=f" ✕ {alarms} ")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.part_lists import main_reason
 from confman_tui.cluster.states import (
@@ -35,7 +37,7 @@ from confman_tui.tui.text import Part, PartRank, clean
 
 TUI_LAG_LIMIT_S = 0.1
 """From this event-loop lag on, the header says that the TUI, not the cluster, is slow."""
-MAX_ACK_AGE_S = 1.0
+MAX_ACK_AGE_S = 1.5
 """Writes count as succeeding if the last acknowledgement is younger than this."""
 _MAX_ACK_AGE_WITHOUT_LEADER_S = 0.1
 """While no leader is known, writes count as waiting once the last acknowledgement is older than this."""
@@ -66,6 +68,10 @@ _PROGRESS_UNITS = {
 _UNREACHABLE = "unreachable from here"
 
 
+def _badge(text: str, color: str, theme: ThemeStyles, *, short: str = "") -> Part:
+    return Part(f" {text} ", theme.badge(color), short=short and f" {short} ", short_rank=PartRank.CONTEXT)
+
+
 def writes_badge(frame: Frame, theme: ThemeStyles) -> Part:
     """Return the coloured label that says whether writes succeed, stall or are down, or that nothing writes."""
     state = frame.state
@@ -75,52 +81,31 @@ def writes_badge(frame: Frame, theme: ThemeStyles) -> Part:
     if state.open_downtime is not None:
         reason = main_reason(state.open_downtime.parts[-1:], state.open_downtime.reason)
         why = f": writes {reason.kind}" if reason is not None and reason.had_leader else ""
-        return Part(
-            f" ✕ WRITE DOWNTIME{why} ", theme.badge(theme.alarm), short=" ✕ DOWNTIME ", short_rank=PartRank.CONTEXT
-        )
+        return _badge(f"✕ WRITE DOWNTIME{why}", theme.alarm, theme, short="✕ DOWNTIME")
     if state.running_scenario is not None and (sample := state.sample) is not None and sample.still_stalled:
         users = counted(sample.still_stalled, "user")
-        return Part(
-            f" ▲ client stall · {users} ", theme.badge(theme.warn), short=" ▲ stall ", short_rank=PartRank.CONTEXT
-        )
-    if state.last_ack is None or now - state.last_ack > MAX_ACK_AGE_S + 0.5:
+        return _badge(f"▲ client stall · {users}", theme.warn, theme, short="▲ stall")
+    if state.last_ack is None or now - state.last_ack > MAX_ACK_AGE_S:
         if _load_is_refused(state):
-            return Part(
-                " ▲ requests throttled or denied ",
-                theme.badge(theme.warn),
-                short=" ▲ refused ",
-                short_rank=PartRank.CONTEXT,
-            )
+            return _badge("▲ requests throttled or denied", theme.warn, theme, short="▲ refused")
         # nothing writes, and a probe would take capacity from the run's reads
-        return _reads_badge(state, theme) or Part(" ○ no write traffic ", theme.badge(theme.dim))
+        return _reads_badge(state, theme) or _badge("○ no write traffic", theme.dim, theme)
     if state.view is not None and state.view.leader is None and now - state.last_ack > _MAX_ACK_AGE_WITHOUT_LEADER_S:
         # too short yet to count as write downtime
-        return Part(
-            " ▲ writes wait for a leader ",
-            theme.badge(theme.warn),
-            short=" ▲ writes wait ",
-            short_rank=PartRank.CONTEXT,
-        )
+        return _badge("▲ writes wait for a leader", theme.warn, theme, short="▲ writes wait")
     if state.running_scenario is None:
-        return Part(
-            " ● writes succeed (idle check) ",
-            theme.badge(theme.good),
-            short=" ● writes succeed ",
-            short_rank=PartRank.CONTEXT,
-        )
-    return Part(" ● writes succeed ", theme.badge(theme.good))
+        return _badge("● writes succeed (idle check)", theme.good, theme, short="● writes succeed")
+    return _badge("● writes succeed", theme.good, theme)
 
 
 def _restart_badge(frame: Frame, theme: ThemeStyles) -> Part | None:
     """Return the label for nodes that are all away, or only starting, which is no write downtime between runs."""
     state = frame.state
     if state.view is not None and state.view.is_away:
-        return Part(f" ▲ {NO_NODE_RESPONDS} ", theme.badge(theme.warn))
+        return _badge(f"▲ {NO_NODE_RESPONDS}", theme.warn, theme)
     downtime = state.open_downtime
     if downtime is not None and frame.history.timeline.is_in_restart_between_runs(downtime.start, frame.now):
-        return Part(
-            " ○ the cluster is starting ", theme.badge(theme.dim), short=" ○ starting ", short_rank=PartRank.CONTEXT
-        )
+        return _badge("○ the cluster is starting", theme.dim, theme, short="○ starting")
     return None
 
 
@@ -129,8 +114,8 @@ def _reads_badge(state: UiState, theme: ThemeStyles) -> Part | None:
     if sample is None or not (sample.reads_ok or sample.reads_failed):
         return None
     if not sample.reads_ok:
-        return Part(" ✕ ALL READS FAIL ", theme.badge(theme.alarm))
-    return Part(" ● reads succeed ", theme.badge(theme.good))
+        return _badge("✕ ALL READS FAIL", theme.alarm, theme)
+    return _badge("● reads succeed", theme.good, theme)
 
 
 def _load_is_refused(state: UiState) -> bool:
@@ -142,36 +127,22 @@ def leader_badge(summary: WatchSummary, frame: Frame, theme: ThemeStyles) -> Par
     view = summary.view
     state = frame.state
     if view is None:
-        return Part(" ○ polling the nodes ", theme.badge(theme.dim))
+        return _badge("○ polling the nodes", theme.dim, theme)
     if view.majority_refuses:
-        return Part(
-            " ▲ leader unknown: polls are refused ",
-            theme.badge(theme.warn),
-            short=" ▲ polls refused ",
-            short_rank=PartRank.CONTEXT,
-        )
+        return _badge("▲ leader unknown: polls are refused", theme.warn, theme, short="▲ polls refused")
     if view.is_away:
-        return Part(f" ▲ {NO_NODE_RESPONDS} ", theme.badge(theme.warn))
+        return _badge(f"▲ {NO_NODE_RESPONDS}", theme.warn, theme)
     if view.leader is None and view.blindness is not None and not view.member_lacks_leader:
-        return Part(
-            f" ▲ leader unknown: {_UNREACHABLE} ",
-            theme.badge(theme.warn),
-            short=" ▲ leader unknown ",
-            short_rank=PartRank.CONTEXT,
-        )
+        return _badge(f"▲ leader unknown: {_UNREACHABLE}", theme.warn, theme, short="▲ leader unknown")
     if unlisted := _why_leader_is_unknown(view, state):
-        return Part(
-            f" ▲ {unlisted} ", theme.badge(theme.warn), short=" ▲ leader not listed ", short_rank=PartRank.CONTEXT
-        )
+        return _badge(f"▲ {unlisted}", theme.warn, theme, short="▲ leader not listed")
     if view.leader is None:
         seconds = numbers.short_seconds(summary.current_leaderless_s(frame.now))
-        text = f" ✕ NO LEADER for {seconds} ({no_leader_reason(view, state)}) "
-        return Part(text, theme.badge(theme.alarm), short=" ✕ NO LEADER ", short_rank=PartRank.CONTEXT)
+        text = f"✕ NO LEADER for {seconds} ({no_leader_reason(view, state)})"
+        return _badge(text, theme.alarm, theme, short="✕ NO LEADER")
     name = name_of(view.leader, state.names)
     term = "" if view.term is None else f", term {view.term}"
-    return Part(
-        f" ★ {name} leads{term} ", theme.badge(theme.good), short=f" ★ {name} leads ", short_rank=PartRank.CONTEXT
-    )
+    return _badge(f"★ {name} leads{term}", theme.good, theme, short=f"★ {name} leads")
 
 
 def election_counts(summary: WatchSummary, theme: ThemeStyles) -> Part:
@@ -186,50 +157,28 @@ def election_counts(summary: WatchSummary, theme: ThemeStyles) -> Part:
     return Part(full_text, theme.text, rank=PartRank.PRIMARY, short=text)
 
 
+def _leader_part(text: str, style: str, *, short: str = "") -> Part:
+    return Part(text, style, rank=PartRank.PRIMARY, short=short, short_rank=PartRank.CONTEXT)
+
+
 def leader_status(state: UiState, theme: ThemeStyles) -> Part:
     view = state.view
     if view is None:
         return Part("")
     if view.majority_refuses:
-        return Part(
-            "leader unknown: polls are refused",
-            theme.warn,
-            rank=PartRank.PRIMARY,
-            short="polls refused",
-            short_rank=PartRank.CONTEXT,
-        )
+        return _leader_part("leader unknown: polls are refused", theme.warn, short="polls refused")
     if view.leader is not None:
         term = f", term {view.term}" if view.term is not None else ""
         name = name_of(view.leader, state.names)
-        return Part(
-            f"★ {name} leads{term}", theme.strong, rank=PartRank.PRIMARY, short=f"★ {name}", short_rank=PartRank.CONTEXT
-        )
+        return _leader_part(f"★ {name} leads{term}", theme.strong, short=f"★ {name}")
     if view.is_away:
-        return Part("leader unknown", theme.warn, rank=PartRank.PRIMARY)
+        return _leader_part("leader unknown", theme.warn)
     if view.blindness is not None and not view.member_lacks_leader:
-        return Part(
-            f"leader unknown: {_UNREACHABLE}",
-            theme.warn,
-            rank=PartRank.PRIMARY,
-            short="leader unknown",
-            short_rank=PartRank.CONTEXT,
-        )
+        return _leader_part(f"leader unknown: {_UNREACHABLE}", theme.warn, short="leader unknown")
     if unlisted := _why_leader_is_unknown(view, state):
-        return Part(
-            unlisted,
-            f"bold {theme.warn}",
-            rank=PartRank.PRIMARY,
-            short="leader not listed",
-            short_rank=PartRank.CONTEXT,
-        )
+        return _leader_part(unlisted, f"bold {theme.warn}", short="leader not listed")
     reason = no_leader_reason(view, state)
-    return Part(
-        f"no leader ({reason})",
-        f"bold {theme.alarm}",
-        rank=PartRank.PRIMARY,
-        short="no leader",
-        short_rank=PartRank.CONTEXT,
-    )
+    return _leader_part(f"no leader ({reason})", f"bold {theme.alarm}", short="no leader")
 
 
 def failed_nodes(frame: Frame, theme: ThemeStyles) -> list[Part]:
@@ -238,11 +187,11 @@ def failed_nodes(frame: Frame, theme: ThemeStyles) -> list[Part]:
     failed = [node for node in state.view.present if node.state in ALARMING_STATES] if state.view else []
     if not failed or state.is_offline:
         return []
-    texts = (f"{STATE_GLYPHS[one.state]} {name_of(one.node, state.names)} {STATE_TEXT[one.state]}" for one in failed)
+    text = "  ".join(
+        f"{STATE_GLYPHS[node.state]} {name_of(node.node, state.names)} {STATE_TEXT[node.state]}" for node in failed
+    )
     short = "" if len(failed) == 1 else f"✕ {len(failed)} nodes failed"
-    return [
-        Part("  ".join(texts), f"bold {theme.alarm}", rank=PartRank.SECONDARY, short=short, short_rank=PartRank.EXTRA)
-    ]
+    return [Part(text, f"bold {theme.alarm}", rank=PartRank.SECONDARY, short=short, short_rank=PartRank.EXTRA)]
 
 
 def unlisted_leader_text(leader: str, state: UiState) -> str:
@@ -272,23 +221,25 @@ def no_leader_reason(view: ClusterView, state: UiState) -> str:
     return f"{term}, electing"
 
 
-def _phase_progress_parts(frame: Frame, theme: ThemeStyles, width: int, bar_rank: int = 5) -> list[Part]:
+def _progress_bar(share: float, line_width: int) -> str:
+    return numbers.progress_bar(share, width=16 if line_width >= 100 else 8)
+
+
+def _phase_progress_parts(frame: Frame, theme: ThemeStyles, width: int, *, bar_rank: PartRank) -> list[Part]:
     """Return a progress bar with its counts or, if the total is unknown, the time that the phase has taken."""
     state = frame.state
     parts = []
     progress = state.progress
     if progress is not None and progress.total > 0:
         unit = _PROGRESS_UNITS.get(progress.activity, "")
-        bar = numbers.progress_bar(progress.done / progress.total, 16 if width >= 100 else 8)
-        parts.append(Part(bar, theme.accent, rank=bar_rank))
+        parts.append(Part(_progress_bar(progress.done / progress.total, width), theme.accent, rank=bar_rank))
         done = f"{numbers.count(progress.done)}/{numbers.count(progress.total)} {unit}".rstrip()
         parts.append(Part(done, theme.text, rank=PartRank.SUPPORTING))
         if progress.rate > 0 and progress.activity not in (Phase.FINDING, Phase.WAITING):
             parts.append(Part(f"{numbers.rate(progress.rate)}/s", theme.text, rank=PartRank.FINE_DETAIL))
         if progress.left_s is not None:
-            parts.append(
-                Part(f"{numbers.minutes_and_seconds(progress.left_s + 0.5)} left", theme.text, rank=PartRank.DETAIL)
-            )
+            left = numbers.minutes_and_seconds(progress.left_s + 0.5)
+            parts.append(Part(f"{left} left", theme.text, rank=PartRank.DETAIL))
     else:
         parts.append(Part(numbers.minutes_and_seconds(frame.now - state.phase_since), theme.text, rank=PartRank.DETAIL))
         if state.phase_detail:
@@ -315,7 +266,7 @@ def activity_parts(frame: Frame, theme: ThemeStyles, width: int) -> list[Part]:
     if state.phase is Phase.OFFLINE:
         return [Part("offline", f"bold {theme.alarm}", rank=PartRank.PRIMARY)]
     parts = [Part(f"▸ {word}", f"bold {theme.accent}", rank=PartRank.PRIMARY)]
-    parts += _phase_progress_parts(frame, theme, width)
+    parts += _phase_progress_parts(frame, theme, width, bar_rank=PartRank.EXTRA)
     parts += _next_scenario_parts(state, theme)
     if not state.is_replay:
         does = "cancels" if state.deferred_run is not None and not state.deferred_run.after else "stops"
@@ -329,14 +280,12 @@ def _quitting_parts(frame: Frame, elapsed_s: float, theme: ThemeStyles, width: i
     doing = "ending the session" if state.ends_only_session else "quitting"
     parts = [Part(f"{doing}: {word}", f"bold {theme.warn}", rank=PartRank.PRIMARY, short=doing)]
     if state.phase in (Phase.VERIFYING, Phase.CLEANING):
-        parts += _phase_progress_parts(frame, theme, width, bar_rank=2)
+        parts += _phase_progress_parts(frame, theme, width, bar_rank=PartRank.SECONDARY)
     else:
         parts.append(Part(numbers.short_seconds(elapsed_s), theme.text, rank=PartRank.SUPPORTING))
     if state.has_checks_to_skip:
-        return [
-            *parts,
-            Part(f"{shown_key('stop', state.keymap)} skips the checks", theme.dim, rank=PartRank.FINE_DIAGNOSTIC),
-        ]
+        hint = f"{shown_key('stop', state.keymap)} skips the checks"
+        return [*parts, Part(hint, theme.dim, rank=PartRank.FINE_DIAGNOSTIC)]
     return [*parts, Part(f"{shown_key('quit', state.keymap)} quits at once", theme.dim, rank=PartRank.DETAIL)]
 
 
@@ -361,37 +310,22 @@ def _run_progress_parts(frame: Frame, row: Row, theme: ThemeStyles, width: int) 
         planned = row.start_event.warmup_s
     else:
         elapsed -= row.start_event.warmup_s
+    clock = numbers.minutes_and_seconds(elapsed)
     if planned:
         elapsed = min(elapsed, planned)
-        parts.append(
-            Part(numbers.progress_bar(elapsed / planned, 16 if width >= 100 else 8), theme.accent, rank=PartRank.EXTRA)
-        )
-        parts.append(
-            Part(
-                f"{numbers.minutes_and_seconds(elapsed)}/{numbers.minutes_and_seconds(planned)}",
-                theme.text,
-                rank=PartRank.SUPPORTING,
-            )
-        )
-    else:
-        parts.append(Part(numbers.minutes_and_seconds(elapsed), theme.text, rank=PartRank.SUPPORTING))
+        parts.append(Part(_progress_bar(elapsed / planned, width), theme.accent, rank=PartRank.EXTRA))
+        clock = f"{numbers.minutes_and_seconds(elapsed)}/{numbers.minutes_and_seconds(planned)}"
+    parts.append(Part(clock, theme.text, rank=PartRank.SUPPORTING))
+    warning = f"bold {theme.warn}"
     if state.rate is not None:
         parts.append(Part(numbers.format_target_rate(state.rate), theme.text, rank=PartRank.CONTEXT))
         if state.sample is not None and state.sample.not_started:
-            parts.append(
-                Part(f"{numbers.count(state.sample.not_started)} waiting", f"bold {theme.warn}", rank=PartRank.CONTEXT)
-            )
+            parts.append(Part(f"{numbers.count(state.sample.not_started)} waiting", warning, rank=PartRank.CONTEXT))
     if state.phase is Phase.STOPPING:
-        flight = f", {state.sample.in_flight} in flight" if state.sample and state.sample.in_flight else ""
-        parts.append(
-            Part(
-                f"stopping{flight}",
-                f"bold {theme.warn}",
-                rank=PartRank.SECONDARY,
-                short="stopping",
-                short_rank=PartRank.CONTEXT,
-            )
+        text = (
+            f"stopping, {state.sample.in_flight} in flight" if state.sample and state.sample.in_flight else "stopping"
         )
+        parts.append(Part(text, warning, rank=PartRank.SECONDARY, short="stopping", short_rank=PartRank.CONTEXT))
     parts += _next_scenario_parts(state, theme)
     if row.start_event.step:
         parts.append(Part(clean(row.start_event.step, 60), theme.dim, rank=PartRank.DETAIL))
@@ -409,27 +343,18 @@ def generator_status(frame: Frame, theme: ThemeStyles) -> list[Part]:
     used = frame.state.generator_sample
     if limit is not None:
         label = limit.bottleneck.label
+        badge = _badge(f"▲ {label} for {limit.seconds} s", theme.warn, theme, short=f"▲ {label}")
         parts = [
-            Part(
-                f" ▲ {label} for {limit.seconds} s ",
-                theme.badge(theme.warn),
-                rank=PartRank.SECONDARY,
-                short=f" ▲ {label} ",
-                short_rank=PartRank.CONTEXT,
-            )
+            replace(badge, rank=PartRank.SECONDARY),
+            Part(clean(limit.reason, 160), theme.warn, rank=PartRank.FINE_DETAIL, short=_overload_reason(frame)),
         ]
-        parts.append(
-            Part(
-                clean(limit.reason, 160), theme.warn, rank=PartRank.FINE_DETAIL, short=_generator_overload_reason(frame)
-            )
-        )
         if limit.fitting_advice:
             parts.append(Part(f"try {clean(limit.fitting_advice, 80)}", f"bold {theme.warn}", rank=PartRank.HINT))
         return parts
     if sample is not None and (bottleneck := bottleneck_of_second(sample, used)) is not None:
         return [
             Part(f"● {bottleneck.label}", theme.warn, rank=PartRank.CONTEXT),
-            Part(_generator_overload_reason(frame), theme.warn, rank=PartRank.FINE_DETAIL),
+            Part(_overload_reason(frame), theme.warn, rank=PartRank.FINE_DETAIL),
         ]
     machine = None if sample is None or used is None else used.machine
     if machine is not None and machine.filled_by is not None:
@@ -443,27 +368,18 @@ def generator_status(frame: Frame, theme: ThemeStyles) -> list[Part]:
 def _generator_diagnostics(frame: Frame, theme: ThemeStyles) -> list[Part]:
     sample = frame.state.sample
     if frame.tui_lag_s >= TUI_LAG_LIMIT_S:
-        return [
-            Part(f"generator ● ok, dashboard lag {frame.tui_lag_s * 1000:.0f} ms", theme.warn, rank=PartRank.CONTEXT)
-        ]
-    parts = [
-        Part(
-            "load generator ● ok",
-            theme.good,
-            rank=PartRank.CONTEXT,
-            short="generator ● ok",
-            short_rank=PartRank.FINE_DETAIL,
-        )
-    ]
+        text = f"generator ● ok, dashboard lag {frame.tui_lag_s * 1000:.0f} ms"
+        return [Part(text, theme.warn, rank=PartRank.CONTEXT)]
+    ok = "generator ● ok"
+    parts = [Part(f"load {ok}", theme.good, rank=PartRank.CONTEXT, short=ok, short_rank=PartRank.FINE_DETAIL)]
     if sample is not None:
         parts.append(Part(f"cpu {numbers.per_cent(_busiest_cpu(sample))}", theme.dim, rank=PartRank.HINT))
     lag = max(sample.hub_lag_s if sample is not None else frame.state.event_loop_lag_s, frame.tui_lag_s)
     parts.append(Part(f"event-loop lag {lag * 1000:.1f} ms", theme.dim, rank=PartRank.DIAGNOSTIC))
     if sample is not None:
         oldest = f", oldest {numbers.short_seconds(sample.oldest_in_flight_s)}" if sample.in_flight else ""
-        parts.append(
-            Part(f"{numbers.count(sample.in_flight)} in flight{oldest}", theme.dim, rank=PartRank.FINE_DIAGNOSTIC)
-        )
+        in_flight = f"{numbers.count(sample.in_flight)} in flight{oldest}"
+        parts.append(Part(in_flight, theme.dim, rank=PartRank.FINE_DIAGNOSTIC))
     return parts
 
 
@@ -472,7 +388,7 @@ def _busiest_cpu(sample: SecondSample) -> float:
     return max(sample.engine_cpu, *sample.worker_cpu.values(), 0.0)
 
 
-def _generator_overload_reason(frame: Frame) -> str:
+def _overload_reason(frame: Frame) -> str:
     sample = frame.state.sample
     if sample is None:
         return ""
@@ -495,12 +411,7 @@ def replay_badge(position: ReplayPosition, theme: ThemeStyles) -> Part:
     place = f"{numbers.minutes_and_seconds(position.position_s)} of {numbers.minutes_and_seconds(position.length_s)}"
     speed = f"{position.speed:g} ×"
     glyph, word = ("■", "ended") if position.ended else ("‖", f"paused, {speed}") if position.paused else ("▶", speed)
-    return Part(
-        f" {glyph} REPLAY {place} · {word} ",
-        theme.badge(theme.accent),
-        short=f" {glyph} REPLAY {place} ",
-        short_rank=PartRank.CONTEXT,
-    )
+    return _badge(f"{glyph} REPLAY {place} · {word}", theme.accent, theme, short=f"{glyph} REPLAY {place}")
 
 
 def _chosen_parameter_texts(config: NextRuns) -> list[str]:
@@ -531,13 +442,18 @@ def _chosen_parameter_texts(config: NextRuns) -> list[str]:
 def _data_part(config: ConfigurationChanged, theme: ThemeStyles) -> Part:
     size = format_size(config.payload_bytes)
     keys = numbers.count(config.namespaces * config.keys_per_namespace)
-    return Part(
-        f"tier {config.tier}: seeds {keys} keys · {size}",
-        theme.text,
-        rank=PartRank.EXTRA,
-        short=f"tier {config.tier} · {size}",
-        short_rank=PartRank.HINT,
-    )
+    text = f"tier {config.tier}: seeds {keys} keys · {size}"
+    return Part(text, theme.text, rank=PartRank.EXTRA, short=f"tier {config.tier} · {size}", short_rank=PartRank.HINT)
+
+
+def _cluster_kind_part(config: ConfigurationChanged, theme: ThemeStyles) -> Part:
+    if config.launch:
+        text = f"launched from {clean(config.launch, 40)}"
+        return Part(text, theme.dim, rank=PartRank.SECONDARY, short="launched", short_rank=PartRank.FINE_DETAIL)
+    if config.demo:
+        text = "demo cluster, fsync" if config.fsync else "demo cluster"
+        return Part(text, theme.dim, rank=PartRank.SECONDARY, short="demo", short_rank=PartRank.FINE_DETAIL)
+    return Part(numbers.counted(len(config.nodes), "node"), theme.dim, rank=PartRank.FINE_DETAIL)
 
 
 def cluster_summary(state: UiState, theme: ThemeStyles) -> list[Part]:
@@ -545,50 +461,21 @@ def cluster_summary(state: UiState, theme: ThemeStyles) -> list[Part]:
     config = state.config
     if config is None:
         return []
-    entry = clean(config.entry, 60)
+    endpoint = clean(config.entry, 60)
+    address = endpoint.removeprefix("http://")
     parts = [
         Part(clean(config.system, 40), theme.text, rank=PartRank.SECONDARY),
-        Part(
-            entry,
-            theme.text,
-            rank=PartRank.SUPPORTING,
-            short=entry.removeprefix("http://"),
-            short_rank=PartRank.FINE_DETAIL,
-        ),
+        Part(endpoint, theme.text, rank=PartRank.SUPPORTING, short=address, short_rank=PartRank.FINE_DETAIL),
     ]
     if config.insecure:
         parts.append(Part("insecure: certificates not checked", theme.alarm, rank=PartRank.CONTEXT, short="insecure"))
-    of_ours = "demo cluster, fsync" if config.fsync else "demo cluster"
-    of_ours = of_ours if config.demo else numbers.counted(len(config.nodes), "node")
-    if config.launch:
-        parts.append(
-            Part(
-                f"launched from {clean(config.launch, 40)}",
-                theme.dim,
-                rank=PartRank.SECONDARY,
-                short="launched",
-                short_rank=PartRank.FINE_DETAIL,
-            )
-        )
-    else:
-        parts.append(
-            Part(of_ours, theme.dim, rank=PartRank.SECONDARY, short="demo", short_rank=PartRank.FINE_DETAIL)
-            if config.demo
-            else Part(of_ours, theme.dim, rank=PartRank.FINE_DETAIL)
-        )
+    parts.append(_cluster_kind_part(config, theme))
     if config.rtt_ms:
         parts.append(Part(f"RTT {config.rtt_ms} ms", theme.text, rank=PartRank.PRIMARY))
     if timing := timing_text(config.election_timeout_ms, config.heartbeat_ms):
         timeout = timeout_range_text(config.election_timeout_ms)
-        parts.append(
-            Part(
-                timing,
-                theme.dim,
-                rank=PartRank.FINE_DETAIL,
-                short=timeout and f"timeout {timeout} ms",
-                short_rank=PartRank.DIAGNOSTIC,
-            )
-        )
+        short = timeout and f"timeout {timeout} ms"
+        parts.append(Part(timing, theme.dim, rank=PartRank.FINE_DETAIL, short=short, short_rank=PartRank.DIAGNOSTIC))
     if state.watch_summary is not None or state.is_step_of_runner:
         return parts
     if state.verbose or config.tier != DEFAULT_TIER or config.payload_bytes != KB:

@@ -13,7 +13,6 @@ from confman_tui.tui.state.rows import has_a_rate
 from confman_tui.tui.text import Part, PartRank
 
 MAX_SAMPLE_AGE_S = 3.0
-_SHORTENED_AT_RANK = 2
 
 
 def current_sample(frame: Frame) -> SecondSample | None:
@@ -33,15 +32,8 @@ def load_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
     per_s = requests.ok / (sample.end - sample.start)
     style = theme.strong if requests.ok else theme.dim
     problems = _problem_parts(requests, theme)
-    parts = [
-        Part(
-            f"{numbers.rate(per_s) if per_s else 0} req/s",
-            style,
-            rank=PartRank.PRIMARY,
-            short=compact_rate(per_s),
-            short_rank=_SHORTENED_AT_RANK,
-        )
-    ]
+    rate = f"{numbers.rate(per_s) if per_s else 0} req/s"
+    parts = [Part(rate, style, rank=PartRank.PRIMARY, short=compact_rate(per_s), short_rank=PartRank.SECONDARY)]
     if requests.p99_us is not None:
         text = f"p99 {numbers.milliseconds(requests.p99_us)} ms"
         short = compact_seconds(requests.p99_us / 1e6)
@@ -55,7 +47,7 @@ def load_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
                 style,
                 rank=PartRank.PRIMARY if problems else PartRank.ESSENTIAL,
                 short=f"{mark}p99 {short}",
-                short_rank=_SHORTENED_AT_RANK,
+                short_rank=PartRank.SECONDARY,
                 terse=(f"{mark}{short}",),
             )
         )
@@ -69,5 +61,5 @@ def _problem_parts(requests: NodeSample, theme: ThemeStyles) -> list[Part]:
     if requests.is_hanging:
         text = f"waiting {numbers.short_seconds(requests.waiting_s)}"
         short = f"wait {compact_seconds(requests.waiting_s)}"
-        parts.append(Part(text, theme.warn, short=short, short_rank=_SHORTENED_AT_RANK, terse=("waits",)))
+        parts.append(Part(text, theme.warn, short=short, short_rank=PartRank.SECONDARY, terse=("waits",)))
     return parts

@@ -80,18 +80,11 @@ def _head_parts(frame: Frame, row: Row, fields: Mapping[str, str], theme: ThemeS
     elif row.verdict is not None and not is_verdict_of_last_run(frame):
         badge = badge_of(row.verdict)
         name = f"{badge.glyph} {row.name}"
-        parts.append(
-            Part(f"{name} {badge.state}", verdict_style(badge, theme), short=name, short_rank=PartRank.SECONDARY)
-        )
+        style = verdict_style(badge, theme)
+        parts.append(Part(f"{name} {badge.state}", style, short=name, short_rank=PartRank.SECONDARY))
     if shown_users(row):
-        users = fields["users"]
-        parts.append(
-            Part(
-                "1 user" if users == "1" else f"{users} users",
-                theme.dim,
-                rank=PartRank.PRIMARY if row.changed_users else PartRank.EXTRA,
-            )
-        )
+        users = "1 user" if fields["users"] == "1" else f"{fields['users']} users"
+        parts.append(Part(users, theme.dim, rank=PartRank.PRIMARY if row.changed_users else PartRank.EXTRA))
     if rate := fields.get("rate"):
         parts.append(Part(f"at {rate}", theme.text, rank=PartRank.SECONDARY, short=rate))
     return parts
@@ -137,13 +130,7 @@ def _metric_parts(state: UiState, row: Row, fields: Mapping[str, str], theme: Th
         Part(f"max {fields['max']}", style, rank=PartRank.CONTEXT),
     ]
     if uncorrected := fields.get("uncorrected"):
-        parts.append(
-            Part(
-                f"uncorrected p99 {uncorrected}",
-                theme.text,
-                rank=PartRank.SUPPORTING,
-                short=f"uncorr. {uncorrected}",
-                short_rank=PartRank.HINT,
-            )
-        )
+        text = f"uncorrected p99 {uncorrected}"
+        short = f"uncorr. {uncorrected}"
+        parts.append(Part(text, theme.text, rank=PartRank.SUPPORTING, short=short, short_rank=PartRank.HINT))
     return parts

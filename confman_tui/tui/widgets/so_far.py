@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 
 from confman_tui.checks.client_stall import ClientStall, worst_stall
 from confman_tui.core.text import numbers
@@ -101,22 +102,13 @@ def incident_parts(frame: Frame, theme: ThemeStyles) -> list[Part]:
         if _is_stall_of_election_open(frame.state, incidents.election):
             length = f"≥ {length}"
         style = f"bold {theme.warn}" if stall.users else theme.text
-        parts.append(
-            Part(
-                f"client stall {length}",
-                style,
-                rank=PartRank.SECONDARY,
-                short=f"stall {length}",
-                short_rank=PartRank.EXTRA,
-            )
-        )
+        short = f"stall {length}"
+        parts.append(Part(f"client {short}", style, rank=PartRank.SECONDARY, short=short, short_rank=PartRank.EXTRA))
     if incidents.election is not None:
         return [*_election_parts(frame, incidents.election, incidents.election_count, theme), *parts]
-    return (
-        [Part("so far", theme.dim, rank=PartRank.SUPPORTING), *parts]
-        if parts and not frame.state.drill_is_running
-        else parts
-    )
+    if parts and not frame.state.drill_is_running:
+        parts.insert(0, Part("so far", theme.dim, rank=PartRank.SUPPORTING))
+    return parts
 
 
 def _is_stall_of_election_open(state: UiState, election: Election | None) -> bool:
@@ -136,7 +128,7 @@ def _election_parts(frame: Frame, election: Election, count: int, theme: ThemeSt
     state = frame.state
     is_ongoing = election is state.ongoing_election
     row = state.running_row
-    when = numbers.time_of_day(election.origin, 0)
+    when = numbers.time_of_day(election.origin, decimals=0)
     if row is not None and row.started_at is not None:
         when = f"{election.origin - row.started_at:.1f} s"  # as on the time axis
     head = headline_text(election, state.names, ongoing=is_ongoing)
@@ -159,21 +151,11 @@ def _election_parts(frame: Frame, election: Election, count: int, theme: ThemeSt
     if times.serving_s is not None:
         if times.elected_s is not None:
             parts.append(Part(f"elected {seconds(times.elected_s)}", f"bold {theme.good}", rank=PartRank.SUPPORTING))
-        parts.append(
-            Part(
-                f"serving {seconds(times.serving_s)}",
-                theme.text,
-                rank=PartRank.FINE_DIAGNOSTIC if times.serves_at_once else PartRank.CONTEXT,
-            )
-        )
+        rank = PartRank.FINE_DIAGNOSTIC if times.serves_at_once else PartRank.CONTEXT
+        parts.append(Part(f"serving {seconds(times.serving_s)}", theme.text, rank=rank))
     elif is_ongoing and state.open_downtime is None and state.watch_summary is None:  # which count the time themselves
-        parts.append(
-            Part(
-                f"for {numbers.short_seconds(frame.now - election.origin)}",
-                f"bold {theme.alarm}",
-                rank=PartRank.SUPPORTING,
-            )
-        )
+        elapsed = numbers.short_seconds(frame.now - election.origin)
+        parts.append(Part(f"for {elapsed}", f"bold {theme.alarm}", rank=PartRank.SUPPORTING))
     return parts
 
 
@@ -191,39 +173,27 @@ def _downtime_parts(frame: Frame, incidents: Incidents, theme: ThemeStyles) -> l
         length = f"{'max ' if len(lengths) > 1 else ''}{seconds(max(lengths))}"
     else:
         return []
-    return [
-        Part(
-            f"write downtime {length}",
-            f"bold {theme.alarm}",
-            rank=PartRank.PRIMARY,
-            short=f"downtime {length}",
-            short_rank=PartRank.CONTEXT,
-        )
-    ]
+    short = f"downtime {length}"
+    style = f"bold {theme.alarm}"
+    return [Part(f"write {short}", style, rank=PartRank.PRIMARY, short=short, short_rank=PartRank.CONTEXT)]
 
 
 def drill_progress_parts(state: UiState, theme: ThemeStyles) -> list[Part]:
     """Return a running drill's verdict so far, and its rounds. Nothing has passed before the writes are checked."""
+    drill_part = partial(Part, short_rank=PartRank.EXTRA)
     if failure := _failure_so_far(state):
-        verdict = Part(
-            f"✗ drill so far: {failure}", f"bold {theme.alarm}", short=f"✗ {failure}", short_rank=PartRank.EXTRA
-        )
+        verdict = drill_part(f"✗ drill so far: {failure}", f"bold {theme.alarm}", short=f"✗ {failure}")
     elif warning := _warning_so_far(state):
-        verdict = Part(
-            f"▲ drill so far: {warning}", f"bold {theme.warn}", short=f"▲ {warning}", short_rank=PartRank.EXTRA
-        )
+        verdict = drill_part(f"▲ drill so far: {warning}", f"bold {theme.warn}", short=f"▲ {warning}")
     elif state.is_replay:  # a recording does not have the limit of the write downtime
-        verdict = Part("▸ drill: no verdict yet", theme.text, short="▸ no verdict yet", short_rank=PartRank.EXTRA)
+        verdict = drill_part("▸ drill: no verdict yet", theme.text, short="▸ no verdict yet")
     else:
-        verdict = Part("▸ drill: no failure so far", theme.text, short="▸ no failure yet", short_rank=PartRank.EXTRA)
+        verdict = drill_part("▸ drill: no failure so far", theme.text, short="▸ no failure yet")
     rounds = state.drill_rounds
     if not rounds:
         return [verdict, Part("round 1", theme.text)]
     progress = drill_headline_metrics(rounds)[0].text
-    return [
-        verdict,
-        Part(progress, theme.text, short=f"{len(rounds)}/{rounds[-1].total} rounds", short_rank=PartRank.EXTRA),
-    ]
+    return [verdict, drill_part(progress, theme.text, short=f"{len(rounds)}/{rounds[-1].total} rounds")]
 
 
 def _failure_so_far(state: UiState) -> str:

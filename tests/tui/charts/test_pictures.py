@@ -25,7 +25,7 @@ from confman_tui.tui.charts.rendering.drawing import ansi_to_rows
 from confman_tui.tui.charts.strips import Row, StripCache, changed_spans, row_of
 from confman_tui.tui.charts.ticks import LinearScale, LogScale, RowScale, linear_top_and_step, time_ticks
 from confman_tui.tui.time_series.store import History
-from confman_tui.tui.widgets.cards import sparkline
+from confman_tui.tui.widgets.card_parts import sparkline
 from tests.support.chart_history import NODES, SAMPLE, T0, Feed, view
 from tests.support.colour_vision import EYES, GROUNDS, contrast, distance
 from tests.support.stacked import MARGIN, NAMES, plot_of, stack_of, texts
