@@ -84,13 +84,12 @@ def _failure_cells(compared: MetricComparison | None) -> tuple[str, str]:
     """Return the failed share, and its change in points of that percentage."""
     if compared is not None and compared.old == compared.new == 0:
         return "0→0", "0"
-    values, change = _metric_cells(compared)
-    return values, change.removesuffix(" points")
+    return _metric_cells(compared)
 
 
 def _change_cell(compared: MetricComparison) -> str:
     if compared.change is None or not compared.metric.is_relative:
-        return words.change_text(compared)
+        return words.change_text(compared, points_unit="")  # the heading has the unit
     return _whole_percent_text(compared.change)
 
 

@@ -58,11 +58,11 @@ def format_value(value: float | None, unit: ComparisonUnit) -> str:
     return three_digits(value and value / DISPLAY_DIVISORS.get(unit, 1))
 
 
-def change_text(compared: MetricComparison) -> str:
+def change_text(compared: MetricComparison, *, points_unit: str = " points") -> str:
     change = compared.change
     if change is None:
         return "from 0" if compared.shift else "-"
-    return _signed_percent(change) + (" %" if compared.metric.is_relative else " points")
+    return _signed_percent(change) + (" %" if compared.metric.is_relative else points_unit)
 
 
 def interval_text(compared: MetricComparison) -> str:

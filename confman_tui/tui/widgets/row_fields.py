@@ -36,10 +36,10 @@ def users_text(row: Row) -> str:
 
 
 def pace_text(state: UiState, row: Row) -> str:
-    """Say that think time limits the row's throughput and, after the run, which key finds the cluster's limit."""
+    """Name think time as what paces the row and, after the run, which key finds the cluster's limit."""
     if row.status is RowStatus.RUNNING or state.is_replay or state.command:
-        return "paced by think time"
-    return f"paced by think time; {shown_key('capacity', state.keymap)} finds the limit"
+        return "think time"
+    return f"think time; {shown_key('capacity', state.keymap)} finds the limit"
 
 
 def row_fields(frame: Frame, row: Row) -> dict[str, str]:

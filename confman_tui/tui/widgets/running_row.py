@@ -111,10 +111,10 @@ def _metric_parts(state: UiState, row: Row, fields: Mapping[str, str], theme: Th
         pace = pace_text(state, row)
         parts.append(
             Part(
-                f"({pace})",
+                f"(paced by {pace})",
                 theme.dim,
                 rank=PartRank.PRIMARY,
-                short=f"({pace.removeprefix('paced by ')})",
+                short=f"({pace})",
                 short_rank=PartRank.SUPPORTING,
                 terse=("(think time)",),
             )

@@ -132,9 +132,10 @@ def _election_parts(frame: Frame, election: Election, count: int, theme: ThemeSt
     if row is not None and row.started_at is not None:
         when = f"{election.origin - row.started_at:.1f} s"  # as on the time axis
     head = headline_text(election, state.names, ongoing=is_ongoing)
+    without_term = headline_text(replace(election, term_after=None), state.names, ongoing=is_ongoing)
     parts = [
         Part(f"at {when}", theme.dim, rank=PartRank.HINT),
-        Part(head, theme.strong, rank=PartRank.DETAIL, short=head.rpartition(", ")[0], short_rank=PartRank.FINE_DETAIL),
+        Part(head, theme.strong, rank=PartRank.DETAIL, short=without_term, short_rank=PartRank.FINE_DETAIL),
     ]
     if count > 1:
         parts.insert(
