@@ -46,6 +46,7 @@ from confman_tui.session.experiment.runner import ExperimentProgress, Experiment
 from confman_tui.session.hunt.plan import HuntPlan
 from confman_tui.session.hunt.runner import HuntProgress, HuntRunner
 from confman_tui.session.line_printer import WarningsOnlyPrinter as WarningsOnlyPrinter
+from confman_tui.session.opening import connect, open_cluster
 from confman_tui.session.progress_bar import ProgressBar
 from confman_tui.session.running import changes
 from confman_tui.session.running.capacity_search import run_capacity_search as search_capacity
@@ -81,7 +82,7 @@ class SessionTask:
     """A command that runs on a session."""
 
     work: Callable[[Session], Awaitable[object]]
-    """Can detect an exit signal by `Session.user_quit`."""
+    """Can detect an exit signal by `Session.stops.user_quit`."""
     output: Callable[[Session], CommandOutput | None] = lambda session: None
     """Gives what is printed once the session is closed, and the verdict is final."""
 
@@ -147,7 +148,7 @@ async def run_and_close(session: Session, task: SessionTask, printer: Printer) -
     finally:
         # a signal is the only end of a watch without --for, and cuts nothing short
         is_open_ended = session.settings.traits.streams_events and session.settings.watch_s is None
-        if session.user_quit.is_set() and not is_open_ended:
+        if session.stops.user_quit.is_set() and not is_open_ended:
             session.tree.add_finding(INTERRUPTION)
         session.tree.result, report_lines = _save_and_report(session.settings, began, session.result)
         try:
@@ -159,7 +160,7 @@ async def run_and_close(session: Session, task: SessionTask, printer: Printer) -
         # after the cluster's last events, which come until the session is closed
         for line in (*error_lines, *report_lines):
             printer.print_line(line)
-    if session.user_quit.is_set():
+    if session.stops.user_quit.is_set():
         session.tree.add_finding(INTERRUPTION)
 
 
@@ -170,7 +171,7 @@ async def _work_and_close(session: Session, task: SessionTask, error_lines: list
     except StoppedError:
         pass
     except errors.ConfmanTuiError as error:
-        if not session.user_quit.is_set():
+        if not session.stops.user_quit.is_set():
             error_lines.append(f"confman-tui: {error}")
             session.tree.add_finding(Finding.of_reason(error.exit_code, Reason.ABORTED, str(error)))
     except Exception as error:
@@ -208,12 +209,12 @@ def _run_measurement(
     run_task: TaskRunner,
 ) -> int:
     async def work(session: Session) -> None:
-        await session.open()
+        await open_cluster(session)
         try:
             await measure(session)
         finally:
             await session.check_late_writes()
-        if not (session.result.parts or session.user_quit.is_set()):
+        if not (session.result.parts or session.stops.user_quit.is_set()):
             session.tree.add_finding(Finding.of_reason(errors.EXIT_NO_SUCCESS, Reason.ERROR, "nothing was run"))
 
     task = SessionTask(work, _measurement_output)
@@ -375,8 +376,8 @@ def run_watch(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
 
     async def work(session: Session) -> None:
         assert isinstance(session, WatchSession)
-        await session.open()
-        ends: list[asyncio.Task[object]] = [asyncio.create_task(session.user_quit.wait())]
+        await open_cluster(session)
+        ends: list[asyncio.Task[object]] = [asyncio.create_task(session.stops.user_quit.wait())]
         if lines is not None:
             ends.append(asyncio.create_task(lines.wait_until_closed()))
         await asyncio.wait(ends, timeout=settings.watch_s, return_when=asyncio.FIRST_COMPLETED)
@@ -403,8 +404,8 @@ def run_clean(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
     """List this program's namespaces on the cluster and, with ``--yes``, remove them."""
 
     async def work(session: Session) -> None:
-        cluster = await session.connect()
-        survey = await unless_stopped(cluster.dataset.find_benchmark_data(), session.stop_requested)
+        cluster = await connect(session)
+        survey = await unless_stopped(cluster.leftovers.find_benchmark_data(), session.stops.activity)
         namespaces = survey.unclaimed_namespaces
         cluster.dataset.permanent_space.report_what_clean_leaves()
         for line in tiers_in_use_lines(survey):
@@ -417,7 +418,7 @@ def run_clean(settings: Settings, make_demo: MakeDemo, run_task: TaskRunner = _r
             write_result(f"{len(namespaces)} namespaces would be removed; --yes removes them")
             return
         await changes.remove_leftovers(session)
-        if not session.user_quit.is_set():
+        if not session.stops.user_quit.is_set():
             write_result(f"{len(namespaces)} namespaces {await cluster.dataset.removal_text(namespaces)}")
 
     return run_task(settings, make_demo, SessionTask(work), Printer(sys.stderr))

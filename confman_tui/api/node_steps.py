@@ -18,6 +18,7 @@ from confman_tui.faults.lifecycle import FaultCycle
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S
+from confman_tui.session.opening import connect
 from confman_tui.session.watch.watching import WatchSession
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import STATUS
@@ -59,7 +60,7 @@ class NodeSteps:
         try:
             if self._session is None:
                 self._session = WatchSession(replace(settings, command=STATUS), lambda event: None, self._make_demo)
-                await self._session.connect(demo=settings.demo)
+                await connect(self._session, demo=settings.demo)
             return await step(self._session.cluster, settings, target)
         except FaultRefusedError as error:
             raise UsageError(str(error)) from None

@@ -33,11 +33,16 @@ class HistoryRecorder:
     to a queue, because every microsecond counts on the load's thread."""
 
     def __init__(
-        self, times: SharedWriteTimes | None = None, on_trouble: Callable[[str], None] = lambda reason: None
+        self,
+        times: SharedWriteTimes | None = None,
+        on_trouble: Callable[[str], None] = lambda reason: None,
+        *,
+        probe_timeout_s: float = inf,
+        has_workers: bool = False,
     ) -> None:
         """``times`` is shared with the write probe's process, which reads when writes last started and succeeded."""
-        self.stream = WriteStream(times.set_started if times is not None else None)
-        self.downtime_explainer = DowntimeExplainer()
+        self.stream = WriteStream(times.set_started if times is not None else None, has_workers=has_workers)
+        self.downtime_explainer = DowntimeExplainer(probe_timeout_s=probe_timeout_s)
         self.trouble = on_trouble
         """Call this with a reason when a request failed or is late; the load does so at most some 20 times a second."""
         self.slow_writes: deque[SlowWrite] = deque(maxlen=_MAX_SLOW_WRITES)

@@ -33,7 +33,7 @@ async def clean_up(
     if not dataset.dirty:
         return None
     if keep:
-        await deadline.run_until_stalled(dataset.release_tier(), within_s, interrupted=interrupted)
+        await deadline.run_until_stalled(dataset.claim.release(), within_s, interrupted=interrupted)
         text = f"the data stays on the cluster, as asked: {len(dataset.namespaces)} namespaces"
         emit(NoticeGiven(Level.INFO, text, clock()))
         return None

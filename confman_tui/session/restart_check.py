@@ -30,10 +30,11 @@ from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.session.cluster_access.connection import ClusterConnection
-from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.cluster_access.read_sources import sources_without
 from confman_tui.session.events import Event, Level, Phase
 from confman_tui.session.final_checks import FinalChecks
+from confman_tui.session.progress_reporter import ProgressReporter
+from confman_tui.session.stops import Stops
 from confman_tui.settings import Settings
 from confman_tui.systems.interface import Entry
 from confman_tui.workloads.data.lease import MAX_CLAIM_BYTES, LeaseHeldError
@@ -47,7 +48,7 @@ class RestartCheckHost(Protocol):
 
     settings: Settings
     final_checks: FinalChecks
-    stop_requested: asyncio.Event
+    stops: Stops
     clock: Clock
 
     def emit(self, event: Event) -> None: ...
@@ -92,15 +93,15 @@ class RestartCheck:
 
     @property
     def _unchecked(self) -> list[ClusterRestart]:
-        if not self._cluster.dataset.claimed:
+        if not self._cluster.dataset.claim.is_held:
             return []
-        since = max(self._checked_until, self._cluster.dataset.lease.acquired_at)
+        since = max(self._checked_until, self._cluster.dataset.claim.lease.acquired_at)
         return [restart for restart in self._restarts.restarts if restart.back_at > since]
 
     @property
     def is_due(self) -> bool:
         """Whether a restart has not been followed by a read-back, or may be under way."""
-        may_be_under_way = self._cluster.dataset.claimed and self._restarts.is_undecided
+        may_be_under_way = self._cluster.dataset.claim.is_held and self._restarts.is_undecided
         return not self._has_ended and (may_be_under_way or bool(self._unchecked))
 
     @property
@@ -115,7 +116,7 @@ class RestartCheck:
         """Wait for the nodes and read the keys back; return whether the cluster was emptied. After a stop it stays due.
         Raises ClusterError without a leader, and LeaseHeldError if another program has the tier by now."""
         was_emptied = False
-        stop = self._session.stop_requested
+        stop = self._session.stops.activity
         with suppress(StoppedError):
             while self.is_due and await self._cluster.wait_for_leader() is not None and not stop.is_set():
                 was_emptied |= await unless_stopped(self._run(self._session.settings.wait_s), stop, 0.0)
@@ -151,7 +152,7 @@ class RestartCheck:
         log = OperationLog()
         log.extend(dataset.known_keys())
         try:
-            verification = await self._read_back(log, await dataset.lease.renew_now(session.notice), wait_s)
+            verification = await self._read_back(log, await dataset.claim.lease.renew_now(session.notice), wait_s)
             if (self._restarts.detector.last_absent_at or 0.0) > began:
                 return False  # the nodes went away again, so the reads may be of two different clusters
             is_between_runs = all(restart.is_between_runs for restart in restarts)
@@ -160,7 +161,9 @@ class RestartCheck:
                 await self._report(verification, restarts[0], was_emptied=was_emptied)
             if verification.failed:
                 dataset.note_missing_keys(was_emptied=was_emptied)
-                await dataset.lease.claim_again(session.notice)
+                if was_emptied:
+                    self._cluster.leftovers.forget()
+                await dataset.claim.lease.claim_again(session.notice)
         except LeaseHeldError:
             dataset.give_up_tier()
             await self._cluster.monitor.observer.stop_probe()
@@ -212,10 +215,10 @@ class RestartCheck:
         dataset = self._cluster.dataset
         if self._session.settings.verify.mode == "off" or dataset.maybe_overwritten:
             return True
-        lacks_claim = any(key.startswith(f"{dataset.lease.namespace}/") for key in verification.lost_keys)
+        lacks_claim = any(key.startswith(f"{dataset.claim.lease.namespace}/") for key in verification.lost_keys)
         # A cluster that was emptied in the middle of seeding has the keys that came after that.
         was_seeding = dataset.written_until > restart.stopping_at
-        return lacks_claim and (was_seeding or await dataset.lease.was_removed())
+        return lacks_claim and (was_seeding or await dataset.claim.lease.was_removed())
 
 
 def _with_unknown_copies(why_by_node: Mapping[str, str], reporting_nodes: Collection[str]) -> dict[str, str]:

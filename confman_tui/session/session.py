@@ -1,6 +1,8 @@
-"""The session: opens, owns and closes the cluster, its data and the load engine. The headless front end runs it in its
-own event loop, the TUI on a separate thread (`session_thread`). The modules in `running` do the measuring; front ends
-never measure anything themselves."""
+"""The session: owns the cluster connection, its data and the load engine, and closes them at the end.
+
+`opening` connects it, and the modules in `running` seed and measure; all of them report through `Session.emit`. The
+headless front end runs it in its own event loop, the TUI on a separate thread (`session_thread`). Front ends never
+measure anything themselves."""
 
 from __future__ import annotations
 
@@ -8,29 +10,21 @@ import asyncio
 import contextlib
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import Any
 
-from confman_tui.checks.reads.finding import read_promise
-from confman_tui.clients.errors import UnknownSystemError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.clock import Clock, now
-from confman_tui.core.errors import EXIT_UNAVAILABLE, ClusterError
+from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import threadsafe
-from confman_tui.faults.control import CrashAtStartError
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import StopCause
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.results.command import CommandResult
-from confman_tui.results.shown_names import NO_NAMES, NodeNames
+from confman_tui.results.shown_names import NO_NAMES
 from confman_tui.results.thresholds.selection import planned_scenarios, runnable_scenario_names, workload_of
 from confman_tui.session.cleanup import clean_up, impaired_nodes_text
-from confman_tui.session.cluster_access.connect_errors import environment_hint
 from confman_tui.session.cluster_access.connection import ClusterConnection
-from confman_tui.session.cluster_access.data_hashes import compare_and_describe, with_data_compared
-from confman_tui.session.cluster_access.demo_start import MakeDemo, chosen_node_names, start_and_identify_demo
-from confman_tui.session.cluster_access.identify import find_cluster
-from confman_tui.session.cluster_access.one_cluster import refuse_inconsistent_members
+from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.events import (
     ClusterRestarted,
     Event,
@@ -48,16 +42,11 @@ from confman_tui.session.saving.late_writes import LateWriteCheck
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.saving.run_saver import RunSaver
 from confman_tui.session.shutdown_deadline import ShutdownDeadline
-from confman_tui.session.workers import WORKER_REPORT_WAIT_S, WorkerWaiter, worker_plan
-from confman_tui.settings import Settings, volume
-from confman_tui.settings.scenarios import DRILL_NAME
-from confman_tui.settings.volume import SeedVolume, UnconfirmedVolumeError
+from confman_tui.session.stops import Stops
+from confman_tui.session.workers import WorkerWaiter, worker_plan
+from confman_tui.settings import Settings
 from confman_tui.settings.workload import Workload
-from confman_tui.storage.files.output_folder import check_writable
-from confman_tui.systems import CONFMAN, SYSTEMS
-from confman_tui.systems.signs import signs_of
 from confman_tui.wording.finding_text import finding_text, statements_text
-from confman_tui.workloads.compatibility import check_workload
 
 STOP_WITHIN_S = 3.5
 """How long to wait for requests in flight when a run is stopped: slightly longer than their timeouts."""
@@ -97,16 +86,9 @@ class Session:
         self.chosen_names = NO_NAMES
         """The names of the nodes whose ports this program chose."""
         self.run: ScenarioRun | None = None
-        self.stop_requested = asyncio.Event()
-        """Set when the present activity must end. After `quit` or `interrupt` it stays set."""
-        self.stop_verifying = asyncio.Event()
-        """Set when verification must end: a stopped run is still verified, unless the user stops a second time."""
-        self.exiting = asyncio.Event()
-        """Set when the program is exiting, by `quit`, `interrupt` or `close`."""
+        self.stops = Stops()
         self.is_open = False
         """Whether a cluster was found, and its credentials accepted."""
-        self.user_quit = asyncio.Event()
-        """Set when the user quits (`quit` or `interrupt`), but not when the program ends by itself."""
         self.final_checks = FinalChecks(clock)
         self.late_check: LateWriteCheck | None = None
         """Re-reads rejected writes to find any that were applied later; None before connecting."""
@@ -123,13 +105,12 @@ class Session:
         """After `close`: a sentence on the nodes' disk space that stays used for good, if any does."""
         self.confirmed_bytes = 0
         """How many bytes the user has agreed to seed into each node."""
-        self._make_demo = make_demo
-        self._connection_class = connection_class
+        self.make_demo = make_demo
+        self.connection_class = connection_class
         self._worker_wait = WorkerWaiter(self.engine, self.emit, clock)
         self._closed = False
         self._closing_connection: ClusterConnection | None = None
         self._last_cluster_summary: dict[str, object] = {"nodes": [], "leader": None, "term": None}
-        self._hashes_compared_on: ClusterConnection | None = None
         self._shutdown_deadline = ShutdownDeadline(clock)
 
     # -- used by everything that works on the session
@@ -188,26 +169,16 @@ class Session:
         names = runnable_scenario_names(self.settings) if self.interactive else planned_scenarios(self.settings)
         return tuple(workload_of(self.settings, name) for name in names)
 
-    @property
-    def interrupted(self) -> bool:
-        return self.exiting.is_set()
-
-    def begin_activity(self) -> None:
-        """Clear `stop_requested` for a new activity, unless the program is exiting."""
-        if not self.interrupted:
-            self.stop_requested.clear()
-
     def stopping(self) -> bool:
-        """Return whether the current activity was asked to end; `interrupted` says whether the program is exiting."""
-        return self.stop_requested.is_set()
+        """Return whether the current activity was asked to end, by a stop or because the program is exiting."""
+        return self.stops.activity.is_set()
 
     def set_run(self, run: ScenarioRun | None) -> None:
         """Set the current run, to which stop requests, rate changes, faults and elections apply."""
         self.run = run
-        self.cluster.incidents.availability = run.availability if run is not None else None
-        self.cluster.incidents.restarts.is_measuring = run is not None
+        self.cluster.incidents.set_run(None if run is None else run.availability)
         if run is not None and self.final_checks.stop_cause is None:
-            self.stop_verifying.clear()
+            self.stops.verification.clear()
 
     def report_phase(self, phase: Phase, detail: str = "") -> None:
         self.emit(PhaseChanged(phase, self.clock(), detail))
@@ -223,7 +194,7 @@ class Session:
         self.emit(NoticeGiven(level, finding_text(finding), self.clock(), finding.exit_code, statement=statement))
 
     def report_idle(self) -> None:
-        if not self.interrupted:
+        if not self.stops.exiting.is_set():
             self.report_phase(Phase.IDLE)
 
     def announce_configuration(self) -> None:
@@ -234,145 +205,8 @@ class Session:
         """Describe the cluster for JSON; once the session is closed, as it was before."""
         return self._last_cluster_summary if self.connection is None else self.connection.summary()
 
-    # -- opening
-
-    async def open(self, *, demo: bool = False) -> None:
-        """Find or start the cluster, wait for its leader, and check the credentials. Raises UsageError for unusable
-        settings; ClusterError for no cluster or leader, rejected credentials, or another program's data."""
-        self.begin_activity()
-        if self.is_open:  # only the data was missing, which the user has confirmed now
-            await self.seed_if_needed()
-            self.report_idle()
-            return
-        if not self.interactive:
-            self.check_volume()
-        check_writable(self.settings.output_dir)
-        await self.saver.collect_environment()
-        try:
-            cluster = await self.connect(demo=demo or self.settings.demo)
-        except StoppedError:
-            self._stopped_before_open()
-            return
-        self.announce_configuration()
-        self._refuse_unsupported_workloads()
-        if self._stopped_before_open():
-            return
-        try:
-            await self.wait_for_workers()
-        except WorkerError as error:
-            if not self.interactive:
-                raise
-            # the cluster can be used, and the first run waits for workers again
-            self.notice(str(error), Level.ERROR)
-        if self._stopped_before_open():
-            return
-        # A user's cluster gets no write before a run has passed its checks. The dashboard seeds Confman at once.
-        seeds_now = cluster.demo is not None or (self.interactive and cluster.system is CONFMAN)
-        if seeds_now and not await self._begin_writing():
-            self._stopped_before_open()
-            return
-        with contextlib.suppress(StoppedError):
-            await unless_stopped(cluster.dataset.announce_leftovers(), self.stop_requested)
-        if seeds_now and not self.stopping():
-            try:
-                await self.seed()
-            except UnconfirmedVolumeError:
-                self.is_open = True  # another tier can be chosen
-                raise
-        elif self.interactive and not (seeds_now or self.settings.read_only):
-            self.notice("nothing is written to this cluster until you start a scenario")
-        self.is_open = True
-        self.report_idle()
-
-    def _refuse_unsupported_workloads(self) -> None:
-        """Raise UsageError, before anything is seeded, if the system can't run a scenario that the command names."""
-        settings = self.settings
-        for name in () if self.interactive else planned_scenarios(settings):
-            scenario = settings.drill_scenario if name == DRILL_NAME else settings.scenario(name)
-            for size in settings.payload_steps or (settings.payload_bytes,):
-                check_workload(scenario.name, scenario.workload, self.cluster.system, size, settings.payload_kind)
-
     def require_writable(self) -> None:
         """Raise UsageError if this session may not write to the cluster or inject faults; only a watch may not."""
-
-    async def _begin_writing(self) -> bool:
-        """Reserve the tier (data set size) and start the write probe, if not yet done. Return False if stopped."""
-        dataset = self.cluster.dataset
-        if not (dataset.claimed or self.settings.read_only):
-            try:
-                await unless_stopped(dataset.claim(), self.stop_requested)
-            except StoppedError:
-                return False
-            self.cluster.monitor.observer.start_probe()
-        return True
-
-    def _stopped_before_open(self) -> bool:
-        """Return whether the program is exiting. Raises ClusterError if the user stopped only `open`, because nothing
-        may run without checked credentials and a reserved tier."""
-        if self.stopping() and not self.interrupted:
-            raise ClusterError("stopped while looking for the cluster")
-        return self.stopping()
-
-    async def connect(self, *, demo: bool = False) -> ClusterConnection:
-        """Find or start the cluster and wait for its leader, without writing. Returns at once after a stop. Raises as
-        `open` does, and StoppedError if it was stopped before the system was identified."""
-        try:
-            with environment_hint(self.settings):
-                return await self._connect(demo=demo)
-        except CrashAtStartError as error:
-            if self.settings.as_trial and not self.is_sample:  # it repeats a hunt's trial
-                error.exit_code = EXIT_UNAVAILABLE
-            raise
-
-    async def _connect(self, *, demo: bool) -> ClusterConnection:
-        await self._close_connection()
-        self.uses_local_cluster = demo
-        processes = None
-        if demo:
-            self.report_phase(Phase.STARTING, self.settings.local_cluster_text)
-            started = await start_and_identify_demo(self._make_demo, self.settings, self.stop_requested)
-            processes, found, self.settings = started
-            if started.other_ports_text:
-                self.notice(started.other_ports_text)
-        else:
-            found = await unless_stopped(find_cluster(self.settings), self.stop_requested, 0.0)
-        settings = self.settings
-        facts = SYSTEMS[found.access.system].facts
-        promises_fresh_reads, _ = read_promise(facts, found.access.consistency)
-        if promises_fresh_reads and (facts.is_plugin or settings.as_trial) and settings.check_reads != "off":
-            settings = self.settings = replace(settings, check_reads="strict")
-        self._start_engine()
-        names = chosen_node_names(settings, processes)
-        self.chosen_names = NodeNames(names)
-        where = ", ".join(f"{names[node]} at {node}" if node in names else node for node in found.nodes)
-        self.emit(PhaseChanged(Phase.FINDING, self.clock(), where, found.nodes, tuple(names.items())))
-        cluster = self.connection = self._connection_class(
-            settings, found, processes, self.engine, self.emit, self.stop_requested, self.clock, self.exiting
-        )
-        self._add_checks_between_runs(cluster)
-        try:
-            await cluster.start()
-        except UnknownSystemError:
-            # Nodes that were down during system detection may have come up as another system.
-            if not found.assumed or (await find_cluster(settings)).assumed:
-                raise
-            return await self._connect(demo=False)
-        if not self.interactive and not settings.traits.only_monitors:
-            await self.require_consistent_members()
-        return cluster
-
-    def _add_checks_between_runs(self, cluster: ClusterConnection) -> None:
-        late_check = self.late_check = LateWriteCheck(cluster, self)
-        restart_check = self.restart_check = RestartCheck(cluster, self)
-        self.tree.add_cluster(cluster.incidents.injector.log, cluster.monitor.facts.usual_election_s)
-
-        async def before_removing() -> None:
-            await restart_check.run_if_due()
-            await late_check.check_before_removal()
-
-        cluster.dataset.before_removing = before_removing
-        cluster.dataset.is_read_back_due = lambda: self.run is None and restart_check.is_due
-        cluster.dataset.last_absent_at = lambda: cluster.incidents.restarts.detector.last_absent_at
 
     @property
     def is_restart_unchecked(self) -> bool:
@@ -383,76 +217,27 @@ class Session:
         """Read our keys back if a restart calls for it; see `RestartCheck.run_if_due`."""
         return self.restart_check is not None and await self.restart_check.run_if_due()
 
-    async def require_consistent_members(self) -> None:
-        """Raise UsageError if the members contradict each other, for example in their data hashes. Call it before
-        writing. Once the hashes were found equal, they are not compared again."""
-        cluster = self.cluster
-        if cluster.demo is not None or self.settings.read_only or signs_of(cluster.system) is None:
-            return
-        health = await cluster.monitor.wait_for_conclusive_health(self.stopping)
-        if len(set(cluster.monitor.health.tracker.agreement.hashes.values())) > 1 and not self.stopping():
-            await compare_and_describe(cluster)  # a member may have been replaced since
-            health = cluster.monitor.health.refresh(cluster.monitor.view)
-        elif self._hashes_compared_on is not cluster and not self.stopping():
-            health = await with_data_compared(cluster, health, user_requested=False)
-        refuse_inconsistent_members(health)
-        self._hashes_compared_on = cluster
-
-    def _start_engine(self) -> None:
+    def start_engine(self) -> None:
         self.engine.on_trouble = threadsafe(lambda message: self.notice(message, Level.WARNING))
         self.engine.start()
 
     async def wait_for_workers(self) -> None:
         """Wait for the workers, or until a stop. Raises WorkerError if one can't be started or too few join."""
-        plan = worker_plan(self.settings)
-        if plan.size:
-            self.cluster.monitor.recorder.stream.late_report_wait_s = WORKER_REPORT_WAIT_S
         try:
-            await self._worker_wait.wait_for_workers(plan, self.stop_requested)
+            await self._worker_wait.wait_for_workers(worker_plan(self.settings), self.stops.activity)
         except WorkerError:
             if not self.stopping():
                 raise
-
-    def check_volume(self, **changes: Any) -> None:
-        """Raise UnconfirmedVolumeError if the settings with ``changes`` would seed more than the user confirmed."""
-        volume.check(replace(self.settings, **changes), self.confirmed_bytes)
-
-    async def seed(self) -> None:
-        """Write the data set's keys; if stopped, it counts as unseeded. May raise UnconfirmedVolumeError."""
-        self.check_volume(payload_steps=())
-        await self.check_after_restart()
-        await self.require_consistent_members()
-        dataset = self.cluster.dataset
-        if self.settings.read_only:
-            self.report_phase(Phase.SEEDING, f"keys of {', '.join(dataset.namespaces)}")
-        else:
-            self.report_phase(
-                Phase.SEEDING,
-                f"tier {dataset.tier.name}, {SeedVolume(dataset.tier.key_count, dataset.default_value_bytes)}",
-            )
-        if await self._begin_writing():
-            await dataset.seed()
-
-    async def seed_if_needed(self) -> None:
-        """Seed the data if it is missing. Run all safety checks first: this is the first write to a user's cluster."""
-        await self.check_after_restart()
-        if not self.cluster.dataset.seeded and not self.interrupted:
-            await self.seed()
-
-    async def reset_to_seeded(self) -> None:
-        """Remove what runs have written since seeding."""
-        self.report_phase(Phase.CLEANING, "back to the seeded state")
-        await self.cluster.dataset.reset()
 
     # -- the end
 
     def stop(self) -> None:
         """Stop the current activity; a stopped run is still verified, unless it is stopped again."""
-        self.stop_requested.set()
+        self.stops.activity.set()
         if self._has_load():
             self._stop_load()
         else:
-            self.stop_verifying.set()
+            self.stops.verification.set()
 
     def _has_load(self) -> bool:
         return self.run is not None and self.run.outcome is None
@@ -464,7 +249,7 @@ class Session:
 
     def quit(self) -> None:
         """Stop all work except the checks and the cleanup, which continue as long as they make progress."""
-        if not self.interrupted:
+        if not self.stops.exiting.is_set():
             self.final_checks.begin(self._has_load, lambda: self.stop_checks(StopCause.STALLED))
         self._begin_exit()
         if self._has_load():
@@ -477,16 +262,14 @@ class Session:
         self.final_checks.end()
 
     def _begin_exit(self) -> None:
-        self.exiting.set()
+        self.stops.begin_exit(by_user=True)
         if self._closed:
             self._shutdown_deadline.shorten_stall_timeout()
-        self.user_quit.set()
-        self.stop_requested.set()
 
     def stop_checks(self, cause: StopCause) -> None:
         """End the checks of a session that is exiting. Their results say what was left unchecked, and why."""
         self.final_checks.stop(cause)
-        self.stop_verifying.set()
+        self.stops.verification.set()
         self.stop()
 
     @property
@@ -501,9 +284,8 @@ class Session:
         if self._closed:
             return
         self._closed = True
-        interrupted = self.interrupted
-        self.exiting.set()
-        self.stop_requested.set()
+        interrupted = self.stops.exiting.is_set()
+        self.stops.begin_exit(by_user=False)
         try:
             if self.connection is not None:
                 self.connection.incidents.injector.resume_all()
@@ -530,7 +312,7 @@ class Session:
                     self.report_finding(left_behind)
         finally:
             self.final_checks.end()
-            await self._close_connection()
+            await self.close_connection()
             await asyncio.to_thread(self.engine.close, STOP_WITHIN_S)
             self.saver.close()
             self.tree.update_incidents()
@@ -541,7 +323,7 @@ class Session:
         if self.late_check is not None:
             await self.late_check.check_at_shutdown(self.settings.late_s)
 
-    async def _close_connection(self) -> None:
+    async def close_connection(self) -> None:
         connection = self.connection
         self.connection = None
         if connection is not None:

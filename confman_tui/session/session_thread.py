@@ -27,6 +27,7 @@ from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.data_hashes import compare_and_publish_result
 from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.events import Event, Phase, PhaseChanged, Sink
+from confman_tui.session.opening import open_cluster
 from confman_tui.session.running import changes
 from confman_tui.session.running.activities import Activity, ActivityRunner
 from confman_tui.session.running.after_restart import follow_restarts
@@ -47,10 +48,13 @@ CLOSE_WITHIN_S = 4.5
 
 _Arguments = TypeVarTuple("_Arguments")
 _FIND_CLUSTER_ACTIVITY = Activity(
-    "finding the cluster", lambda session: session.open(), prepares_data=True, allowed_in_watch=True
+    "finding the cluster", lambda session: open_cluster(session), prepares_data=True, allowed_in_watch=True
 )
 _START_DEMO_ACTIVITY = Activity(
-    "starting the demo cluster", lambda session: session.open(demo=True), prepares_data=True, allowed_in_watch=True
+    "starting the demo cluster",
+    lambda session: open_cluster(session, demo=True),
+    prepares_data=True,
+    allowed_in_watch=True,
 )
 
 

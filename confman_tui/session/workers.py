@@ -15,9 +15,6 @@ from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged, 
 from confman_tui.settings import Settings, worker_token
 
 PROGRESS_INTERVAL_S = 0.5
-WORKER_REPORT_WAIT_S = 0.2
-"""How long the detection of write downtime waits for workers to report their writes. Workers batch writes for 20 ms and
-may be slow on a busy machine. It must be shorter than the waits at the end of a run and of a drill's round."""
 
 
 def worker_plan(settings: Settings) -> WorkerPlan:

@@ -35,6 +35,7 @@ import psutil
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.log import RECORD, OperationLog
 from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.session.stops import Stops
 from confman_tui.settings.workload import Workload
 from confman_tui.storage.files.history_file import save_history
 from tests.support.operations import put
@@ -270,11 +271,11 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
         settings = resolve("bench", {"output-dir": folder, "duration": "1h"}, {}).settings
         printer = Printer(nowhere)
         engine: Any = FedEngine(clock, seconds, rate)
-        cluster = ClusterConnection(settings, IdentifiedCluster(NODES), None, engine, printer, asyncio.Event(), clock)
+        cluster = ClusterConnection(settings, IdentifiedCluster(NODES), None, engine, printer, Stops(), clock)
         monitor = cluster.monitor
         plan = run_plan(kind, seconds)
         run = ScenarioRun(plan, settings, 100, engine, cluster, printer, clock, report_finding=fail_for)
-        cluster.incidents.availability = run.availability
+        cluster.incidents.set_run(run.availability)
         monitor.start_recording()
         engine.each_second = watch_of(cluster)
         printer(ScenarioStarted(plan.scenario, clock.now, plan.users, plan.duration_s, 100, 1024))
@@ -301,7 +302,7 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
         in_pipe(result)
         await cluster.client.aclose()
         await monitor.stop()
-        cluster.dataset.close()
+        cluster.dataset.claim.close()
     used["peak"] = peak_mb()
     return used
 

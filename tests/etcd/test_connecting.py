@@ -12,6 +12,7 @@ from confman_tui.cli import make_demo
 from confman_tui.clients.discovery.diagnosis import diagnose
 from confman_tui.clients.tls import TlsOptions, make_context, plain_context
 from confman_tui.launch.etcd import EtcdCluster
+from confman_tui.session.opening import open_cluster
 from confman_tui.session.running import changes
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
@@ -180,7 +181,7 @@ async def test_the_dashboard_writes_nothing_until_a_scenario_starts(tmp_path):
         events = RecordedEvents()
         session = Session(settings, events, make_demo, interactive=True)
         try:
-            await session.open()
+            await open_cluster(session)
             await changes.choose_tier(session, "small")
             await changes.reset_data(session)
             await events.until(lambda: session.cluster.monitor.monitoring_overhead().polls > 5)

@@ -11,6 +11,8 @@ from confman_tui.cli import make_demo
 from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_OK
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.session.events import ClusterRestarted
+from confman_tui.session.opening import open_cluster
+from confman_tui.session.running.seeding import reset_to_seeded
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
 from tests.support.etcd_members import etcd_members
@@ -42,7 +44,7 @@ async def test_an_emptied_cluster_is_seeded_again_and_a_missing_key_is_lost(tmp_
         settings = settings_for(",".join(cluster.urls), tmp_path, ("duration", "1s"), ("poll-timeout", "5s"))
         session = Session(settings, recorded, make_demo, interactive=True)
         try:
-            await session.open()
+            await open_cluster(session)
             await run_scenarios_in_turn(session, ["write-1u"])
             stopped_at = time.time()
             assert session.cluster.nodes_started_at < stopped_at
@@ -57,7 +59,7 @@ async def test_an_emptied_cluster_is_seeded_again_and_a_missing_key_is_lost(tmp_
             (lost,) = (entry["key"] for entry in stored if base64.b64decode(entry["key"]).endswith(key.encode()))
             await asyncio.to_thread(cluster.call, cluster.leader(), "kv/deleterange", key=lost)
             await restart(cluster, recorded)
-            await session.reset_to_seeded()
+            await reset_to_seeded(session)
             assert session.result.verdict.exit_code == EXIT_DATA_LOSS
             assert f"{namespace}/{key}" in recorded.texts()
         finally:

@@ -15,6 +15,7 @@ import zmq
 from confman_tui.cli import make_demo
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.session.events import Phase, PhaseChanged
+from confman_tui.session.opening import open_cluster
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
 from confman_tui.settings.worker_token import TOKEN_VARIABLE
@@ -292,8 +293,8 @@ async def test_an_interrupt_ends_the_wait_for_workers(tmp_path):
         )
         try:
             async with asyncio.timeout(DEADLINE_S):
-                await session.open()
-            assert (session.interrupted, session.is_open) == (True, False)
+                await open_cluster(session)
+            assert (session.stops.exiting.is_set(), session.is_open) == (True, False)
         finally:
             await session.close()
 
@@ -305,7 +306,7 @@ async def test_the_cluster_is_shown_even_if_the_workers_do_not_join(tmp_path):
         settings = settings_for(server.url, tmp_path, ("expect-workers", "1"), ("wait", "300ms"))
         session = Session(settings, recorded, make_demo, interactive=True)
         try:
-            await session.open()
+            await open_cluster(session)
             assert session.is_open
             assert "0 of 1 remote workers joined" in recorded.texts()
             # a run waits for them again; a stop ends the wait, and is no error

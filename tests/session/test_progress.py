@@ -2,8 +2,8 @@
 
 import pytest
 
-from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.events import Event, Phase, ProgressMade
+from confman_tui.session.progress_reporter import ProgressReporter
 
 
 def test_the_time_left_is_given_once_the_rate_is_known():

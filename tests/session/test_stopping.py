@@ -14,21 +14,15 @@ import pytest
 
 from confman_tui.core.errors import EXIT_DATA_LEFT_BEHIND
 from confman_tui.session.events import NoticeGiven, Phase, PhaseChanged
+from confman_tui.session.opening import open_cluster
 from confman_tui.session.running import changes
+from confman_tui.session.running.seeding import seed_if_needed
 from confman_tui.session.running.series import run_scenarios_in_turn, run_sweep
 from confman_tui.session.session import Session
 from confman_tui.session.shutdown_deadline import STALL_TIMEOUT_S
 from tests.support.session_events import RecordedEvents
 from tests.support.simulation.session import settings_of, simulated_session
-from tests.support.stalling_cluster import (
-    Stalling,
-    Stalls,
-    all_but_health,
-    entries,
-    everything,
-    listing,
-    removal,
-)
+from tests.support.stalling_cluster import Stalling, Stalls, all_but_health, entries, everything, listing, removal
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.usefixtures("simulation")
@@ -64,9 +58,9 @@ async def interrupted_in(session, work, has_arrived):
 
 
 async def open_and_seed(session):
-    await session.open()
+    await open_cluster(session)
     if session.is_open:
-        await session.seed_if_needed()
+        await seed_if_needed(session)
 
 
 def in_phase(recorded, phase):

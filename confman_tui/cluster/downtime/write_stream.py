@@ -21,6 +21,9 @@ from confman_tui.cluster.downtime.write_window import WriteWindow
 SLOTS_PER_SECOND = 20
 LATE_REPORT_WAIT_S = 0.15
 """How long to wait for late reports before a gap is announced: other processes batch them for up to 50 ms."""
+WORKER_REPORT_WAIT_S = 0.2
+"""Replaces `LATE_REPORT_WAIT_S` with workers, which batch writes for 20 ms and may be slow on a busy machine. It must
+be shorter than the waits at the end of a run and of a drill's round."""
 
 _START_CALLBACK_INTERVAL_S = 0.005
 _MAX_DOWNTIMES = 5_000
@@ -61,7 +64,7 @@ class WriteStream:
     """Takes the starts and ends of writes from any thread, and follows their downtime as `find_gaps` finds it. No
     decision is final: each drain looks again at the gaps about which something was reported."""
 
-    def __init__(self, on_start: Callable[[float], None] | None = None) -> None:
+    def __init__(self, on_start: Callable[[float], None] | None = None, *, has_workers: bool = False) -> None:
         """``on_start`` gets the start time of a write, on the thread that reports the write, at most every 5 ms."""
         self.last_started: float | None = None
         self.last_ack: float | None = None
@@ -70,8 +73,7 @@ class WriteStream:
         """The last acknowledgement before which no other is expected to be reported."""
         self.latest_write_by_node: Mapping[str, tuple[float, float]] = {}
         """When each node's last write was sent and acknowledged, as of the last `drain`."""
-        self.late_report_wait_s = LATE_REPORT_WAIT_S
-        """How long to wait for late reports; longer if other processes report writes."""
+        self.late_report_wait_s = WORKER_REPORT_WAIT_S if has_workers else LATE_REPORT_WAIT_S
         self.record = WriteRecord()
         self.evidence = self.record.evidence
         """The polls and failed writes that show when a node could not accept writes."""

@@ -29,6 +29,7 @@ from confman_tui.session.cluster_access.connection_limit import ConnectionLimit
 from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.cluster_access.existing_data import ExistingData
 from confman_tui.session.cluster_access.identify import IdentifiedCluster, nodes_of
+from confman_tui.session.cluster_access.leftovers import Leftovers
 from confman_tui.session.cluster_access.monitored_cluster import FIRST_POLLS_TIMEOUT_S, MonitoredCluster
 from confman_tui.session.events import ConfigurationChanged, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
 from confman_tui.session.monitors.cpu_monitor import CpuMeter, GeneratorMonitor
@@ -36,6 +37,7 @@ from confman_tui.session.monitors.incidents import IncidentTracker
 from confman_tui.session.monitors.node_monitor import NodeMonitor
 from confman_tui.session.monitors.own_nodes import OwnNodeMonitor
 from confman_tui.session.monitors.read_check import ReadCheck
+from confman_tui.session.stops import Stops
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from confman_tui.settings.faults.kinds import ALL_FAULTS, FaultKind
@@ -68,12 +70,12 @@ class ClusterConnection(MonitoredCluster):
         demo: DemoControl | None,
         engine: Engine,
         emit: Sink,
-        stop: asyncio.Event,
+        stops: Stops,
         clock: Clock,
-        exiting: asyncio.Event | None = None,
     ) -> None:
-        """``stop`` is set when the current activity must end, ``exiting`` when the program is exiting."""
-        super().__init__(settings, found, demo, emit, stop, clock)
+        super().__init__(settings, found, demo, emit, stops.activity, clock)
+        self.has_compared_hashes = False
+        """Whether the members' data hashes were compared before a write, and gave no reason to refuse it."""
         folder = next(iter(demo.node_folders.values()), None) if demo is not None else None
         self.file_system = FileSystem() if folder is None else file_system_of(folder)
         """Where the nodes' data is; unknown unless this program runs them."""
@@ -87,16 +89,21 @@ class ClusterConnection(MonitoredCluster):
         if self._written_keys is not None:
             self._remember_written_keys(self._written_keys)
         timeout_ms = settings.demo_election_timeout_ms if demo is not None and settings.sets_raft_timing else None
-        self.incidents = IncidentTracker(self.monitor, self._fault_injector(), emit, clock, timeout_ms)
+        self.incidents = IncidentTracker(
+            self.monitor,
+            self._fault_injector(),
+            emit,
+            clock,
+            timeout_ms,
+            is_watch=settings.traits.only_monitors,
+            owns_nodes=demo is not None,
+        )
         report = self.incidents.record_and_emit
         self.generator_monitor = GeneratorMonitor(
             self.make_cpu_meter(), self.monitor.pop_max_loop_lag_s, report, clock=clock
         )
         self.monitor.machine = self.generator_monitor.machine
         self.generator_monitor.on_node_starts = self.incidents.restarts.detector.record_processes
-        self.incidents.restarts.is_measuring = settings.traits.only_monitors
-        if demo is not None:  # nobody else can start its nodes
-            self.incidents.restarts.is_our_fault = lambda: True
         on_crash = self.incidents.fault_tracker.on_crash
         self.node_monitor = None if demo is None else NodeMonitor(demo, on_crash, report, clock, self.start_child)
         """None unless this program runs the nodes."""
@@ -106,9 +113,16 @@ class ClusterConnection(MonitoredCluster):
         self.generator_monitor.on_node_pids = self._own_nodes.record_pids
         self.read_check = ReadCheck(settings, self.monitor, lambda: self.incidents.faults, emit, clock)
         self.dataset = (ExistingData if settings.read_only else Dataset)(
-            settings, self.data_client, self.monitor, emit, stop, clock, exiting
+            settings,
+            self.data_client,
+            self.monitor,
+            emit,
+            stops,
+            clock,
+            last_absent_at=lambda: self.incidents.restarts.detector.last_absent_at,
+            is_users_cluster=demo is None,
         )
-        self.dataset.permanent_space.matters = demo is None
+        self.leftovers = Leftovers(self.dataset, self.data_client, self.monitor, emit, stops.activity, clock)
 
     def _remember_written_keys(self, written: WrittenKeys) -> None:
         """Note each key that is written, for a system that is read back and cleaned up key by key."""
@@ -189,12 +203,12 @@ class ClusterConnection(MonitoredCluster):
 
     def _pause_probe_while_full(self) -> None:
         """Pause the probe's writes near the storage quota, so that an idle dashboard never fills the database."""
-        full = self.dataset.claimed and self.dataset.estimated_free_quota.free_bytes == 0
+        full = self.dataset.claim.is_held and self.dataset.quota.estimate.free_bytes == 0
         if full and self._pause_probe_task is None:
             self._pause_probe_task = asyncio.create_task(self.monitor.observer.stop_probe())
             text = "the cluster is near its quota: probe writes are paused"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
-        elif self._pause_probe_task is not None and self.dataset.claimed and not (full or self._stop.is_set()):
+        elif self._pause_probe_task is not None and self.dataset.claim.is_held and not (full or self._stop.is_set()):
             self._pause_probe_task = None
             self.monitor.observer.start_probe()
 
@@ -344,7 +358,7 @@ class ClusterConnection(MonitoredCluster):
                 report(full_disk)
         await self.generator_monitor.stop()
         await self._own_nodes.stop()
-        self.dataset.close()
+        self.dataset.claim.close()
         await self.disconnect()
 
     def abandon(self) -> None:

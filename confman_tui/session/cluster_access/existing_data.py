@@ -8,12 +8,12 @@ from collections.abc import Sequence
 
 from confman_tui.clients.leader_requests import LeaderRequests, StoppedError, unless_stopped
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.session.cluster_access.dataset import Dataset, ProgressReporter
+from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.events import Phase
+from confman_tui.session.progress_reporter import ProgressReporter
 from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.settings.workload import Workload
 from confman_tui.systems import ETCD
-from confman_tui.workloads.data.removal import DataInventory
 
 MAX_KEYS = 100_000
 """The limit on listed keys, shared equally among the namespaces. Listing more would strain the cluster."""
@@ -31,16 +31,6 @@ class ExistingData(Dataset):
     async def count_keys(self, node: str, workload: Workload | None = None) -> int:
         """Return the number of keys that were listed for reading, without a request."""
         return len(self.keys)
-
-    async def claim(self) -> None:
-        """Do nothing: a benchmark that only reads need not reserve any keys."""
-
-    async def announce_leftovers(self) -> None:
-        """Do nothing: data left by earlier runs could not be removed anyway."""
-
-    async def find_benchmark_data(self) -> DataInventory:
-        """Return an empty inventory: a benchmark that only reads has no data of its own."""
-        return DataInventory("", (), ())
 
     async def seed(self, payload_bytes: int | None = None) -> None:
         """List the existing keys, but keep none if the user stops this. Raises ClusterError for an empty namespace."""
@@ -71,9 +61,6 @@ class ExistingData(Dataset):
                     break
                 found.append((namespace, entry.key))
         return found
-
-    async def remove_leftovers(self) -> None:
-        raise UsageError("--read-only: nothing is removed from this cluster")
 
     async def reset(self, stop: asyncio.Event | None = None) -> None:
         raise UsageError("--read-only: the data stays as it is")

@@ -15,8 +15,8 @@ from confman_tui.systems.interface import Facts
 class PermanentSpace:
     """Estimates the bytes per node that writes leave behind permanently, and tells the user before and after."""
 
-    def __init__(self, facts: Facts, notice: Callable[[str, Level], None]) -> None:
-        self.matters = True
+    def __init__(self, facts: Facts, notice: Callable[[str, Level], None], *, matters: bool = True) -> None:
+        self.matters = matters
         """False for a cluster that this program has started."""
         self._facts = facts
         self._notice = notice

@@ -17,6 +17,7 @@ from confman_tui.faults.control import CrashPhase, DemoControl, EndedNode, FullD
 from confman_tui.load.metrics.saturation import MIN_DURATION_S
 from confman_tui.session.cluster_access.demo_start import MakeDemo, chosen_node_names
 from confman_tui.session.events import Event, GeneratorWatched, NodesSampled, Sink
+from confman_tui.session.opening import open_cluster
 from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
@@ -122,7 +123,7 @@ class FreshRun:
         session = self.session
         try:
             with contextlib.suppress(StoppedError), session.naming_nodes_in_errors():
-                await session.open()
+                await open_cluster(session)
                 await self._measure()
                 await session.check_late_writes()
                 self.finished = not session.stopping()
@@ -132,7 +133,7 @@ class FreshRun:
         finally:
             await session.close()
         self.finished = self.finished or bool(self.crashes)
-        if self.crashes or session.user_quit.is_set():
+        if self.crashes or session.stops.user_quit.is_set():
             self.error = None
 
     async def _measure(self) -> None:
@@ -164,7 +165,7 @@ class FreshRun:
 
     def _note_crashes(self) -> None:
         # the signal that ends this program may reach its nodes too
-        if self._nodes is not None and not self.session.user_quit.is_set():
+        if self._nodes is not None and not self.session.stops.user_quit.is_set():
             as_trial = self.session.settings.as_trial
             self.crashes = tuple(
                 crash for crash in self._nodes.crashes if as_trial or crash.phase is not CrashPhase.SHUTDOWN

@@ -109,7 +109,7 @@ class SampleTaker(FreshRun):
         ]
         if any(map(had_unplanned_incident, command.scenarios)):
             reasons.append(_UNPLANNED_INCIDENT)
-        if self.crashes or not is_valid or (session.user_quit.is_set() and not self.finished):
+        if self.crashes or not is_valid or (session.stops.user_quit.is_set() and not self.finished):
             reasons = [reason for reason in reasons if reason.code in _ALWAYS_VALID]
         if self.crashes:
             reasons.append(ExitReason(errors.EXIT_UNAVAILABLE, self.crashes[0].reason, Reason.NODE_CRASHED))

@@ -107,6 +107,8 @@ class Monitor:
         on_view: Callable[[ClusterView], None],
         clock: Clock = now,
         start_child: StartChild = start,
+        *,
+        has_workers: bool = False,
     ) -> None:
         """Prepare to poll. ``on_view`` gets the view after each poll, before any other listener."""
         self.short_node_names = short_names(options.nodes)
@@ -121,8 +123,9 @@ class Monitor:
         self.observation = Observation(options.pace, self._explain_stall)
         self._leader_loss_filter = LeaderLossFilter()
         write_times = SharedWriteTimes()
-        self.recorder = HistoryRecorder(write_times, threadsafe(self._poll_faster))
-        self.recorder.downtime_explainer.probe_timeout_s = options.probe_timeout_s
+        self.recorder = HistoryRecorder(
+            write_times, threadsafe(self._poll_faster), probe_timeout_s=options.probe_timeout_s, has_workers=has_workers
+        )
         self.downtime = DowntimeReporter(self.recorder, emit, clock)
         self.polling_intervals = options.pace
         self.metrics = MetricsHistory()

@@ -61,13 +61,18 @@ class IncidentTracker(ChangeListener):
         emit: Sink,
         clock: Clock,
         election_timeout_ms: tuple[int, int] | None = None,
+        *,
+        is_watch: bool = False,
+        owns_nodes: bool = False,
     ) -> None:
-        """``election_timeout_ms`` is the range that this program has given the nodes, if it has."""
+        """``election_timeout_ms`` is the range that this program has given the nodes, if it has. ``owns_nodes``:
+        whether it runs them, so that nobody else can restart them."""
+        self._owns_nodes = owns_nodes
         self._monitor = monitor
         self.injector = injector
         self._emit = emit
         self._clock = clock
-        self.availability: ReadAvailability | None = None
+        self._availability: ReadAvailability | None = None
         """Tracks when each node could serve reads in the current run; None outside a run."""
         facts = monitor.facts
         self._election_meter = ElectionMeter(
@@ -87,8 +92,7 @@ class IncidentTracker(ChangeListener):
         """The elections, by start time, for which it is not yet known how long they blocked clients."""
         self.elections: list[Election] = []
         self.leader_claims = LeaderClaims()
-        self.restarts = RestartMonitor(emit, clock)
-        self.restarts.is_our_fault = self._has_faulted_all_voters
+        self.restarts = RestartMonitor(emit, clock, self._accounts_for_absent_nodes, is_measuring=is_watch)
         self._recovery_timer = RecoveryTimer(monitor.recorder.stream)
         monitor.listener = self
         monitor.register_listeners.append(self._on_register_operation)
@@ -101,8 +105,14 @@ class IncidentTracker(ChangeListener):
         """The faults that took effect and the actions that undid them, in order."""
         return self.fault_tracker.log.observed_faults()
 
-    def _has_faulted_all_voters(self) -> bool:
-        return all(self.injector.log.unrecovered(voter.endpoint) for voter in self._monitor.membership.voters)
+    def set_run(self, availability: ReadAvailability | None) -> None:
+        """Pass the observations on to a run's ``availability``; None when the run has ended."""
+        self._availability = availability
+        self.restarts.is_measuring = availability is not None
+
+    def _accounts_for_absent_nodes(self) -> bool:
+        voters = self._monitor.membership.voters
+        return self._owns_nodes or all(self.injector.log.unrecovered(voter.endpoint) for voter in voters)
 
     # -- observations
 
@@ -130,14 +140,14 @@ class IncidentTracker(ChangeListener):
         self.leader_claims.record_poll(poll)
         self.restarts.detector.record_poll(poll)
         self._recovery_timer.record_poll(poll, self._monitor.view)
-        if self.availability is not None:
-            self.availability.record_poll(poll)
+        if self._availability is not None:
+            self._availability.record_poll(poll)
 
     def _on_register_operation(self, operation: Operation) -> None:
         """Use a read or write of a test key (register) to time node recoveries and measure read availability."""
         self._recovery_timer.on_operation(operation)
-        if self.availability is not None and operation.kind is Kind.REGISTER_READ:
-            self.availability.record_read(operation)
+        if self._availability is not None and operation.kind is Kind.REGISTER_READ:
+            self._availability.record_read(operation)
 
     def on_view(self, view: ClusterView) -> None:
         self._records.sources.add_view(view)

@@ -17,12 +17,12 @@ from confman_tui.session.events import ClusterRestarted, Sink
 
 
 class RestartMonitor:
-    def __init__(self, emit: Sink, clock: Clock) -> None:
+    def __init__(self, emit: Sink, clock: Clock, is_our_fault: Callable[[], bool], *, is_measuring: bool) -> None:
+        """``is_our_fault`` returns whether this program accounts for nodes that are all down."""
         self.detector = RestartDetector()
         self.restarts: deque[ClusterRestart] = deque(maxlen=MAX_RECORDS)
-        self.is_our_fault: Callable[[], bool] = bool
-        """Returns whether this program accounts for nodes that are all down."""
-        self.is_measuring = False
+        self._is_our_fault = is_our_fault
+        self.is_measuring = is_measuring
         """Whether a run or a watch is in progress."""
         self._emit = emit
         self._clock = clock
@@ -34,7 +34,7 @@ class RestartMonitor:
 
     def on_view(self, view: ClusterView) -> ClusterRestart | None:
         """Return the restart that this view proves, if any."""
-        found = self.detector.record_view(view, is_our_fault=self.is_our_fault())
+        found = self.detector.record_view(view, is_our_fault=self._is_our_fault())
         if found is None:
             return None
         if found.settled_at is None:

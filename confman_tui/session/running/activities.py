@@ -129,7 +129,7 @@ class ActivityRunner:
     def _on_activity_done(self, task: asyncio.Task[object]) -> None:
         error = None if task.cancelled() else task.exception()
         instead, self._replacement = self._replacement, None
-        if instead is not None and not self._session.interrupted and not self._session.is_open:
+        if instead is not None and not self._session.stops.exiting.is_set() and not self._session.is_open:
             self.begin(instead)
             return
         if error is not None:

@@ -24,6 +24,7 @@ from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import Level, SeriesStepEnded
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import SeriesStep, plan_for, planned_writes, run_scenario
+from confman_tui.session.running.seeding import reset_to_seeded, seed_if_needed
 from confman_tui.session.running.series import SeriesSaver, step_file_stem
 from confman_tui.session.saving.run_saver import manifest_fields_of_plan
 from confman_tui.session.session import Session
@@ -55,13 +56,13 @@ async def run_capacity_search(
     scenario = session.settings.scenario(scenario_name)
     configured = configured_thresholds(replace(session.settings, thresholds=tuple(thresholds)))
     search = _CapacitySearch(session, scenario, CapacityObjective.of(configured, scenario, step_s), step_s, max_rate)
-    session.begin_activity()
+    session.stops.begin_activity()
     await search.prepare()
     for number in range(1, session.settings.repeat + 1):
         if session.stopping() or not await search.run(number):
             break
     if session.interactive and scenario.write_share > 0 and not session.stopping():
-        await session.reset_to_seeded()
+        await reset_to_seeded(session)
     session.report_idle()
 
 
@@ -86,10 +87,10 @@ class _CapacitySearch:
         )
         trials = [replace(first, users=last.users)] * ceil(2 / MAX_FREE_QUOTA_SHARE)
         await preflight(session, trials, scheduled=False, heaviest=last)
-        await session.seed_if_needed()
+        await seed_if_needed(session)
         if not session.stopping():
             self._quota_left_to_others_bytes = (1 - MAX_FREE_QUOTA_SHARE) * (
-                (await session.cluster.dataset.fetch_free_quota()).free_bytes or 0
+                (await session.cluster.dataset.quota.fetch()).free_bytes or 0
             )
             self._idle_latency_s = median(await self._measure_single_latencies())
 
@@ -174,7 +175,7 @@ class _CapacitySearch:
 
     async def _max_rate_within_quota(self) -> float:
         dataset, plan = self._session.cluster.dataset, plan_for(self._session, self._scenario, self._trial_step(1))
-        left = (await dataset.fetch_free_quota()).free_bytes if plan.write_share else None
+        left = (await dataset.quota.fetch()).free_bytes if plan.write_share else None
         if left is None:
             return inf
         room = left - self._quota_left_to_others_bytes - stored_bytes(len(dataset.keys), dataset.seeded_value_bytes)
@@ -204,7 +205,7 @@ class _CapacitySearch:
         session = self._session
         await session.cluster.wait_for_leader()
         if self._scenario.write_share > 0:
-            await session.reset_to_seeded()
+            await reset_to_seeded(session)
         deadline = session.clock() + session.settings.wait_s
         while (
             max(await self._measure_single_latencies()) > 3 * self._idle_latency_s + self._objective.latency_limit_s / 2
@@ -232,7 +233,7 @@ class _CapacitySearch:
                 else cluster.client.get_entry(view.ready[turn % len(view.ready)], *key)
             )
             with contextlib.suppress(*RETRYABLE, ThrottledError, StoppedError):
-                await unless_stopped(request, session.stop_requested)
+                await unless_stopped(request, session.stops.activity)
                 latencies[-1] = session.clock() - began
         return latencies
 

@@ -7,6 +7,7 @@ from dataclasses import replace
 from confman_tui.core.errors import UsageError
 from confman_tui.session.events import Level, Phase
 from confman_tui.session.running.preflight import check_added_users
+from confman_tui.session.running.seeding import check_volume, require_consistent_members, reset_to_seeded, seed
 from confman_tui.session.session import Session
 from confman_tui.settings.options.run_parameters import NextRuns
 from confman_tui.settings.scenarios import ReadRouting, Routing
@@ -70,36 +71,36 @@ def scaled_users(users: int, factor: float) -> int:
 
 async def choose_tier(session: Session, tier: str) -> None:
     """Remove the current tier's data and seed the given tier. Raises ClusterError or UnconfirmedVolumeError."""
-    session.check_volume(tier=tier, payload_steps=())
-    session.begin_activity()
+    check_volume(session, tier=tier, payload_steps=())
+    session.stops.begin_activity()
     await session.check_after_restart()
     dataset = session.cluster.dataset
     if tier != dataset.tier.name or not dataset.seeded:
-        if dataset.claimed:
-            await session.require_consistent_members()
+        if dataset.claim.is_held:
+            await require_consistent_members(session)
         session.report_phase(Phase.CLEANING, f"tier {dataset.tier.name}")
         await dataset.change_tier(tier)
         session.settings = dataset.settings
         session.announce_configuration()
-        if dataset.claimed and not session.stopping():
-            await session.seed()
+        if dataset.claim.is_held and not session.stopping():
+            await seed(session)
     session.report_idle()
 
 
 async def reset_data(session: Session) -> None:
     """Remove what runs have written, back to the seeded state. Raises ClusterError if writes fail."""
-    session.begin_activity()
+    session.stops.begin_activity()
     await session.check_after_restart()
     dataset = session.cluster.dataset
-    if not (dataset.claimed or session.settings.read_only):
+    if not (dataset.claim.is_held or session.settings.read_only):
         session.notice("nothing has been written yet")
         session.report_idle()
         return
     if dataset.seeded:
-        await session.require_consistent_members()
-        await session.reset_to_seeded()
+        await require_consistent_members(session)
+        await reset_to_seeded(session)
     else:
-        await session.seed()
+        await seed(session)
     if not session.stopping():
         session.notice(f"the data is as it was seeded: {len(dataset.keys):,} keys")
     session.report_idle()
@@ -107,9 +108,9 @@ async def reset_data(session: Session) -> None:
 
 async def remove_leftovers(session: Session) -> None:
     """Remove the data that earlier runs left on the cluster."""
-    session.begin_activity()
-    await session.require_consistent_members()
+    session.stops.begin_activity()
+    await require_consistent_members(session)
     session.report_phase(Phase.CLEANING, "data of earlier runs")
-    await session.cluster.dataset.remove_leftovers()
+    await session.cluster.leftovers.remove()
     if session.interactive:
         session.report_idle()

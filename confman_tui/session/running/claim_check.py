@@ -38,7 +38,7 @@ class ClaimCheck:
             finding.exit_code == EXIT_DATA_LOSS and finding.check != CHECK for finding in (*run.findings, *findings)
         )
         look_now = any(finding.exit_code == EXIT_DATA_LOSS or is_accusation(finding) for finding in findings)
-        removals = await self._dataset.claim_removals(self._started, look_now=look_now)
+        removals = await self._dataset.claim.removals_since(self._started, look_now=look_now)
         found = [
             claim_finding(str(removal.taken_by or ""), is_marked=removal.is_marked, has_expired=removal.has_expired)
             for removal in removals
@@ -59,5 +59,5 @@ class ClaimCheck:
         reader = self._read_back.node_reader(MAX_CLAIM_BYTES)
         statement = await read_claim_back(reader, removal.write, self._read_back.sources.node_count)
         if statement is None:
-            self._dataset.note_claim_found(removal)
+            self._dataset.claim.note_found(removal)
         return statement

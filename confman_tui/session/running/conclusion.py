@@ -71,7 +71,7 @@ async def verify_and_build_result(
     if run.streams.kinds_text:
         session.report_phase(Phase.VERIFYING, run.streams.kinds_text)
         with session.final_checks.bounded_step():
-            await run.streams.finish(session.stop_verifying, session.settings.wait_s)
+            await run.streams.finish(session.stops.verification, session.settings.wait_s)
     cluster.monitor.drain_writes()
     log, started = cluster.monitor.stop_recording(), outcome.first_request_at(run.plan.warmup_s)
     _note_what_was_written(cluster.dataset, run.plan, outcome, log)
@@ -92,15 +92,15 @@ async def verify_and_build_result(
         await _compute(session, lambda: add_run(log, run.plan.namespaces, run.plan.payload_bytes))
     await read_counters_back(session, run, log, read_back)
     findings = await _compute(session, lambda: run_checks(history))
-    if not session.stop_verifying.is_set():
+    if not session.stops.verification.is_set():
         await UnlistedMembers().check(cluster)
-        await cluster.monitor.wait_for_conclusive_health(session.stop_verifying.is_set)
+        await cluster.monitor.wait_for_conclusive_health(session.stops.verification.is_set)
     members += _member_problems(cluster, run, outcome.started) + run.faults.left_down_before()
     if not (run.faults.cycles or cluster.incidents.fault_tracker.log.unrecovered()):
         members += gray_failures(run.timeline.watched.health)
     await _wait_for_evidence_of_restart(session)
     cluster.monitor.conclude_observation()
-    await run.record_downtime(session.stop_verifying)
+    await run.record_downtime(session.stops.verification)
     of_cluster = filter(None, _cluster_findings(run, started, outcome.ended, session.clock(), members))
     findings += map(as_of_run_end, of_cluster)
     findings += filter(None, [_long_outage_finding(run, outcome.ended, cluster.monitor.facts.usual_election_s)])
@@ -126,9 +126,9 @@ async def verify_and_build_result(
         verification,
         cluster.dataset.registry_files,
         reads_verdict=reads,
-        planned_stop=open_ended and not session.stop_requested.is_set(),
+        planned_stop=open_ended and not session.stops.activity.is_set(),
         # quitting the dashboard stops a run as its key does
-        interrupted=session.interrupted and not session.interactive,
+        interrupted=session.stops.exiting.is_set() and not session.interactive,
     )
     return await with_failure_details(session, run, result)
 
@@ -151,7 +151,7 @@ async def _wait_for_evidence_of_restart(session: Session) -> None:
     restarts = cluster.incidents.restarts
     with session.final_checks.bounded_step():
         await cluster.monitor.wait_for(
-            lambda view: not restarts.is_undecided or not view.responding or session.stop_verifying.is_set(),
+            lambda view: not restarts.is_undecided or not view.responding or session.stops.verification.is_set(),
             EVIDENCE_WAIT_S,
         )
 

@@ -29,6 +29,7 @@ from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import MIN_WRITES_PER_S, DrillPlan, nodes_down
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import announce_run, as_current_run, new_run, plan_for
+from confman_tui.session.running.seeding import seed_if_needed
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, fault_kind_of_drill
@@ -56,17 +57,17 @@ async def run_drill(session: Session, warmup_s: float = 0.0) -> DrillEnded | Non
         raise UsageError(
             f"a drill measures write downtime, but {load.name} only reads; give it an operation that writes"
         )
-    session.begin_activity()
+    session.stops.begin_activity()
     plan = await _plan_drill(session)
     run = await _prepare_load(session, warmup_s)
     ended: DrillEnded | None = None
-    if run is not None and await run.streams.start(session.stop_requested):
+    if run is not None and await run.streams.start(session.stops.activity):
         rounds = f"{plan.rounds} round{plural_s(plan.rounds)} of {POWER_CUT if plan.power_cut else plan.kind}"
         session.report_phase(Phase.DRILL, f"rolling restart of {plan.rounds} members" if plan.members else rounds)
         announce_run(session, run, rounds=plan.rounds)
         cluster = SessionDrillHost(session, run)
         with as_current_run(session, run):
-            ended = await _drill_under_load(cluster, plan, session.stop_requested, run.plan.warmup_s)
+            ended = await _drill_under_load(cluster, plan, session.stops.activity, run.plan.warmup_s)
         ended = run.writer.write_drill(ended)
         session.tree.add_part(ended)
         session.emit(ended)
@@ -79,7 +80,7 @@ async def _prepare_load(session: Session, warmup_s: float) -> ScenarioRun | None
     if session.stopping():
         return None
     await preflight(session, [plan_for(session, session.settings.drill_scenario)], fault=session.settings.fault)
-    await session.seed_if_needed()
+    await seed_if_needed(session)
     if await session.cluster.wait_for_leader() is None or session.stopping():
         return None
     load = replace(
@@ -98,7 +99,7 @@ async def _plan_drill(session: Session) -> DrillPlan:
         raise UsageError(f"--fault {settings.fault}: {why}")
     with contextlib.suppress(StoppedError):
         await unless_stopped(
-            monitor.wait_for(lambda view: not nodes_down(view), NODES_UP_TIMEOUT_S), session.stop_requested, 0.0
+            monitor.wait_for(lambda view: not nodes_down(view), NODES_UP_TIMEOUT_S), session.stops.activity, 0.0
         )
     leader = await session.cluster.wait_for_leader()
     if leader is not None and session.cluster.demo is not None:

@@ -389,7 +389,7 @@ async def running_fault_schedule(session: Session, run: ScenarioRun) -> AsyncIte
 async def wait_for_recovery(session: Session) -> None:
     """Wait until the nodes have recovered from all faults, the wait times out, or the user stops the verification."""
     tracker = session.cluster.incidents.fault_tracker
-    stop = session.stop_verifying
+    stop = session.stops.verification
     if (unsettled := tracker.faults_in_progress()) and not stop.is_set():
         names = name_list(dict.fromkeys(tracker.injector.short_name(cycle.node) for cycle in unsettled))
         session.report_phase(Phase.VERIFYING, f"waiting for {names} to recover")

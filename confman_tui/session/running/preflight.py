@@ -18,6 +18,7 @@ from confman_tui.session.monitors.streams import check_gateway_streams, planned_
 from confman_tui.session.running.locustfiles import reject_unsupported_locustfile_options
 from confman_tui.session.running.runs import max_write_rate, planned_writes, schedule_of
 from confman_tui.session.running.schedule.targets import peer_of_step, target_nodes_of_step
+from confman_tui.session.running.seeding import require_consistent_members
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import volume
@@ -52,7 +53,7 @@ async def preflight(
     settings = session.settings
     cluster = session.cluster
     await session.check_after_restart()
-    await session.require_consistent_members()
+    await require_consistent_members(session)
     warnings: dict[str, None] = {}
     schedules: list[Schedule] = []
     for plan in plans:
@@ -169,7 +170,7 @@ def _check_schedule(injector: FaultInjector, schedule: Schedule) -> None:
 async def _check_quota(session: Session, plans: Sequence[RunPlan]) -> None:
     """Check that all runs fit into the quota together, because deleting keys frees no space."""
     dataset = session.cluster.dataset
-    space = await dataset.fetch_free_quota()
+    space = await dataset.quota.fetch()
     seeding = 0 if dataset.seeded else stored_bytes(dataset.tier.key_count, dataset.default_value_bytes)
     space.check_bytes("seeding", seeding)
     runs = sum(stored_bytes(planned_writes(plan) + plan.workload.seeded_key_count, plan.value_bytes) for plan in plans)

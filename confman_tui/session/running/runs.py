@@ -31,6 +31,7 @@ from confman_tui.session.running.locustfiles import (
 )
 from confman_tui.session.running.progress_check.monitor import ProgressMonitor, checking_progress
 from confman_tui.session.running.seeded_keys import return_to_seeded_keys, value_check_mode
+from confman_tui.session.running.seeding import reset_to_seeded, seed_if_needed
 from confman_tui.session.running.warmup import after_separate_warmup, recount_keys_after_warmup, with_warmup_keys_seeded
 from confman_tui.session.saving.quota_guard import MAX_STOP_DELAY_S
 from confman_tui.session.saving.run_load import why_load_is_fixed
@@ -203,7 +204,7 @@ async def _prepare_run(
     if session.stopping():
         return None
     if session.is_restart_unchecked:
-        await session.seed_if_needed()
+        await seed_if_needed(session)
     if cluster.dataset.maybe_overwritten and scenario.write_share < 1 and not scenario.workload.locustfile:
         session.report_phase(Phase.SEEDING, "again, after a locustfile")  # built-in reads check the seeded values
         await cluster.dataset.reseed(cluster.dataset.seeded_value_bytes)
@@ -212,7 +213,7 @@ async def _prepare_run(
             await step.prepare()
     elif settings.fresh or (settings.repeat > 1 and scenario.write_share > 0):
         # otherwise each writing run would find more entries than the one before
-        await session.reset_to_seeded()
+        await reset_to_seeded(session)
     elif fresh:
         await return_to_seeded_keys(session)
     if leader is None or session.stopping():
@@ -223,7 +224,7 @@ async def _prepare_run(
         await cluster.monitor.wait_for_normal_polling(NORMAL_POLLING_TIMEOUT_S, session.stopping)
     plan = plan_for(session, scenario, step)
     run = await new_run(session, plan, step, schedule_of(session, plan, step))
-    if session.stopping() or not await run.streams.start(session.stop_requested):
+    if session.stopping() or not await run.streams.start(session.stops.activity):
         return None
     session.report_phase(Phase.RUNNING, scenario.name)
     if run.faults.schedule:
@@ -260,7 +261,7 @@ async def new_run(
     plan = await with_warmup_keys_seeded(session, plan)
     await session.cluster.generator_monitor.prepare_run()
     entries_before = await session.cluster.count_keys(plan.workload) or 0  # None after a stop: the run will not begin
-    space = await session.cluster.dataset.fetch_free_quota() if plan.write_share else QuotaSpace()
+    space = await session.cluster.dataset.quota.fetch() if plan.write_share else QuotaSpace()
     space.check(plan.scenario, planned_writes(plan), plan.value_bytes)
     thresholds = thresholds_for_run(
         configured_thresholds(session.settings), plan.scenario, plan.users, plan.workload, session.chosen_workloads

@@ -10,6 +10,7 @@ from confman_tui.history.operation import Operation
 from confman_tui.load.run_model import RunPlan
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.events import Phase
+from confman_tui.session.running.seeding import reset_to_seeded
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
@@ -40,7 +41,7 @@ async def seeds_to_read_back(session: Session, run: ScenarioRun, history: RunHis
     limit = min(verify.sample, MAX_KEYS) if verify.mode == "sample" else MAX_KEYS
     seeds: list[Operation] = []
     # A claim that vanished during the run marks the tier as unseeded. The claim check decides whose fault that is.
-    was_seeded = dataset.seeded or await dataset.claim_removals(history.started, look_now=False)
+    was_seeded = dataset.seeded or await dataset.claim.removals_since(history.started, look_now=False)
     if was_seeded and not dataset.maybe_overwritten:
         seeds += tier_seeds(run.plan.keys, run.plan.seeded_bytes, limit, dataset.seeded_at)
     # the overwrites and deletes that a lost worker never reported would look like losses
@@ -59,7 +60,7 @@ async def return_to_seeded_keys(session: Session) -> None:
         session.report_phase(Phase.CLEANING, "back to the seeded state")
         await dataset.remove_keys_of_runs()
     else:
-        await session.reset_to_seeded()
+        await reset_to_seeded(session)
 
 
 def _was_disturbed(cluster: ClusterConnection, since: float) -> bool:

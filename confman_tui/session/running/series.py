@@ -6,6 +6,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import groupby
 from typing import Any
 
@@ -18,6 +19,7 @@ from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import Level, Phase, SeriesEnded, SeriesStepEnded, SweepRefused
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import SeriesStep, effective_settings, plan_for, run_scenario
+from confman_tui.session.running.seeding import check_volume, reset_to_seeded, seed_if_needed
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import SWEEP
@@ -98,14 +100,14 @@ async def run_scenarios_in_turn(
     are named in ``fresh``, a writing one or the first of the suite starts from the seeded data.
     Raises UsageError if a pre-run check fails, ClusterError without leader or seed data."""
     refuse_writes(session.settings.read_only, names)
-    session.begin_activity()
+    session.stops.begin_activity()
     plans = [
         plan_for(session, scenario, step)
         for scenario in map(session.settings.scenario, names)
         for step in _steps_by_value(session, scenario).values() or [None]
     ]
     await preflight(session, plans * session.settings.repeat)
-    await session.seed_if_needed()
+    await seed_if_needed(session)
     done: list[ScenarioResult] = []
     for is_in_suite, group in groupby(names, lambda name: suite is None or name in suite):
         scenarios = [session.settings.scenario(name) for name in group]
@@ -145,7 +147,7 @@ async def _run_steps(session: Session, scenario: Scenario) -> None:
     """Run one scenario at each user count, rate or payload. A writing scenario starts each run from the seeded data,
     because costs grow with the key count. Finished steps are saved even after a ClusterError."""
     settings = session.settings
-    session.check_volume(scenario_names=(scenario.name,))
+    check_volume(session, scenario_names=(scenario.name,))
     kind, wanted = _series_kind_and_values(settings)
     of_payloads = kind is SeriesKind.PAYLOAD
     length = settings.duration_s or settings.step_s
@@ -179,7 +181,7 @@ def _steps_by_value(session: Session, scenario: Scenario) -> dict[int, SeriesSte
     settings = session.settings
     kind, wanted = _series_kind_and_values(settings)
     of_payloads = kind is SeriesKind.PAYLOAD
-    reset = session.reset_to_seeded if scenario.write_share > 0 or settings.fresh else None
+    reset = partial(reset_to_seeded, session) if scenario.write_share > 0 or settings.fresh else None
     return {
         value: SeriesStep(
             label=_step_label(number, len(wanted), step_value_text(kind, value) if of_payloads else ""),
@@ -214,19 +216,19 @@ async def run_sweep(session: Session) -> None:
     """Measure reads and writes at several key counts. Raises UsageError if the sizes or the number of users are not
     possible here, and ClusterError without a leader or if writes fail."""
     refuse_writes(session.settings.read_only, SWEEP_SCENARIOS)
-    session.begin_activity()
+    session.stops.begin_activity()
     step = SeriesStep("", "", DEFAULT_SWEEP_RUN_S)
-    session.check_volume(command=SWEEP)
+    check_volume(session, command=SWEEP)
     dataset, sizes = session.cluster.dataset, session.settings.entries
     held = await session.cluster.count_keys() or 0
-    (await dataset.fetch_free_quota()).check("the sweep", sizes[-1] - held, dataset.default_value_bytes)
+    (await dataset.quota.fetch()).check("the sweep", sizes[-1] - held, dataset.default_value_bytes)
     await preflight(
         session,
         [plan_for(session, session.settings.scenario(name), step) for name in SWEEP_SCENARIOS] * len(sizes),
         scheduled=False,
         extra_keys=max(0, sizes[-1] - dataset.tier.key_count),
     )
-    await session.seed_if_needed()
+    await seed_if_needed(session)
     if not session.stopping():
         try:
             await _run_sweep_steps(session)
@@ -279,7 +281,7 @@ async def _run_sweep_steps(session: Session) -> None:
 
 async def _remove_sweep_keys(session: Session) -> None:
     """Remove the sweep's keys, even if the user stopped it. Do nothing at shutdown, which removes all data anyway."""
-    if not session.interrupted:
+    if not session.stops.exiting.is_set():
         session.report_phase(Phase.CLEANING, "the sweep's keys")
         await session.cluster.dataset.remove_extra_keys()
 

@@ -16,8 +16,8 @@ from confman_tui.cluster.membership import RaftMember
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import StopCause, Verification
 from confman_tui.results.findings import UNVERIFIED_WRITES_NOTE
-from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.events import Phase, VerificationEnded
+from confman_tui.session.progress_reporter import ProgressReporter
 from confman_tui.session.running.claim_check import ClaimCheck
 from confman_tui.session.running.read_back.counter_reads import read_counters
 from confman_tui.session.running.read_back.sources import RunReadBack
@@ -52,7 +52,7 @@ async def verify_run(
         payload_bytes=max(run.plan.payload_bytes, tier_value_bytes),
         entries_before=run.entries_before,
         progress=ProgressReporter(Phase.VERIFYING, session.emit, session.clock),
-        stop=session.stop_verifying,
+        stop=session.stops.verification,
         clock=session.clock,
         skipped_nodes=sources.absent,
         patience=read_back.patience,
@@ -60,7 +60,7 @@ async def verify_run(
         violations=violations,
         has_other_members=any(member.voter for member in sources.unreadable_members),
     )
-    if verification.unread and session.stop_verifying.is_set():
+    if verification.unread and session.stops.verification.is_set():
         verification = replace(verification, stop_cause=session.final_checks.stop_cause or StopCause.SKIPPED)
     if await claim.excuses([durability_finding(verification)]):
         verification = without_losses(verification, expired=have_keys_expired(run.findings))

@@ -25,9 +25,9 @@ from confman_tui.results.reasons.late_phantoms import amended_by_late_writes, wi
 from confman_tui.results.reasons.statements import LateWaitSkipped, RejectedWritesUnread
 from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.session.cluster_access.connection import ClusterConnection
-from confman_tui.session.cluster_access.dataset import ProgressReporter
 from confman_tui.session.events import Event, LateWritesFound, Phase, PhaseChanged, RunAmended
 from confman_tui.session.final_checks import FinalChecks
+from confman_tui.session.progress_reporter import ProgressReporter
 from confman_tui.session.result_tree import ResultTree
 from confman_tui.session.saving.node_data import with_note_on_late_failure
 from confman_tui.session.saving.run_recorder import ScenarioRun

@@ -32,11 +32,7 @@ from confman_tui.results.shown_names import NodeNames, display_names
 from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.statistics.trend import TrendDetector
 from confman_tui.results.thresholds.grammar import Threshold
-from confman_tui.results.timeline.incident_text import (
-    fault_text,
-    rate_change_text,
-    user_change_text,
-)
+from confman_tui.results.timeline.incident_text import fault_text, rate_change_text, user_change_text
 from confman_tui.results.timeline.node_times import node_times
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.session.cluster_access.connection import ClusterConnection
@@ -227,7 +223,7 @@ class ScenarioRun:
         return unexplained_failures(self.failures.of_cluster, [*self.faults.periods(), *elections])
 
     def _stop_before_quota_is_full(self, sample: SecondSample) -> None:
-        fits = self._quota_guard.add_second(sample.writes_ok, self._cluster.dataset.estimated_free_quota)
+        fits = self._quota_guard.add_second(sample.writes_ok, self._cluster.dataset.quota.estimate)
         if not (self._quota_stop_reason or self.outcome or fits):
             self._quota_stop_reason = "its writes were about to use up the cluster's quota"
             self._emit(NoticeGiven(Level.WARNING, f"{self.name} is stopped: {self._quota_stop_reason}", self._clock()))

@@ -41,7 +41,7 @@ class StatusSession:
         self._cluster: MonitoredCluster | None = None
 
     async def connect(self) -> MonitoredCluster:
-        """Find or start the cluster, and begin to poll it. Raises as `Session.connect` does."""
+        """Find or start the cluster, and begin to poll it. Raises as `opening.connect` does."""
         with environment_hint(self.settings):
             return await self._connect()
 

@@ -8,12 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from confman_tui.cluster.health.model import Problem
-from confman_tui.core.errors import (
-    EXIT_NO_CLUSTER,
-    EXIT_THRESHOLD,
-    Reason,
-    UsageError,
-)
+from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_THRESHOLD, Reason, UsageError
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.saved import watch_page
 from confman_tui.presentation.page import ResultPage
@@ -27,16 +22,12 @@ from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint
 from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.commands import READ_ONLY_TEXT
-from confman_tui.session.events import (
-    Event,
-    Sink,
-)
+from confman_tui.session.events import Event, Sink
 from confman_tui.session.session import CLEANUP_TIMEOUT_S, Session
 from confman_tui.session.watch.metrics_endpoint import MetricsEndpoint
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.session.watch.watch_findings import watch_findings
 from confman_tui.settings import Settings
-from confman_tui.storage.files.output_folder import check_writable
 
 
 def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, **options: Any) -> Session:
@@ -47,7 +38,7 @@ def session_for(settings: Settings, emit: Sink, make_demo: MakeDemo, **options: 
 
 
 class WatchSession(Session):
-    """A read-only session: `open` only finds the nodes, whether or not any of them leads."""
+    """A read-only session, which has no load and draws its verdict from the polls."""
 
     def __init__(self, settings: Settings, emit: Sink, make_demo: MakeDemo, **options: Any) -> None:
         super().__init__(settings, emit, make_demo, **options)
@@ -63,31 +54,18 @@ class WatchSession(Session):
     def _record_for_result(self, event: Event) -> None:
         self._timeline.add_event(event)
 
-    async def open(self, *, demo: bool = False) -> None:
-        """Find the nodes and start polling. Raises UsageError for an unusable address, output folder or ``--listen``,
-        and ClusterError for a wrong system or an untrusted certificate."""
-        if self.is_open:
-            return
-        self.begin_activity()
-        check_writable(self.settings.output_dir)
-        await self.saver.collect_environment()
-        cluster = await self.connect(demo=demo or self.settings.demo)
-        self.announce_configuration()
+    def begin_watch(self) -> None:
+        """Serve and save what the polls show. Raises UsageError for an unusable ``--listen``."""
         if self.settings.listen is not None and self._prometheus_endpoint is None:
             self._prometheus_endpoint = MetricsEndpoint(
                 self.settings.listen, self.watched, self.requests_sent, self.clock
             )
             self.notice(f"metrics for Prometheus at {self._prometheus_endpoint.url}")
         self.saver.begin_watch(self.settings)
-        self._unlisted_task = asyncio.create_task(self._unlisted_members.check_forever(cluster))
-        self.is_open = True
-        self.report_idle()
+        self._unlisted_task = asyncio.create_task(self._unlisted_members.check_forever(self.cluster))
 
     def require_writable(self) -> None:
         raise UsageError(READ_ONLY_TEXT)
-
-    def _start_engine(self) -> None:
-        """Do nothing: read-only monitoring generates no load."""
 
     @property
     def verdict(self) -> Verdict:

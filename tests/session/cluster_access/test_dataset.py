@@ -9,14 +9,8 @@ import pytest
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import EXIT_SAVE_FAILED, ClusterError
-from confman_tui.session.events import (
-    LeftoversFound,
-    Level,
-    NoticeGiven,
-    Phase,
-    PhaseChanged,
-    ProgressMade,
-)
+from confman_tui.session.events import LeftoversFound, Level, NoticeGiven, Phase, PhaseChanged, ProgressMade
+from confman_tui.session.opening import open_cluster
 from confman_tui.session.running import changes
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.workloads.data.lease import LeaseHeldError, TierLease
@@ -75,11 +69,11 @@ async def test_keys_of_other_programs_are_reported_and_left_alone(cluster):
             await client.put_namespace(cluster.urls[0], name)
         async with benchmark(cluster) as (session, recorded):
             with pytest.raises(LeaseHeldError, match="Bench-Small-001"):
-                await session.open()
+                await open_cluster(session)
         assert namespaces(cluster) == {"theirs", "Bench-Small-001"}
         await client.delete_namespace(cluster.urls[0], "Bench-Small-001")
         async with benchmark(cluster) as (session, recorded):
-            await session.open()
+            await open_cluster(session)
             said = [event.text for event in recorded.of(NoticeGiven)]
             assert "the cluster holds 1 namespace of others; the benchmark writes under bench-small-…" in said
         assert namespaces(cluster) == {"theirs"}
@@ -89,7 +83,7 @@ async def test_keys_of_other_programs_are_reported_and_left_alone(cluster):
 async def test_fresh_gives_each_scenario_the_same_entries(cluster):
     async with benchmark(cluster) as (session, _):
         session.settings = replace(session.settings, fresh=True)
-        await session.open()
+        await open_cluster(session)
         results = await run_scenarios_in_turn(session, ["write-10u", "read-1u", "write-1u"])
         assert {result.entries_before for result in results} == {100}
         assert results[0].outcome.requests > 0
@@ -98,7 +92,7 @@ async def test_fresh_gives_each_scenario_the_same_entries(cluster):
 
 async def test_a_leader_that_dies_before_the_entries_are_counted_ends_no_run(cluster):
     async with benchmark(cluster) as (session, _):
-        await session.open()
+        await open_cluster(session)
         set_leader(cluster, None)
         counting = asyncio.create_task(run_scenarios_in_turn(session, ["read-1u"]))
         asyncio.get_running_loop().call_later(1.0, set_leader, cluster, 1)
@@ -109,7 +103,7 @@ async def test_a_leader_that_dies_before_the_entries_are_counted_ends_no_run(clu
 
 async def test_a_tier_in_use_leaves_the_present_one_as_it_is(cluster, monkeypatch):
     async with benchmark(cluster) as (session, _):
-        await session.open()
+        await open_cluster(session)
         seeded = namespaces(cluster)
 
         async def held(*arguments):
@@ -129,7 +123,7 @@ async def test_a_tier_in_use_leaves_the_present_one_as_it_is(cluster, monkeypatc
 
 async def test_another_tier_takes_the_place_of_the_first(cluster):
     async with benchmark(cluster) as (session, _):
-        await session.open()
+        await open_cluster(session)
         await changes.choose_tier(session, "large")
         held = namespaces(cluster)
         assert not {name for name in held if name.startswith("bench-small")}
@@ -139,7 +133,7 @@ async def test_another_tier_takes_the_place_of_the_first(cluster):
 
 async def test_a_change_of_tier_that_is_stopped_keeps_what_is_there_ours(cluster):
     async with benchmark(cluster) as (session, recorded):
-        await session.open()
+        await open_cluster(session)
         recorded.when(cleaning, session.stop)
         await changes.choose_tier(session, "large")
         assert session.settings.tier == "small"
@@ -152,7 +146,7 @@ async def test_a_change_of_tier_that_is_stopped_keeps_what_is_there_ours(cluster
 async def test_removing_leftovers_that_is_stopped_claims_nothing(cluster):
     cluster.namespaces.update({f"bench-large-{number:03d}": "left" for number in range(20)})
     async with benchmark(cluster) as (session, recorded):
-        await session.open()
+        await open_cluster(session)
         recorded.when(cleaning, session.stop)
         await changes.remove_leftovers(session)
         assert recorded.of(NoticeGiven)[-1].level is Level.WARNING
@@ -169,16 +163,16 @@ async def test_a_search_that_is_stopped_opens_nothing(cluster):
     async with benchmark(cluster) as (session, recorded):
         recorded.when(lambda event: isinstance(event, PhaseChanged) and event.phase is Phase.FINDING, session.stop)
         with pytest.raises(ClusterError, match="stopped"):
-            await session.open()
+            await open_cluster(session)
         assert not session.is_open
-        await session.open()
+        await open_cluster(session)
         assert session.is_open
     assert namespaces(cluster) == set()
 
 
 async def test_waiting_for_a_leader_before_a_run_is_shown_and_can_be_stopped(cluster):
     async with benchmark(cluster) as (session, recorded):
-        await session.open()
+        await open_cluster(session)
         set_leader(cluster, None)
         await until(lambda: session.cluster.monitor.view.leader is None)
         recorded.when(lambda event: isinstance(event, ProgressMade) and event.activity is Phase.WAITING, session.stop)
@@ -198,7 +192,7 @@ async def test_a_run_that_can_not_begin_leaves_the_probe_as_it_was(cluster, monk
         raise ClusterError("it can't begin")
 
     async with benchmark(cluster) as (session, _):
-        await session.open()
+        await open_cluster(session)
         with monkeypatch.context() as patch:
             patch.setattr(session.engine, "run", broken)
             with pytest.raises(ClusterError, match="can't begin"):
@@ -209,7 +203,7 @@ async def test_a_run_that_can_not_begin_leaves_the_probe_as_it_was(cluster, monk
 
 async def test_a_run_without_a_folder_still_has_results(cluster, tmp_path):
     async with benchmark(cluster) as (session, _):
-        await session.open()
+        await open_cluster(session)
         shutil.rmtree(tmp_path / "results")
         (tmp_path / "results").touch()
         (result,) = await run_scenarios_in_turn(session, ["read-1u"])
@@ -228,8 +222,8 @@ async def test_a_cluster_that_was_lost_while_seeding_can_be_tried_again(cluster,
         with monkeypatch.context() as patch:
             patch.setattr("confman_tui.workloads.data.seeding.seed", lost)
             with pytest.raises(ClusterError, match="accepted no request"):
-                await session.open()
-        await session.open()
+                await open_cluster(session)
+        await open_cluster(session)
         assert session.is_open
     assert namespaces(cluster) == set()
 
@@ -237,7 +231,7 @@ async def test_a_cluster_that_was_lost_while_seeding_can_be_tried_again(cluster,
 async def test_seeding_that_is_stopped_goes_on_with_the_next_run(cluster):
     async with benchmark(cluster) as (session, recorded):
         recorded.when(lambda event: isinstance(event, ProgressMade) and event.activity is Phase.SEEDING, session.stop)
-        await session.open()
+        await open_cluster(session)
         assert session.is_open
         (result,) = await run_scenarios_in_turn(session, ["read-1u"])
         assert result.entries_before == 100

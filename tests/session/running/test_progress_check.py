@@ -18,6 +18,7 @@ from confman_tui.checks.progress.progress_statements import (
 from confman_tui.results.hunt.model import ViolationKind
 from confman_tui.results.hunt.violations import violations_in
 from confman_tui.session.running.runs import run_scenario
+from confman_tui.session.running.seeding import seed_if_needed
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.wording.finding_text import read_statement
@@ -179,7 +180,7 @@ async def test_reads_that_the_store_swallows_once_do_not_delay_the_end_by_a_whol
 async def test_a_stop_by_the_user_leaves_a_stuck_node_undecided():
     line = f"{TRIAL} --wait 20s {TWO_POWER_CUTS}"
     async with BehindAfterFirstRestart() as cluster, open_session(line, cluster) as (session, _):
-        await session.seed_if_needed()
+        await seed_if_needed(session)
         asyncio.get_running_loop().call_later(8, session.stop)
         result = await run_scenario(session, session.settings.scenario(session.settings.scenario_names[0]))
     found = statement_of(result)

@@ -294,7 +294,7 @@ async def test_a_run_stopped_in_its_warm_up_counts_from_its_first_request_and_ha
     line = "--warmup 60 --duration 5 --faults 'kill leader @1s for 1s'"
     async with SimulatedCluster(outage_s=0.8) as cluster, open_session(line, cluster) as (session, recorded):
         for _ in range(2):
-            session.begin_activity()
+            session.stops.begin_activity()
             last = len(recorded.of(SampleRecorded)) + 6
             recorded.when(lambda event, last=last: len(recorded.of(SampleRecorded)) == last, session.stop)
             (result,) = await run_scenarios_in_turn(session, ["write-10u"])

@@ -15,6 +15,7 @@ from confman_tui.load.metrics.histogram import HIGHEST_US, LOWEST_US, SIGNIFICAN
 from confman_tui.session.event_log.event_reader import EventsReader
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.events import NoticeGiven, SampleRecorded, ScenarioEnded, ScenarioStarted
+from confman_tui.session.opening import open_cluster
 from confman_tui.session.running import changes
 from confman_tui.session.running.series import run_scenarios_in_turn, run_sweep
 from confman_tui.session.saving.run_saver import manifest_fields_of_plan
@@ -40,7 +41,7 @@ async def opened(home, *flags):
     with LyingCluster(lambda *_: None) as cluster:
         session = Session(settings_for(cluster.nodes, home, *flags), recorded, make_demo)
         try:
-            await session.open()
+            await open_cluster(session)
             yield session, recorded
         finally:
             await session.close()

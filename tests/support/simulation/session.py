@@ -11,6 +11,7 @@ from confman_tui import cli, headless
 from confman_tui.headless_status import run_status_session
 from confman_tui.session.events import ScenarioEnded
 from confman_tui.session.line_printer import WarningsOnlyPrinter
+from confman_tui.session.opening import open_cluster
 from confman_tui.session.running.activities import Activity, ActivityRunner
 from confman_tui.session.session import Session
 from confman_tui.session.watch.status_session import StatusSession
@@ -54,7 +55,7 @@ async def open_session(line, cluster, *, interactive=False):
     recorded = RecordedEvents()
     session = simulated_session(settings_of(line, cluster), recorded, cluster, interactive=interactive)
     try:
-        await session.open()
+        await open_cluster(session)
         yield session, recorded
     finally:
         await session.close()

@@ -7,6 +7,7 @@ import random
 
 import pytest
 
+from confman_tui.session.opening import open_cluster
 from tests.support.simulation.cluster import SimulatedCluster
 from tests.support.simulation.loop import SimulatedLoop, simulated_now
 from tests.support.simulation.session import settings_of, simulated_session
@@ -23,7 +24,7 @@ def simulated_story(folder, line, activity):
                 settings, lambda event: story.append((simulated_now(), event)), cluster, interactive=True
             )
             try:
-                await session.open()
+                await open_cluster(session)
                 await activity(session)
                 return list(story)
             finally:

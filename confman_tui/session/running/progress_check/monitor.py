@@ -95,7 +95,7 @@ class ProgressMonitor:
                 self._session.engine.stop_run()
 
     def _observe(self) -> None:
-        if self._session.stop_verifying.is_set():
+        if self._session.stops.verification.is_set():
             self.tracker.stop()
         situation = self._situation()
         removed = {fault.node for fault in situation.faults if fault.kind.removes_node}
@@ -143,7 +143,7 @@ class ProgressMonitor:
 
     async def _end_recoveries(self) -> None:
         """Keep the later checks from giving the nodes their time to recover once more."""
-        stop = self._session.stop_verifying
+        stop = self._session.stops.verification
         faults = self._session.cluster.incidents.fault_tracker
         if self.tracker.situation.faults:
             await self._monitor.wait_for(

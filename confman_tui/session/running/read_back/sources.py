@@ -23,7 +23,7 @@ class RunReadBack:
         undisturbed_since = max([outcome.ended, *(fault.at for fault in cluster.incidents.faults)])
         waited_s = session.clock() - undisturbed_since
         self.patience = Patience(
-            self._status, session.stop_verifying, wait_s=session.settings.wait_s, waited_s=waited_s
+            self._status, session.stops.verification, wait_s=session.settings.wait_s, waited_s=waited_s
         )
         self.sources = sources_without((), cluster.monitor.view, self.replicas)
         self._has_begun = False

@@ -53,7 +53,7 @@ class MonitoredStatus(CatchUpStatus):
         """Return the nodes that the polls show behind, and those whose own copy is, where a read would not wait."""
         if self._replicas.copies_may_lag:
             with suppress(StoppedError):
-                await unless_stopped(self._find_unready_copies(), self._session.stop_verifying, 0.0)
+                await unless_stopped(self._find_unready_copies(), self._session.stops.verification, 0.0)
         return self._unless_user_quit(self._unready_copies | self._behind_in_polls())
 
     async def _find_unready_copies(self) -> None:
@@ -129,7 +129,7 @@ class MonitoredStatus(CatchUpStatus):
 
     def _unless_user_quit(self, standings: dict[str, NodeStanding]) -> dict[str, NodeStanding]:
         """Give up on the nodes that are behind soon after the user has quit. What they lack then proves nothing."""
-        if not self._session.user_quit.is_set() or self._session.clock() - self._began < _WAIT_ON_QUIT_S:
+        if not self._session.stops.user_quit.is_set() or self._session.clock() - self._began < _WAIT_ON_QUIT_S:
             return standings
         return {node: replace(standing, may_recover=False) for node, standing in standings.items()}
 

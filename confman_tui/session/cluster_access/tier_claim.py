@@ -1,0 +1,111 @@
+"""This program's claim on a tier, which keeps other benchmarks away from the same keys."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from confman_tui.clients.client import ClusterClient
+from confman_tui.core import paths
+from confman_tui.core.clock import Clock
+from confman_tui.core.errors import UsageError
+from confman_tui.session.events import Level, NoticeGiven, Sink
+from confman_tui.session.monitors.cluster_monitor import Monitor
+from confman_tui.storage.files.output_folder import os_error_text
+from confman_tui.workloads.data.lease import ClaimRemoval, TierLease
+
+
+class TierClaim:
+    """Holds the lease of at most one tier, and tells the user if it disappears. Nothing is written without it."""
+
+    def __init__(
+        self,
+        client: ClusterClient,
+        monitor: Monitor,
+        emit: Sink,
+        clock: Clock,
+        last_absent_at: Callable[[], float | None],
+    ) -> None:
+        self.is_read_back_due: Callable[[], bool] = bool
+        """Returns whether a restart's read-back is still to decide what became of the claim and the keys."""
+        self._client = client
+        self._monitor = monitor
+        self._emit = emit
+        self._clock = clock
+        self._last_absent_at = last_absent_at
+        self._tier = ""
+        self._lease: TierLease | None = None
+
+    @property
+    def is_held(self) -> bool:
+        return self._lease is not None
+
+    @property
+    def lease(self) -> TierLease:
+        assert self._lease is not None, "the tier is not claimed"
+        return self._lease
+
+    def _notice(self, text: str, level: Level = Level.INFO) -> None:
+        self._emit(NoticeGiven(level, text, self._clock()))
+
+    async def acquire_lease(self, tier: str) -> TierLease:
+        """Reserve a tier for `hold`. Raises ClusterError, naming the owner, if it is taken."""
+        folder = paths.writable_folder_or_fallback(paths.runtime_dir())
+        try:
+            lease = await TierLease.acquire(
+                self._client,
+                lambda: self._monitor.view.write_endpoint,
+                self._monitor.nodes,
+                tier,
+                folder,
+                self._notice,
+                self._clock,
+            )
+        except OSError as error:
+            raise UsageError(f"the folder {folder} can't hold a lock: {os_error_text(error)}") from error
+        lease.on_removal = self._report_removal
+        lease.is_read_back_due = self.is_read_back_due
+        return lease
+
+    def hold(self, tier: str, lease: TierLease) -> None:
+        self._tier = tier
+        self._lease = lease
+
+    def _report_removal(self, removal: ClaimRemoval) -> None:
+        claim = f"our claim on tier {self._tier}"
+        if removal.is_explained:
+            self._notice(f"{claim} is gone from the cluster: its keys may be too", Level.WARNING)
+        elif (self._last_absent_at() or 0.0) >= removal.last_seen_at:
+            self._notice(f"{claim} is missing since all nodes were away", Level.WARNING)
+        else:
+            self._notice(f"a read did not find {claim}: the read was stale, or keys are gone", Level.WARNING)
+
+    def note_found(self, removal: ClaimRemoval) -> None:
+        """Forget a removal that the read-back has disproved."""
+        if self._lease is not None:
+            self._lease.removals.remove(removal)
+            self._notice(f"our claim on tier {self._tier} is there: the read that missed it was stale")
+
+    async def removals_since(self, since: float, *, look_now: bool) -> list[ClaimRemoval]:
+        """Return the removals of the tier's claim that were noticed since then; renewals notice them within seconds."""
+        if self._lease is None:
+            return []
+        if look_now:
+            await self._lease.check()
+        return await self._lease.removals_since(since)
+
+    async def require_not_taken(self) -> None:
+        if self._lease is not None:
+            await self._lease.require_not_taken()
+
+    async def release(self) -> None:
+        lease = self._lease
+        self._lease = None
+        if lease is not None:
+            await lease.release()
+
+    def close(self) -> None:
+        """Release the local lock that reserves the tier on this machine; the reservation on the cluster stays."""
+        lease = self._lease
+        self._lease = None
+        if lease is not None:
+            lease.release_local_lock()

@@ -1,0 +1,78 @@
+"""Seeds the cluster for runs, and resets it to that state, after the checks that must precede any write."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+from confman_tui.clients.leader_requests import StoppedError, unless_stopped
+from confman_tui.session.cluster_access.data_hashes import compare_and_describe, with_data_compared
+from confman_tui.session.cluster_access.one_cluster import refuse_inconsistent_members
+from confman_tui.session.events import Phase
+from confman_tui.session.session import Session
+from confman_tui.settings import volume
+from confman_tui.settings.volume import SeedVolume
+from confman_tui.systems.signs import signs_of
+
+
+def check_volume(session: Session, **changes: Any) -> None:
+    """Raise UnconfirmedVolumeError if the settings with ``changes`` would seed more than the user confirmed."""
+    volume.check(replace(session.settings, **changes), session.confirmed_bytes)
+
+
+async def seed(session: Session) -> None:
+    """Write the data set's keys; if stopped, it counts as unseeded. May raise UnconfirmedVolumeError."""
+    check_volume(session, payload_steps=())
+    await session.check_after_restart()
+    await require_consistent_members(session)
+    dataset = session.cluster.dataset
+    if session.settings.read_only:
+        session.report_phase(Phase.SEEDING, f"keys of {', '.join(dataset.namespaces)}")
+    else:
+        session.report_phase(
+            Phase.SEEDING,
+            f"tier {dataset.tier.name}, {SeedVolume(dataset.tier.key_count, dataset.default_value_bytes)}",
+        )
+    if await begin_writing(session):
+        await dataset.seed()
+
+
+async def seed_if_needed(session: Session) -> None:
+    """Seed the data if it is missing. Run all safety checks first: this is the first write to a user's cluster."""
+    await session.check_after_restart()
+    if not session.cluster.dataset.seeded and not session.stops.exiting.is_set():
+        await seed(session)
+
+
+async def reset_to_seeded(session: Session) -> None:
+    """Remove what runs have written since seeding."""
+    session.report_phase(Phase.CLEANING, "back to the seeded state")
+    await session.cluster.dataset.reset()
+
+
+async def begin_writing(session: Session) -> bool:
+    """Reserve the tier (data set size) and start the write probe, if not yet done. Return False if stopped."""
+    dataset = session.cluster.dataset
+    if not (dataset.claim.is_held or session.settings.read_only):
+        try:
+            await unless_stopped(dataset.claim_tier(), session.stops.activity)
+        except StoppedError:
+            return False
+        session.cluster.monitor.observer.start_probe()
+    return True
+
+
+async def require_consistent_members(session: Session) -> None:
+    """Raise UsageError if the members contradict each other, for example in their data hashes. Call it before
+    writing. Once the hashes were found equal, they are not compared again."""
+    cluster = session.cluster
+    if cluster.demo is not None or session.settings.read_only or signs_of(cluster.system) is None:
+        return
+    health = await cluster.monitor.wait_for_conclusive_health(session.stopping)
+    if len(set(cluster.monitor.health.tracker.agreement.hashes.values())) > 1 and not session.stopping():
+        await compare_and_describe(cluster)  # a member may have been replaced since
+        health = cluster.monitor.health.refresh(cluster.monitor.view)
+    elif not cluster.has_compared_hashes and not session.stopping():
+        health = await with_data_compared(cluster, health, user_requested=False)
+    refuse_inconsistent_members(health)
+    cluster.has_compared_hashes = True
