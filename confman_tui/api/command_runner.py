@@ -17,7 +17,7 @@ from confman_tui.api.node_steps import STEPS, NodeSteps
 from confman_tui.api.pipe_messages import CONNECT, WITHOUT_CLUSTER, CommandReply, CommandRequest, FlagValues
 from confman_tui.core import errors
 from confman_tui.faults.control import DemoControl
-from confman_tui.launch.node_processes import ProcessCluster
+from confman_tui.launch.process_cluster import ProcessCluster
 from confman_tui.presentation.printed_summary import CommandOutput
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.results.verdict import Verdict

@@ -10,7 +10,7 @@ from urllib.parse import unquote
 
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_INTERRUPTED, EXIT_OK, ClusterError
-from confman_tui.launch.node_processes import ProcessCluster
+from confman_tui.launch.process_cluster import ProcessCluster
 from confman_tui.systems import SYSTEMS
 from confman_tui.systems.placeholders import API_KEY_FILE, SETUP_FOLDER
 

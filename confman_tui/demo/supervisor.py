@@ -15,7 +15,7 @@ from confman_tui.faults.control import FaultRefusedError
 from confman_tui.launch.data_folder import DataFolder
 from confman_tui.launch.exit_codes import EXIT_DAMAGED
 from confman_tui.launch.node_process import NodeProcess
-from confman_tui.launch.node_processes import ProcessCluster
+from confman_tui.launch.process_cluster import ProcessCluster
 
 COMPACT_AFTER = 10_000
 """The default number of log entries after which a node writes a snapshot and compacts its log."""

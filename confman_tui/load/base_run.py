@@ -11,7 +11,9 @@ from gevent.event import Event
 
 from confman_tui.core.clock import now
 from confman_tui.load.locust_support.locust_csv import CsvFiles
-from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
+from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.load.run_model.sample import SecondSample
 
 TICK_S = 0.05
 """The period of the timer that measures the event-loop lag and detects stalled requests."""

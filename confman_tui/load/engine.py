@@ -16,7 +16,9 @@ from typing import TYPE_CHECKING, Any, TypeVar, cast
 from confman_tui.clients.redirects import NO_ALIASES
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.locust_support.locust_setup import LogCapture, LogStream, prepare_locust
-from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
+from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.load.run_model.sample import EngineHealth, SecondSample
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.workers.plan import WaitProgress, WorkerPlan
 

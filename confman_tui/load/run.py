@@ -26,7 +26,9 @@ from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.open_files import raise_open_file_limit
-from confman_tui.load.run_model import LOCUST_ROWS, EngineHealth, RunOutcome, RunPlan, SecondSample
+from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.load.run_model.plan import LOCUST_ROWS, RunPlan
+from confman_tui.load.run_model.sample import EngineHealth, SecondSample
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.load.transport.node_socket import CONNECTION_TIMEOUT_S

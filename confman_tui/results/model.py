@@ -27,7 +27,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.generator_use import GeneratorUse
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.load.run_model import RunOutcome
+from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.disruptions import NodeTime, Outage, RunFault
 from confman_tui.settings.options.run_parameters import UsedParameters

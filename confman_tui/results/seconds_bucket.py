@@ -8,7 +8,8 @@ from dataclasses import dataclass, field, replace
 from typing import Self
 
 from confman_tui.core.percentiles import ShownPercentiles
-from confman_tui.load.run_model import SLICES_PER_S, Cause, SecondSample, Slice
+from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.sample import SLICES_PER_S, SecondSample, Slice
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,7 +16,7 @@ from confman_tui.elections.events import LoggedEvent
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
-from confman_tui.load.run_model import SecondSample
+from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.results.model import DrillEnded as DrillEnded
 from confman_tui.results.model import DrillRound as DrillRound
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, ThresholdOutcome

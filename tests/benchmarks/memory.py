@@ -132,7 +132,7 @@ class FedEngine:
         from dataclasses import replace
 
         from confman_tui.load import users
-        from confman_tui.load.run_model import Cause
+        from confman_tui.load.run_model.causes import Cause
         from confman_tui.load.transport import failures
 
         clock, begun = self._clock, self._clock.now
@@ -209,7 +209,7 @@ class MadeUp:
 
 def run_plan(kind: str, seconds: int) -> Any:
     """The hour's plan."""
-    from confman_tui.load.run_model import RunPlan
+    from confman_tui.load.run_model.plan import RunPlan
     from confman_tui.settings.payload_kinds import PayloadKind
     from confman_tui.settings.scenarios import Target
 

@@ -14,7 +14,8 @@ import pytest
 
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector
-from confman_tui.load.run_model import Cause, SecondSample
+from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.settings.scenarios import Target
 from confman_tui.workloads.data.seeded_values import seeded_value
 from tests.support.hostile_servers import Asked, HostileServer, drip, endless, honest, http

@@ -8,7 +8,7 @@ from confman_tui.core.clock import now
 from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.load.metrics.second_counts import NO_NODE
 from confman_tui.load.metrics.totals import RunTotals
-from confman_tui.load.run_model import UNKNOWN_NODE
+from confman_tui.load.run_model.sample import UNKNOWN_NODE
 from confman_tui.load.targets import Targets
 from confman_tui.load.workers.master_side.merge import SecondsMerger
 from tests.support.load_runs import plan, run, second_of

@@ -21,7 +21,9 @@ from confman_tui.load.metrics.saturation import (
     bottleneck_of_second,
     exceeded_limit,
 )
-from confman_tui.load.run_model import Cause, RunPlan, SecondSample
+from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.settings.scenarios import Target
 from confman_tui.settings.workload import Workload
 from tests.support.machines import CORES_FREE, NODES_FILL, NODES_HIDDEN, OTHERS_FILL, PROGRAM_FILLS, QUOTA_USED_UP

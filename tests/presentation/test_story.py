@@ -13,7 +13,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.load.run_model import OpeningSeconds
+from confman_tui.load.run_model.outcome import OpeningSeconds
 from confman_tui.presentation.building.advice import kind_and_advice
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.tables import result_notes, run_tables

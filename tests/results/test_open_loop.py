@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.load.run_model import UncorrectedLatencies
+from confman_tui.load.run_model.outcome import UncorrectedLatencies
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import RateChange
 from confman_tui.storage.files.output_folder import ResultsError

@@ -9,7 +9,7 @@ from confman_tui.launch.data_folder import DataFolder
 from confman_tui.launch.links.link_states import RelayPlan
 from confman_tui.launch.links.relayed_links import RelayedLinks
 from confman_tui.launch.node_process import NodeProcess
-from confman_tui.launch.node_processes import ProcessCluster
+from confman_tui.launch.process_cluster import ProcessCluster
 from confman_tui.launch.process_tree import program_with_hidden_sockets
 
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Literal
 
 from confman_tui.core.errors import UsageError
-from confman_tui.load.run_model import RunPlan
+from confman_tui.load.run_model.plan import RunPlan
 
 _OVERRIDDEN_FLAGS = {
     "num_users": "--users",

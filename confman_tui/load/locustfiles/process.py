@@ -23,7 +23,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.core.secret import hide, remember
 from confman_tui.core.text.secret_forms import remember_inherited
 from confman_tui.load.locustfiles import protocol
-from confman_tui.load.run_model import RunPlan
+from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.workers.clock_offset import clock_anchor
 from confman_tui.load.workers.plan import WorkerError
 from confman_tui.load.workers.protocol.messages import sanitize_own_text, sanitize_text

@@ -11,7 +11,8 @@ from msgspec import Struct
 
 from confman_tui.core.secret import decode_secret, encode_secret
 from confman_tui.load.metrics.second_counts import SecondCounts
-from confman_tui.load.run_model import RunPlan, TaskError
+from confman_tui.load.run_model.outcome import TaskError
+from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.workers.protocol.messages import EndRun, TroubleSeen, UseTargets, UseUsers
 
 MASTER_INDEX = -1

@@ -27,7 +27,9 @@ from confman_tui.load.locustfiles.protocol import (
     TaskErrorsReport,
     UsersStopping,
 )
-from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample, TaskError
+from confman_tui.load.run_model.outcome import RunOutcome, TaskError
+from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.load.run_model.sample import EngineHealth, SecondSample
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.load.workers.master_side.merge import SampleEmitter
 from confman_tui.load.workers.protocol.messages import EndRun, TroubleSeen, UseTargets, UseUsers

@@ -15,7 +15,7 @@ import locust
 from locust.exception import StopTest, StopUser
 
 from confman_tui.load.locustfiles.loader import is_library_file
-from confman_tui.load.run_model import TaskError
+from confman_tui.load.run_model.outcome import TaskError
 from confman_tui.load.workers.protocol.messages import sanitize_own_text
 
 MAX_TRACEBACKS, MAX_FRAMES = 10, 10

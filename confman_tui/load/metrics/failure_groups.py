@@ -8,7 +8,9 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from confman_tui.load.metrics.server_replies import ReplyCollector
-from confman_tui.load.run_model import Cause, RunOutcome, SecondSample, ServerReply
+from confman_tui.load.run_model.causes import Cause, ServerReply
+from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.load.run_model.sample import SecondSample
 
 _CAUSES_WITHOUT_REPLY = (Cause.REFUSED, Cause.TIMEOUT, Cause.RESET)
 

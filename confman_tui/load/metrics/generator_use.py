@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from confman_tui.core.machine.cpu_use import CpuUse, MeanCpuUse
 from confman_tui.load.metrics.bottleneck import GeneratorStrain
 from confman_tui.load.metrics.saturation import GeneratorSample
-from confman_tui.load.run_model import SecondSample
+from confman_tui.load.run_model.sample import SecondSample
 
 _MIN_SAMPLE_S = 0.2
 """Shorter samples, at a run's end, are ignored: their CPU shares mostly reflect the clock's granularity."""

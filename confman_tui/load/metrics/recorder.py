@@ -11,15 +11,9 @@ from confman_tui.core.clock import Clock, now
 from confman_tui.load.metrics.second_counts import MAX_SLICES, OperationCounts, SecondCounts, SliceCounts, add_counts
 from confman_tui.load.metrics.server_replies import ReplyCollector
 from confman_tui.load.metrics.stalls import StallMeter, oldest_s
-from confman_tui.load.run_model import (
-    LOCAL_CAUSES,
-    LOCUST_ROWS,
-    MIN_WAITING_S,
-    NOT_THE_CLUSTERS_CAUSES,
-    SLICES_PER_S,
-    Cause,
-    ServerReply,
-)
+from confman_tui.load.run_model.causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause, ServerReply
+from confman_tui.load.run_model.plan import LOCUST_ROWS
+from confman_tui.load.run_model.sample import MIN_WAITING_S, SLICES_PER_S
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.settings.workload import READ_KINDS

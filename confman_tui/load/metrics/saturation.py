@@ -26,7 +26,9 @@ from confman_tui.core.machine.cpu_use import FULL_SHARE, CpuUse, MeanCpuUse
 from confman_tui.core.machine.local_limits import LocalLimit
 from confman_tui.core.text.numbers import counted, per_cent
 from confman_tui.load.metrics.bottleneck import CPU_LIMIT, LOWER_RATE, WORKERS_ELSEWHERE, GeneratorStrain
-from confman_tui.load.run_model import LOCAL_CAUSES, RunPlan, SecondSample
+from confman_tui.load.run_model.causes import LOCAL_CAUSES
+from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.load.run_model.sample import SecondSample
 
 LAG_LIMIT_S = 0.020
 """Delay of the load's event loop above which latencies describe this program rather than the cluster."""

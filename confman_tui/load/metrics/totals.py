@@ -18,18 +18,15 @@ from confman_tui.load.metrics.second_counts import (
 )
 from confman_tui.load.metrics.server_replies import ReplyCollector, safe_to_keep
 from confman_tui.load.metrics.slices import slices_of
-from confman_tui.load.run_model import (
-    Cause,
+from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.outcome import (
     NodeOutcome,
-    NodeSample,
     OpeningSeconds,
     OperationOutcome,
-    OperationSample,
     RunOutcome,
-    SecondSample,
     UncorrectedLatencies,
-    merged_latencies,
 )
+from confman_tui.load.run_model.sample import NodeSample, OperationSample, SecondSample, merged_latencies
 from confman_tui.settings.values import MAX_USERS
 from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 

@@ -19,7 +19,7 @@ from confman_tui.load.metrics.cpu_wait import WorkerCpu
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.run import SHORTEST_SAMPLE_S, Run, user_class
-from confman_tui.load.run_model import RunPlan
+from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.user_numbers import UserNumbers
 from confman_tui.load.workers.clock_offset import ClockOffset

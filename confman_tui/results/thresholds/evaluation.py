@@ -14,7 +14,7 @@ from confman_tui.elections.election import Election, ElectionCause, cause_counts
 from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import decode_buckets
-from confman_tui.load.run_model import merged_latencies
+from confman_tui.load.run_model.sample import merged_latencies
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.shown_names import NO_NAMES, NodeNames, verification_note

@@ -13,7 +13,7 @@ from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.core.percentiles import nearest_rank
 from confman_tui.elections.election import Election
 from confman_tui.load.metrics.histogram import LatencyCounts
-from confman_tui.load.run_model import OperationSample, SecondSample
+from confman_tui.load.run_model.sample import OperationSample, SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.thresholds.evaluation import (
     check_against_result,

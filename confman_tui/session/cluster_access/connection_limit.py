@@ -11,7 +11,7 @@ from math import ceil
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import ClusterError, UsageError
-from confman_tui.load.run_model import RunPlan
+from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.settings.scenarios import ReadRouting, Routing
 
 RESERVED_CONNECTIONS = 30

@@ -20,7 +20,7 @@ from confman_tui.core.errors import ClusterError, UsageError
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import StreamSample, client_count_marker
 from confman_tui.load.open_files import raise_open_file_limit
-from confman_tui.load.run_model import RunPlan
+from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.observer.stream_messages import STREAM_PROCESS_MODULE, Finish, StreamOptions, StreamReport, UseMembers
 from confman_tui.results.timeline.cluster_events import StreamsSampled
 from confman_tui.session.events import Level, NoticeGiven, Sink

@@ -31,7 +31,8 @@ from confman_tui.faults.report import late_recoveries_finding
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import OperationLog
 from confman_tui.history.statement import Statement
-from confman_tui.load.run_model import RunOutcome, RunPlan
+from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import ScenarioResult
 from confman_tui.results.timeline.long_outages import long_outage_finding

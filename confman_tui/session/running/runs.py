@@ -13,7 +13,7 @@ from confman_tui.clients.bounds import transfer_time_s
 from confman_tui.clients.tls import TlsOptions
 from confman_tui.core.clock import Clock
 from confman_tui.history.operation import Operation
-from confman_tui.load.run_model import RunPlan
+from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.schedule import default_open_loop_users
 from confman_tui.results.model import ScenarioResult, SeriesKind
 from confman_tui.results.thresholds.grammar import Threshold

@@ -7,7 +7,8 @@ from pathlib import Path
 
 from confman_tui.cluster.node_logs import BoundedLog, NodeLogLine
 from confman_tui.cluster.node_usage import NodeResources, NodeUsage, UsageTotals
-from confman_tui.load.run_model import RunOutcome, RunPlan
+from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.session.events import NodesSampled
 from confman_tui.settings.workload import OperationKind

@@ -24,7 +24,9 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.load.engine import Engine
 from confman_tui.load.metrics.generator_use import GeneratorUseTotals
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector, GeneratorSample
-from confman_tui.load.run_model import RunOutcome, RunPlan, SecondSample
+from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import NodeMetrics, ScenarioResult, Trend
 from confman_tui.results.reasons.own_findings import INTERRUPTION, unsaved_file_finding

@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from confman_tui.load.run_model import Cause
+from confman_tui.load.run_model.causes import Cause
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.seconds_bucket import RequestStep
 from confman_tui.tui.charts.axis import TimeAxis

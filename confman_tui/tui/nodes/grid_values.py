@@ -10,7 +10,7 @@ from confman_tui.cluster.metrics.history import SLOW_MS
 from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, NodeState, NodeView
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import short_milliseconds, three_digits
-from confman_tui.load.run_model import NodeSample
+from confman_tui.load.run_model.sample import NodeSample
 from confman_tui.settings.values import format_size
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.node_names import name_of

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from copy import copy
 
 from confman_tui.cluster.health.model import ClusterHealth
-from confman_tui.load.run_model import SecondSample
+from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.results.seconds_bucket import SecondsBucket
 
 MAX_RECENT_ASSESSMENTS = 900

@@ -13,7 +13,7 @@ from confman_tui.elections.election import ElectionCause
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.load.run_model import UncorrectedLatencies
+from confman_tui.load.run_model.outcome import UncorrectedLatencies
 from confman_tui.results.disruptions import Outage, RunFault
 from confman_tui.results.findings import findings_of
 from confman_tui.results.model import (

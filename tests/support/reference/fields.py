@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from confman_tui.load.metrics.generator_use import GAUGES
-from confman_tui.load.run_model import Cause
+from confman_tui.load.run_model.causes import Cause
 from confman_tui.settings.options import SETTINGS
 from tests.support.reference.blocks import MANUAL, blocks_of, replace_blocks, rows_of, table
 

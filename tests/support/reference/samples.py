@@ -34,7 +34,8 @@ from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import client_count_marker
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
-from confman_tui.load.run_model import Cause, RunOutcome
+from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.presentation.commands.check import run_check
 from confman_tui.presentation.commands.compare import comparisons_document
 from confman_tui.presentation.commands.run_listing import list_runs, run_details_json

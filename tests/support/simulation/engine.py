@@ -15,7 +15,9 @@ from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import Mutation
-from confman_tui.load.run_model import LOCUST_ROWS, Cause, EngineHealth
+from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.plan import LOCUST_ROWS
+from confman_tui.load.run_model.sample import EngineHealth
 from confman_tui.load.transport.failures import RequestFailure, failure_from_error
 from confman_tui.systems.refusals import outcome_of
 from tests.support.simulation.loop import simulated_now

@@ -16,7 +16,9 @@ from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import new_key_token
 from confman_tui.load.run import STOP_GRACE_S, EngineDefect, longest_request_s, spawn_rate, user_class
-from confman_tui.load.run_model import EngineHealth, RunOutcome, RunPlan, SecondSample
+from confman_tui.load.run_model.outcome import RunOutcome
+from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.load.run_model.sample import EngineHealth, SecondSample
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.load.workers.master_side.master import Master
 from confman_tui.load.workers.master_side.merge import SampleEmitter

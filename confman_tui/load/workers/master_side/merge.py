@@ -11,7 +11,7 @@ from math import inf
 from confman_tui.core.clock import now
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.totals import RunTotals
-from confman_tui.load.run_model import SecondSample
+from confman_tui.load.run_model.sample import SecondSample
 
 LATE_WORKER_WAIT_S = 0.5
 """How long after its end a second waits for a worker that is late."""

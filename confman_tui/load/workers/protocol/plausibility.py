@@ -18,7 +18,7 @@ from confman_tui.load.metrics.second_counts import (
     SecondCounts,
     request_counts,
 )
-from confman_tui.load.run_model import RunPlan
+from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.transport.reply_text import MAX_MESSAGE_CHARS
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.load.workers.protocol.envelope import Stats

@@ -1,0 +1,179 @@
+"""What a run reports at its end: the totals of its requests."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from confman_tui.core.percentiles import AllPercentiles, MedianAndTail, ShownPercentiles
+from confman_tui.load.run_model.causes import Cause, ServerReply
+from confman_tui.settings.workload import OperationKind
+
+
+@dataclass(frozen=True, slots=True)
+class OpeningSeconds(MedianAndTail):
+    """The metrics of a run's first seconds, when connections are set up and the server warms up. The fields that start
+    with ``rest_`` describe the remainder of the run."""
+
+    seconds: float
+    ok: int
+    failures: int
+    max_us: int | None = field(kw_only=True)
+    left_out: bool
+    """Whether the run's totals exclude these seconds, which they do only if a warm-up was configured."""
+    rest_rps: float
+    rest_p50_us: int | None
+    rest_p99_us: int | None
+
+    @property
+    def rps(self) -> float:
+        """Successful requests per second, like ``rest_rps``."""
+        return self.ok / self.seconds if self.seconds > 0 else 0.0
+
+
+@dataclass(frozen=True, slots=True)
+class UncorrectedLatencies(AllPercentiles):
+    """An open loop's latencies from each request's actual start: not corrected for coordinated omission."""
+
+    histogram: str
+    """Encoded like `RunOutcome.histogram`."""
+
+
+@dataclass(frozen=True, slots=True)
+class NodeOutcome(MedianAndTail):
+    """The totals of a run's requests to one node. A redirected request counts, with its whole latency, for the node
+    that it was first sent to."""
+
+    node: str
+    reads_ok: int
+    writes_ok: int
+    reads_failed: int
+    writes_failed: int
+
+    @property
+    def ok(self) -> int:
+        return self.reads_ok + self.writes_ok
+
+    @property
+    def failed(self) -> int:
+        return self.reads_failed + self.writes_failed
+
+    @property
+    def reads(self) -> int:
+        return self.reads_ok + self.reads_failed
+
+    @property
+    def writes(self) -> int:
+        return self.writes_ok + self.writes_failed
+
+    @property
+    def requests(self) -> int:
+        return self.ok + self.failed
+
+
+@dataclass(frozen=True, slots=True)
+class OperationOutcome(ShownPercentiles):
+    """A run's requests of one kind."""
+
+    ok: int
+    failures: int
+    p999_us: int | None = field(kw_only=True)
+    histogram: str
+    """Encoded like `RunOutcome.histogram`."""
+
+    @property
+    def requests(self) -> int:
+        return self.ok + self.failures
+
+
+@dataclass(frozen=True, slots=True)
+class TaskError:
+    """The exceptions that a locustfile's code raised at one place; ``frames`` is the traceback, outermost first."""
+
+    count: int
+    message: str
+    frames: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class RunOutcome(AllPercentiles):
+    """The totals of one run. Latencies count from each request's intended start (closed loop: actual start).
+    ``per_node`` counts the requests by node, and ``redirected`` those that followed a redirect."""
+
+    started: float
+    ended: float
+    requests: int
+    failures: int
+    failures_by_cause: Mapping[Cause, int]
+    error_texts: Mapping[str, int]
+    """The number of failures by normalised error text, which has no key or URL path in it."""
+    reads_ok: int
+    writes_ok: int
+    histogram: str
+    """HdrHistogram of successful requests (1 µs to 60 s, 3 digits), its V2 encoding in base64."""
+    read_histogram: str
+    write_histogram: str
+    per_node: Mapping[str, int]
+    redirected: int
+    files: tuple[Path, ...]
+    """The paths of Locust's CSV files that were written for this run."""
+    stopped_early: bool
+    reads_failed: int = 0
+    writes_failed: int = 0
+    redirect_p50_us: int | None = None
+    """Median time that redirects added to successful requests; None when none was redirected."""
+    redirect_max_us: int | None = None
+    file_error: str = ""
+    """Why Locust's CSV files could not be written; empty if they were written or not requested."""
+    opening: OpeningSeconds | None = None
+    """The metrics of the run's first seconds; None if the run was too short to report them separately."""
+    uncorrected: UncorrectedLatencies | None = None
+    """Latencies from each request's actual start; None in a closed loop."""
+    not_started: int = 0
+    """Open loop: requests that were due before the run's end and never began."""
+    schedule_lag_s: float = 0.0
+    """Open loop: the longest time that a request was overdue, whether or not it was eventually sent."""
+    invalid: str = ""
+    """Why the run did not generate the requested load (a worker died, for example); empty if it did."""
+    by_node: tuple[NodeOutcome, ...] = ()
+    """The totals of each node that received requests, sorted by address. They add up to the run's totals, except for a
+    locustfile's requests without a URL."""
+    operations: Mapping[OperationKind, OperationOutcome] = field(default_factory=dict)
+    """The totals by kind of operation, which add up to the read and write totals. Empty in runs saved by 0.2.0."""
+    client_stall_s: float | None = None
+    """The longest that one user went without a success, think time excluded. None without requests, or from 0.2.0."""
+    stalled_users: int = 0
+    """How many users had a failed request or waited for at least a second."""
+    named: Mapping[str, OperationOutcome] = field(default_factory=dict)
+    """A locustfile's requests by type and name, such as ``GET /config``. `operations` counts them as gets and puts."""
+    by_member: tuple[NodeOutcome, ...] = ()
+    """The requests to load balancers by the member that responded. ``node`` is its name, or empty if unknown."""
+    task_errors: tuple[TaskError, ...] = ()
+    locustfile_exit_code: int = 0
+    """The exit code that a locustfile chose, as with ``environment.process_exit_code``."""
+    locust_exit_code: int = 0
+    """The code with which Locust ended a locustfile's run, for whatever reason."""
+    errors_accepted: bool = False
+    """Whether a locustfile or its options chose the exit code 0, even for failed requests and exceptions."""
+    shape_users: int | None = None
+    """The highest number of users that a locustfile's load shape reached; None without a shape."""
+    error_causes: Mapping[str, Cause] = field(default_factory=dict)
+    """The cause of each of the ``error_texts``."""
+    reset_ignored: bool = False
+    """Whether a locustfile reset Locust's statistics during the run, which these totals don't follow."""
+    left_out_s: float | None = None
+    """How long the warm-up lasted: less than planned if the run was stopped in it. None if saved before 0.7.0."""
+    server_replies: tuple[ServerReply, ...] = ()
+    """The error responses, in the order of their first occurrence. Empty if saved by 0.7.0 or earlier."""
+    client_errors: tuple[ServerReply, ...] = ()
+    """The failures without an error response, such as timeouts. Their ``text`` is the client's, and may be empty."""
+
+    def first_request_at(self, planned_warmup_s: float) -> float:
+        """Return the time at which the load began, including any warm-up."""
+        return self.started - (planned_warmup_s if self.left_out_s is None else self.left_out_s)
+
+    @property
+    def rps(self) -> float:
+        seconds = self.ended - self.started
+        return (self.reads_ok + self.writes_ok) / seconds if seconds > 0 else 0.0
