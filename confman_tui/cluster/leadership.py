@@ -12,9 +12,11 @@ A response is dated by its poll's send time. The rules:
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from confman_tui.clients.node_names import NodeAliases
 from confman_tui.cluster.membership import Membership
-from confman_tui.cluster.node_record import NodeRecord
+from confman_tui.cluster.node_record import NO_TERM, NodeRecord
 from confman_tui.cluster.reported_leaders import (
     MAX_ELECTION_TO_SERVING_S,
     ReportedLeaders,
@@ -34,6 +36,13 @@ _CLOCK_STEP_POLLS = 3
 """This many consecutive out-of-order polls of a node mean that the clock has jumped back."""
 
 
+class _Leader(NamedTuple):
+    label: str | None
+    """The leader's URL, or its `Member.label` if it has no endpoint."""
+    raft_id: str | None
+    term: int
+
+
 class LeaderTracker:
     """Determines the leader and the nodes' states. For each poll, call `record_poll`, `update_leader`, then `state`."""
 
@@ -45,7 +54,7 @@ class LeaderTracker:
         """The ID by which the nodes report the leader. Unlike its label, it does not depend on having an endpoint."""
         self.set_membership(membership)
         self.term: int | None = None
-        self.proven_term = -1
+        self.proven_term = NO_TERM
         """The highest term in which a node claimed or reported a leader, or that a majority has reached. No leader of a
         lower term can serve."""
         self.proven_since = 0.0
@@ -54,7 +63,7 @@ class LeaderTracker:
         """When the response came that proved `proven_term`."""
         self._lower_terms_since: float | None = None
         self.leader: str | None = None
-        self.leader_term = -1
+        self.leader_term = NO_TERM
         self.leader_since = 0.0
         self.last_leader: str | None = None
         self.last_led_at: float | None = None
@@ -83,12 +92,12 @@ class LeaderTracker:
             node.last_dropped_poll = None
             node.consecutive_drops = 0
             return True
-        follows = (
+        follows_last_drop = (
             node.last_dropped_poll is not None
             and poll.sent > node.last_dropped_poll.sent
             and poll.sent >= node.last_dropped_poll.answered
         )
-        node.consecutive_drops = node.consecutive_drops + 1 if follows else 1
+        node.consecutive_drops = node.consecutive_drops + 1 if follows_last_drop else 1
         node.last_dropped_poll = poll
         if node.consecutive_drops < _CLOCK_STEP_POLLS:
             return False
@@ -105,8 +114,8 @@ class LeaderTracker:
         """Return whether the poll reports the next leader with the old term, and so must be ignored for now. etcd does
         this until it has applied an entry of the new term, but Raft allows only one leader per term."""
         node = self.nodes[poll.node]
-        by_id = poll.own_name is not None and poll.term == self.leader_term
-        if not by_id or poll.leader in (None, self._leader_id):
+        is_in_leaders_term = poll.own_name is not None and poll.term == self.leader_term
+        if not is_in_leaders_term or poll.leader in (None, self._leader_id):
             node.premature_since = None
             return False
         if node.premature_since is None:
@@ -120,7 +129,7 @@ class LeaderTracker:
         node.failing_since = None if node.responding else node.failing_since or poll.answered
         if poll.kind is not PollKind.ANSWER:
             node.named_leader = None
-            node.named_leader_and_term = (None, -1)
+            node.named_leader_and_term = (None, NO_TERM)
             if poll.kind is PollKind.REFUSED:
                 # No process listens: the next one to respond is a new one, which remembers no leadership.
                 node.claimed_term = None
@@ -135,21 +144,21 @@ class LeaderTracker:
         self._record_leadership_claim(node, poll)
         if poll.lacks_status:
             return False
-        forgotten = self._all_were_down or self._terms_were_reset(poll)
-        if forgotten:
+        were_reset = self._all_were_down or self._terms_were_reset(poll)
+        if were_reset:
             self._forget_terms()
         if not node.is_in_void_term:
             self._record_term(node, poll)
-        return forgotten
+        return were_reset
 
     def _record_term(self, node: NodeRecord, poll: Poll) -> None:
         node.known_term = max(node.known_term, node.term)
         self.term = node.term if self.term is None else max(self.term, node.term)
         terms = sorted(voter.known_term for voter in self._voters)
         needed = self._quorum + self.membership.unidentified_non_voters
-        reached = terms[-needed] if len(terms) >= needed else 0
+        majority_term = terms[-needed] if len(terms) >= needed else 0
         knows_leader = node.claims_leadership or (node.ready and node.named_leader is not None)
-        proven = max(reached, node.term if knows_leader else -1)
+        proven = max(majority_term, node.term if knows_leader else NO_TERM)
         if proven > self.proven_term:
             self.proven_term = proven
             self.proven_since = poll.sent
@@ -189,7 +198,7 @@ class LeaderTracker:
         old_proven_term = self.proven_term
         self._all_were_down = False
         self._lower_terms_since = None
-        self.proven_term = -1
+        self.proven_term = NO_TERM
         self.term = None
         for node in self.nodes.values():
             has_new_term = node.term < old_proven_term
@@ -249,7 +258,7 @@ class LeaderTracker:
         if (claimant := self._best_valid_claimant(current)) is not None:
             return self._accept_claim(claimant, polled_node, poll)
         if (hidden := self._leader_that_refuses_polls()) is not None:
-            return self._set_leader(*hidden, poll.sent)
+            return self._set_leader(hidden, poll.sent)
         if current is not None and self._is_about_to_serve(current, poll.sent):
             return False
         return self._infer_leader_from_followers(polled_node, poll)
@@ -270,7 +279,7 @@ class LeaderTracker:
         return best
 
     def _accept_claim(self, claimant: NodeRecord, polled_node: NodeRecord, poll: Poll) -> bool:
-        changed = self._set_leader(claimant.url, claimant.raft_id or claimant.url, claimant.term, poll.sent)
+        changed = self._set_leader(_Leader(claimant.url, claimant.raft_id or claimant.url, claimant.term), poll.sent)
         claimant.claim_jumped_term = False
         claimant.led_term = claimant.term
         if changed or claimant is polled_node:
@@ -283,42 +292,50 @@ class LeaderTracker:
         is_new = leader.led_term != self.leader_term and at - self.leader_since < MAX_ELECTION_TO_SERVING_S
         return is_elected and is_new and not leader.claims_leadership and self.leader_term >= self.proven_term
 
-    def _leader_that_refuses_polls(self) -> tuple[str, str | None, int] | None:
-        """Return (URL, Raft ID, term) of a leader that refuses its polls: the known one, or one that a node follows."""
-        candidates = [(self.leader, self._leader_id, self.leader_term)] + [
-            (follower.named_leader, follower.leader_id if follower.raft_id else follower.named_leader, follower.term)
-            for follower in self.nodes.values()
-            if follower.responding and follower.ready and not follower.proxy
-        ]
-        for url, raft_id, term in candidates:
-            node = self.nodes.get(url or "")
+    def _leader_that_refuses_polls(self) -> _Leader | None:
+        """Return a leader that throttles or denies its polls: the known one, or one that a node follows."""
+        candidates = [_Leader(self.leader, self._leader_id, self.leader_term)]
+        for follower in self.nodes.values():
+            if follower.responding and follower.ready and not follower.proxy:
+                raft_id = follower.leader_id if follower.raft_id else follower.named_leader
+                candidates.append(_Leader(follower.named_leader, raft_id, follower.term))
+        for candidate in candidates:
+            node = self.nodes.get(candidate.label or "")
             if node is None or node.refusal is None or node.failing_since is not None:
                 continue
-            if term >= self.proven_term and not self.lacks_majority(node):
-                return node.url, raft_id, term
+            if candidate.term >= self.proven_term and not self.lacks_majority(node):
+                return candidate
         return None
 
     def _infer_leader_from_followers(self, polled_node: NodeRecord, poll: Poll) -> bool:
-        known = (self._leader_id if self.leader is not None else None, self.leader_term)
+        """Accept a leader that can't be polled on its followers' word, or else none; return whether it changed."""
+        leader_id = self._leader_id if self.leader is not None else None
         incomplete = bool(self.membership.counted and self.membership.unlisted)
-        follower = follower_of_unlisted_leader(self.nodes.values(), self.proven_term, known, incomplete=incomplete)
+        follower = follower_of_unlisted_leader(
+            self.nodes.values(),
+            self.proven_term,
+            leader_id=leader_id,
+            leader_term=self.leader_term,
+            incomplete=incomplete,
+        )
         follower = follower or serving_follower(self.nodes, self.proven_term)
         if follower is None:
             changed = self.leader is not None
             self.leader = None
             return changed
-        term = self.leader_term if follower.proxy and follower.leader_id == known[0] else follower.term
-        changed = self._set_leader(follower.named_leader, follower.leader_id, term, poll.sent)
+        term = self.leader_term if follower.proxy and follower.leader_id == leader_id else follower.term
+        changed = self._set_leader(_Leader(follower.named_leader, follower.leader_id, term), poll.sent)
         if changed or polled_node.named_leader == self.leader:
             self.last_led_at = poll.sent
         return changed
 
-    def _set_leader(self, label: str | None, raft_id: str | None, term: int, at: float) -> bool:
-        changed = self.leader is None or (raft_id, term) != (self._leader_id, self.leader_term)
-        self.leader = self.last_leader = label
+    def _set_leader(self, leader: _Leader, at: float) -> bool:
+        changed = self.leader is None or leader.raft_id != self._leader_id or leader.term != self.leader_term
+        self.leader = leader.label
+        self.last_leader = leader.label
         if changed:
-            self._leader_id = raft_id
-            self.leader_term = term
+            self._leader_id = leader.raft_id
+            self.leader_term = leader.term
             self.leader_since = at
         return changed
 

@@ -6,6 +6,9 @@ from dataclasses import dataclass
 
 from confman_tui.cluster.states import NodeView, Poll, PollKind
 
+NO_TERM = -1
+"""Stands for an unknown term; it is lower than any real one."""
+
 
 @dataclass(slots=True)
 class NodeRecord:
@@ -16,7 +19,7 @@ class NodeRecord:
     """The latest poll. Polls that arrive out of order are dropped, and counted in `consecutive_drops`."""
     named_leader: str | None = None
     """The leader according to this node: the leader's URL, or its `Member.label` if it has no endpoint."""
-    named_leader_and_term: tuple[str | None, int] = (None, -1)
+    named_leader_and_term: tuple[str | None, int] = (None, NO_TERM)
     named_since: float = 0.0
     """When the first poll was sent that showed its current leader and term."""
     not_leading_since: float | None = None
@@ -56,8 +59,8 @@ class NodeRecord:
 
     @property
     def term(self) -> int:
-        """The term of its latest response; -1 if the poll failed."""
-        return self.poll.term if self.poll is not None and self.poll.term is not None else -1
+        """The term of its latest response; `NO_TERM` if the poll failed."""
+        return self.poll.term if self.poll is not None and self.poll.term is not None else NO_TERM
 
     @property
     def is_in_void_term(self) -> bool:

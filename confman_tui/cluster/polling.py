@@ -1,6 +1,10 @@
-"""Polls each node's status over a persistent connection, in one task per node so that no node delays another. Polls
-follow a fixed schedule. A poll that falls due during the previous poll is skipped, so polls never overlap. So is one
-that falls due too soon after the node has throttled or denied a poll."""
+"""Asks each node for its status, again and again, and turns each response or failure into a `Poll`.
+
+`Poller` decides when, in one task per node so that no node delays another. `_NodePoller` sends one poll, over a
+persistent connection. Polls follow a fixed schedule and never overlap: with an interval of 0.25 s, a poll that is sent
+at 0 s and times out at 0.39 s is followed by the one that is due at 0.5 s. A poll is also skipped if it falls due too
+soon after the node has throttled or denied one. `core.silence` explains the intervals and the timeout.
+"""
 
 from __future__ import annotations
 
@@ -9,6 +13,7 @@ import json
 import ssl
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from math import ceil, inf
 
 import httpx
@@ -46,45 +51,45 @@ STAGGER_S = 0.004
 RECENT_STATUS_S = 30.0
 
 
-def _failed_poll(node: str, sent: float, received: float, status: int, error: StatusError) -> Poll:
+def _failed_poll(node: str, sent: float, received: float, http_status: int, error: StatusError) -> Poll:
     if isinstance(error, StatusRefusedError):
         kind = PollKind(error.refusal)
     elif error.foreign:
-        kind = PollKind.RESET if status in PROXY_ERROR_STATUSES else PollKind.NOT_CONFMAN
+        kind = PollKind.RESET if http_status in PROXY_ERROR_STATUSES else PollKind.NOT_CONFMAN
     else:
         kind = PollKind.WRONG
     return Poll(node, sent, received, kind, detail=str(error))
 
 
-def _poll_from_status(node: str, sent: float, received: float, said: Status) -> Poll:
-    leader = said.leader
-    if leader is not None and said.member is None:
+def _poll_from_status(node: str, sent: float, received: float, status: Status) -> Poll:
+    leader = status.leader
+    if leader is not None and status.member is None:
         leader = normalise(leader)
         if leader is None:
-            detail = f"leader {printable_line(json.dumps(said.leader), 60)} is not a node address"
+            detail = f"leader {printable_line(json.dumps(status.leader), 60)} is not a node address"
             return Poll(node, sent, received, PollKind.WRONG, detail=detail)
-    if said.leads and said.has_only_role:
+    if status.leads and status.has_only_role:
         leader = leader or node
-    role = "leader" if said.leads else "follower"
+    role = "leader" if status.leads else "follower"
     return Poll(
         node,
         sent,
         received,
         PollKind.ANSWER,
-        ready=said.ready,
+        ready=status.ready,
         role=role,
         leader=leader,
-        term=None if said.proxy else said.term,
-        detail=said.detail,
-        own_name=said.member,
-        vitals=said.vitals,
-        identity=said.identity,
-        learner=said.learner,
-        proxy=said.proxy,
-        reaches_members=said.reaches_members,
-        intended_voters=said.intended_voters,
-        has_only_role=said.has_only_role,
-        omits_leader=said.omits_leader,
+        term=None if status.proxy else status.term,
+        detail=status.detail,
+        own_name=status.member,
+        vitals=status.vitals,
+        identity=status.identity,
+        learner=status.learner,
+        proxy=status.proxy,
+        reaches_members=status.reaches_members,
+        intended_voters=status.intended_voters,
+        has_only_role=status.has_only_role,
+        omits_leader=status.omits_leader,
     )
 
 
@@ -106,6 +111,8 @@ def _reject_bad_response(status: int, headers: httpx.Headers, body: bytes) -> No
 
 
 class _NodePoller:
+    """Polls one node. A poll may take several requests: to log in, to reconnect, or if the system needs them."""
+
     def __init__(
         self,
         node: str,
@@ -119,7 +126,7 @@ class _NodePoller:
         self._node = node
         self._system = system
         self._clock = clock
-        self._deadline_s = deadline_s
+        self._timeout_s = deadline_s
         self.token = None if logins is None else PollToken(logins, node, clock)
         self._set_auth_headers(system.headers(""))
         self._transport = transport_for(protocol, tls if tls is not None else plain_context())
@@ -135,7 +142,7 @@ class _NodePoller:
 
     def reset_status_parser(self) -> None:
         """Start a new parser, to discard whatever the old one has cached from the node's status responses."""
-        self._reader = self._system.status_reader()
+        self._parser = self._system.status_reader()
 
     def _set_auth_headers(self, headers: Mapping[str, str]) -> None:
         self._auth_headers = headers
@@ -144,15 +151,16 @@ class _NodePoller:
     def build_request(self, template: HttpRequest) -> httpx.Request:
         if self.token is not None and self.token.headers is not self._auth_headers:
             self._set_auth_headers(self.token.headers)
-        if (request := self._requests.get(template[1:3])) is None:
+        key = (template.path, template.body)
+        if (request := self._requests.get(key)) is None:
             headers = {**self._auth_headers, **template.headers, "Connection": "keep-alive"}
             request = httpx.Request(template.method, self._node + template.path, content=template.body, headers=headers)
-            self._requests[template[1:3]] = request
+            self._requests[key] = request
         return request
 
     async def _send(self, template: HttpRequest) -> tuple[int, bytes]:
         request = self.build_request(template)
-        limit_s = self._deadline_s
+        limit_s = self._timeout_s
         if self._slow_to_connect and not self._connected:
             limit_s *= 1 + MAX_HANDSHAKE_ROUND_TRIPS
         began = self._clock()
@@ -182,34 +190,35 @@ class _NodePoller:
 
     async def _poll_with_login(self) -> Poll:
         sent = self._clock()
-        reader = self._reader
+        parser = self._parser
         poll = None
         requests = 0
         renewal = None
         try:
             while poll is None:
-                asked = self._clock()
-                requests = requests + 1
-                status, body = await self._send(reader.status_request)
+                request_sent = self._clock()
+                requests += 1
+                http_status, body = await self._send(parser.status_request)
                 received = self._clock()
                 was_connected = self._connected
                 self._connected = True
-                if self._slow_to_connect and not was_connected and received - asked > self._deadline_s:
+                if self._slow_to_connect and not was_connected and received - request_sent > self._timeout_s:
                     sent = received  # a response counts for its time of sending: repeat, now that we are connected
                     continue
-                self._slow_to_connect = (received - asked) * 2 * MAX_HANDSHAKE_ROUND_TRIPS > self._deadline_s
+                handshake_s = (received - request_sent) * MAX_HANDSHAKE_ROUND_TRIPS
+                self._slow_to_connect = handshake_s > self._timeout_s / 2
                 try:
-                    said = read_status(self._system, reader, status, body)
-                    poll = None if said is None else _poll_from_status(self._node, sent, received, said)
+                    status = read_status(self._system, parser, http_status, body)
+                    poll = None if status is None else _poll_from_status(self._node, sent, received, status)
                 except StatusError as error:
-                    poll = _failed_poll(self._node, sent, received, status, error)
+                    poll = _failed_poll(self._node, sent, received, http_status, error)
                     # only a node that is this system, and requires a login, gets the key or a token
                     if self.token is not None and poll.kind is PollKind.DENIED and not error.foreign:
-                        renewal = await self.token.renew(self._system.outcome(status, body).meaning, self._send)
+                        renewal = await self.token.renew(self._system.outcome(http_status, body).meaning, self._send)
         except Exception as error:
             # The error becomes the node's state: if the poller ended, the node would no longer be watched.
-            refused = isinstance(error, _BadResponseError)
-            kind, detail = (PollKind.NOT_CONFMAN, str(error)) if refused else classify(error)
+            is_rejected = isinstance(error, _BadResponseError)
+            kind, detail = (PollKind.NOT_CONFMAN, str(error)) if is_rejected else classify(error)
             was_connected = self._connected
             self._connected = False
             self.reset_status_parser()
@@ -221,6 +230,7 @@ class _NodePoller:
         return await self._after_renewal(poll if requests == 1 else replace(poll, requests=requests), renewal)
 
     async def _after_renewal(self, poll: Poll, renewal: Renewal | None) -> Poll:
+        """Return what a denied poll amounts to, after the attempt to renew its token."""
         if renewal is None or renewal is Renewal.DENIED:
             return poll
         if renewal is Renewal.RETRY:
@@ -256,8 +266,8 @@ class Poller:
         """``on_poll`` and ``on_late`` (no response within `LATE_POLL_S`) must return at once. Errors of ``on_poll`` go
         to the loop's exception handler. Without ``tls`` no certificate is accepted. ``logins`` gives credentials to
         the nodes that ask for them."""
-        self._new_poller: Callable[[str], _NodePoller] = lambda node: _NodePoller(
-            node, clock, deadline_s, tls, system, logins, protocol
+        self._new_poller = partial(
+            _NodePoller, clock=clock, deadline_s=deadline_s, tls=tls, system=system, logins=logins, protocol=protocol
         )
         self._nodes = tuple(nodes)
         self._system = system
@@ -267,8 +277,9 @@ class Poller:
         self._on_late = on_late
         self.poll_simultaneously = False
         """Whether to poll all nodes at once. That disturbs the load less often, but makes each poll slower."""
-        self._grid_start = 0.0
-        self._wake_events: dict[str, asyncio.Event] = {}
+        self._schedule_start = 0.0
+        """Since when, on the loop's clock, the present interval applies. Polls are due at its multiples (slots)."""
+        self._interval_changed: dict[str, asyncio.Event] = {}
         self._tasks: list[asyncio.Task[None]] = []
         self._pollers: dict[str, _NodePoller] = {}
         self._terms: dict[str, int] = {}
@@ -279,17 +290,17 @@ class Poller:
     def start(self) -> None:
         """Start polling; needs a running event loop."""
         if not self._tasks:
-            self._grid_start = asyncio.get_running_loop().time()
-            self._wake_events = {}
+            self._schedule_start = asyncio.get_running_loop().time()
+            self._interval_changed = {}
             self.add(self._nodes)
 
     def add(self, nodes: Sequence[str]) -> None:
         """Start polling any of these nodes that are new. Call after `start`."""
         self._nodes = tuple(dict.fromkeys((*self._nodes, *nodes)))
-        for place, node in enumerate(self._nodes):
-            if node not in self._wake_events:
-                self._wake_events[node] = asyncio.Event()
-                self._tasks.append(asyncio.create_task(self._poll_forever(node, place), name=f"poll {node}"))
+        for index, node in enumerate(self._nodes):
+            if node not in self._interval_changed:
+                self._interval_changed[node] = asyncio.Event()
+                self._tasks.append(asyncio.create_task(self._poll_forever(node, index), name=f"poll {node}"))
 
     def status_request(self, node: str) -> httpx.Request:
         """Return the first request of a node's polls, with the credentials that the node has asked for."""
@@ -308,9 +319,9 @@ class Poller:
             return
         self.poll_s = poll_s
         if self._tasks:
-            self._grid_start = asyncio.get_running_loop().time()
-            for sleeper in self._wake_events.values():
-                sleeper.set()
+            self._schedule_start = asyncio.get_running_loop().time()
+            for event in self._interval_changed.values():
+                event.set()
 
     async def stop(self) -> None:
         """Stop polling and close the connections; there are no callbacks after this."""
@@ -320,6 +331,7 @@ class Poller:
 
     def _report(self, poll: Poll) -> None:
         if poll.term is not None and self._terms.setdefault(poll.node, poll.term) != poll.term:
+            # what the other nodes' parsers have cached may be from before the election
             self._terms[poll.node] = poll.term
             for node in self._pollers.keys() - {poll.node}:
                 self._pollers[node].reset_status_parser()
@@ -335,39 +347,37 @@ class Poller:
         loop = asyncio.get_running_loop()
         poller = self._pollers[node] = self._new_poller(node)
         try:
-            # The first polls don't wait for their place in the grid, so that the cluster's state is known at once.
+            # The first poll does not wait for its slot, so that the cluster's state is known at once.
             self._report(await self._poll_node(poller, node))
-            grid = self._grid_start
+            last_schedule_start = self._schedule_start
             slot = 0
             while True:
-                self._wake_events[node].clear()
-                present = self._grid_start
-                poll_s = self.poll_s
-                stagger_s = 0.0 if self.poll_simultaneously else min(STAGGER_S, poll_s / len(self._nodes))
-                first = present + node_index * stagger_s
-                # a new grid begins with a poll
-                slot = 0 if present != grid else max(slot + 1, ceil((loop.time() - first) / poll_s))
-                if await self._sleep_until(node, first + slot * poll_s):
+                self._interval_changed[node].clear()
+                schedule_start = self._schedule_start
+                is_new_schedule = schedule_start != last_schedule_start
+                stagger_s = 0.0 if self.poll_simultaneously else min(STAGGER_S, self.poll_s / len(self._nodes))
+                first_slot_at = schedule_start + node_index * stagger_s
+                slot = 0 if is_new_schedule else max(slot + 1, ceil((loop.time() - first_slot_at) / self.poll_s))
+                if not await self._wait_for_slot(node, first_slot_at + slot * self.poll_s):
                     continue
-                skip = node in self._skipped and grid == present
+                is_skipped = node in self._skipped and not is_new_schedule
                 self._skipped.discard(node)
-                grid = present
-                if skip or not poller.throttle.take_turn(self._clock()):
-                    continue
-                self._report(await self._poll_node(poller, node))
+                last_schedule_start = schedule_start
+                if not is_skipped and poller.throttle.take_turn(self._clock()):
+                    self._report(await self._poll_node(poller, node))
         finally:
             await poller.aclose()
             if poller.token is not None:
                 await poller.token.cancel_login()
 
-    async def _sleep_until(self, node: str, until: float) -> bool:
-        """Sleep until this time on the loop's clock; True if the interval changes before that."""
+    async def _wait_for_slot(self, node: str, at: float) -> bool:
+        """Sleep until this time on the loop's clock; return False if the interval changes before that."""
         try:
-            async with asyncio.timeout_at(until):
-                await self._wake_events[node].wait()
+            async with asyncio.timeout_at(at):
+                await self._interval_changed[node].wait()
         except TimeoutError:
-            return False
-        return True
+            return True
+        return False
 
     async def _poll_node(self, poller: _NodePoller, node: str) -> Poll:
         late = asyncio.get_running_loop().call_later(LATE_POLL_S, self._on_late, node)

@@ -8,6 +8,7 @@ sign of trouble starts fast mode: polls and probe writes every 50 ms, until writ
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from enum import Enum, auto
 
 from confman_tui.cluster.states import FAILED_STATES, HEALTHY_STATES, REFUSAL_STATES, ClusterView, Poll, PollKind
 from confman_tui.core.silence import (
@@ -89,38 +90,49 @@ class MonitoringLoad:
         )
 
 
+class _Stage(Enum):
+    STARTING = auto()
+    """Polls fast, until the nodes first agree on a leader."""
+    NORMAL = auto()
+    TROUBLE = auto()
+    """Polls fast, until the cluster has been healthy for `HEALTHY_BEFORE_NORMAL_MODE_S`."""
+
+
 class PollingMode:
-    """Switches between normal and fast polling. Starts fast, until the nodes first agree on a leader."""
+    """Switches between normal and fast polling. `report_trouble` starts fast mode, and only `tick` ends it."""
 
     def __init__(self, at: float) -> None:
-        self.fast = True
+        self._stage = _Stage.STARTING
         self.reason = "nothing is known yet"
         self._last_trouble_at = at
         self._healthy_since: float | None = None
-        self._starting = True
-        """Whether there was no trouble yet, and the nodes have not agreed yet."""
         self._last_poll_succeeded: dict[str, bool] = {}
+
+    @property
+    def fast(self) -> bool:
+        return self._stage is not _Stage.NORMAL
 
     def report_trouble(self, at: float, reason: str) -> bool:
         """Record an actual or expected cluster problem; return whether this started fast mode."""
         self._last_trouble_at = max(self._last_trouble_at, at)
         self._healthy_since = None
-        self._starting = False
-        if self.fast:
-            return False
-        self.fast, self.reason = True, reason
-        return True
+        was_normal = self._stage is _Stage.NORMAL
+        self._stage = _Stage.TROUBLE
+        if was_normal:
+            self.reason = reason
+        return was_normal
 
     def record_poll(self, poll: Poll, changed: bool) -> bool:
         """Record a poll; return whether fast mode began. ``changed``: whether a leader, term or state changed."""
         if poll.kind.is_refusal:
             return False
         responded = poll.kind is PollKind.ANSWER
-        before, self._last_poll_succeeded[poll.node] = self._last_poll_succeeded.get(poll.node, True), responded
-        if changed and not (self._starting and responded):
+        responded_before = self._last_poll_succeeded.get(poll.node, True)
+        self._last_poll_succeeded[poll.node] = responded
+        if changed and not (self._stage is _Stage.STARTING and responded):
             return self.report_trouble(poll.answered, f"{poll.node}: {_polled_state_text(poll)}")
         # only a node's first failed poll is a sign of trouble
-        if before and not responded:
+        if responded_before and not responded:
             return self.report_trouble(poll.answered, f"{poll.node}: {poll.detail or poll.kind.value}")
         if responded and poll.answered - poll.sent > LATE_POLL_S:
             return self.report_trouble(poll.answered, f"{poll.node}: its answer was late")
@@ -134,18 +146,15 @@ class PollingMode:
         if not self.fast:
             return False
         # Without any writes (the probe is off, the run only reads), there is none to wait for.
-        writes_go = last_acked_write_start > self._last_trouble_at or last_write_start <= self._last_trouble_at
-        if not (writes_go and all_follow_leader(view)):
+        writes_succeed = last_acked_write_start > self._last_trouble_at or last_write_start <= self._last_trouble_at
+        if not (writes_succeed and all_follow_leader(view)):
             self._healthy_since = None
-        elif self._starting:
-            self._starting = self.fast = False
-            return True
-        elif self._healthy_since is None:
+            return False
+        if self._healthy_since is None:
             self._healthy_since = at
-        elif at - self._healthy_since >= HEALTHY_BEFORE_NORMAL_MODE_S:
-            self.fast = False
-            return True
-        return False
+        if self._stage is _Stage.STARTING or at - self._healthy_since >= HEALTHY_BEFORE_NORMAL_MODE_S:
+            self._stage = _Stage.NORMAL
+        return not self.fast
 
 
 def all_follow_leader(view: ClusterView) -> bool:

@@ -101,19 +101,19 @@ class ReportedLeaders:
 
 
 def follower_of_unlisted_leader(
-    nodes: Collection[NodeRecord], min_term: int, current_leader: tuple[str | None, int], *, incomplete: bool = False
+    nodes: Collection[NodeRecord], min_term: int, *, leader_id: str | None, leader_term: int, incomplete: bool = False
 ) -> NodeRecord | None:
-    """Return the follower with the newest information about a leader that has no endpoint, if any. ``current_leader``
-    is (Raft ID, term). Without IDs, an unknown name may be any endpoint's: it counts only if the endpoints are known to
-    be ``incomplete`` and the follower has served under that leader."""
-    if current_leader[0] is None and any(node.poll is None for node in nodes):
+    """Return the follower with the newest information about a leader that has no endpoint, if any. ``leader_id``
+    and ``leader_term`` are the known leader's. Without IDs, an unknown name may be any endpoint's: it counts only if
+    the endpoints are known to be ``incomplete`` and the follower has served under that leader."""
+    if leader_id is None and any(node.poll is None for node in nodes):
         return None
     endpoints = {node.url for node in nodes}
     servers = [node for node in nodes if node.responding and not node.proxy]
     current = [node for node in servers if node.term >= min_term] if servers else nodes
 
     def is_credible(node: NodeRecord) -> bool:
-        return bool(node.raft_id) or (incomplete and (node.leader_id == current_leader[0] or _has_served(node)))
+        return bool(node.raft_id) or (incomplete and (node.leader_id == leader_id or _has_served(node)))
 
     followers = [
         node for node in current if node.ready and node.named_leader not in (None, *endpoints) and is_credible(node)
@@ -122,7 +122,7 @@ def follower_of_unlisted_leader(
     confirmed = [
         node
         for node in followers
-        if node.polled_after(node.named_since) or (node.leader_id, node.term) == current_leader
+        if node.polled_after(node.named_since) or (node.leader_id, node.term) == (leader_id, leader_term)
     ]
     return max(confirmed, key=lambda node: (node.term, node.named_since), default=None)
 

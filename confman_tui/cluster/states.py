@@ -56,6 +56,8 @@ class ListedVoters:
 
 @dataclass(frozen=True, slots=True)
 class Poll:
+    """The outcome of asking one node for its status. The observer's further checks of the node ride along."""
+
     node: str
     sent: float
     """When the poll was sent. The reported state is dated to this time, not to the response's arrival."""
@@ -295,7 +297,7 @@ class ClusterView:
     @property
     def member_lacks_leader(self) -> bool:
         """Whether no leader is known, and a member says so. One that follows a leader we can't reach does not."""
-        says_so = any(one.is_evidence and one.state in _LEADERLESS_STATES for one in self.nodes)
+        says_so = any(view.is_evidence and view.state in _LEADERLESS_STATES for view in self.nodes)
         return self.leader is None and (says_so or self.is_powered_off)
 
     @property

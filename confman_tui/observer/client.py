@@ -66,9 +66,17 @@ class Observer:
     polling_fast = False
     run_probe_s = 0.0
     """Seconds between probe writes during the next run, if that run reports no writes itself; 0 for no probe."""
-    _probing = _logging_writes = _closed = _began = False
-    _fast_polling_since = _fast_total_s = _logging_since = _spawned_at = 0.0
-    _crash_error = _registers_run_id = ""
+    _began = False
+    """Whether `start` has succeeded. From then on, the process is restarted if it ends."""
+    _closed = False
+    _probing = False
+    _logging_writes = False
+    _logging_since = 0.0
+    _fast_polling_since = 0.0
+    _fast_total_s = 0.0
+    _spawned_at = 0.0
+    _crash_error = ""
+    _registers_run_id = ""
     _process: ChildProcess | None = None
     _pipe: MessagePipe | None = None
     _process_ended: asyncio.Event | None = None
@@ -97,9 +105,12 @@ class Observer:
         same ``clock``.
         """
         self._options = options
-        self._writes, self._write_times = writes, write_times
-        self._on_poll, self._on_members = on_poll, on_members
-        self._on_trouble, self._on_mode = on_trouble, on_mode
+        self._writes = writes
+        self._write_times = write_times
+        self._on_poll = on_poll
+        self._on_members = on_members
+        self._on_trouble = on_trouble
+        self._on_mode = on_mode
         self._clock = clock
         self._on_register = on_register
         self._registers_stopped = asyncio.Event()
@@ -176,16 +187,17 @@ class Observer:
         """End the process; no callback is called afterwards."""
         self._closed = True
         await cancel_and_wait([self._restart_task])
-        process, pipe, ended = self._process, self._pipe, self._process_ended
-        if process is not None and pipe is not None and ended is not None:
-            pipe.stop_sending()
-            process.close_input()
-            await sleep_or_until_set(EXIT_TIMEOUT_S, ended)
+        if self._process is not None and self._pipe is not None and self._process_ended is not None:
+            self._pipe.stop_sending()
+            self._process.close_input()
+            await sleep_or_until_set(EXIT_TIMEOUT_S, self._process_ended)
         self._release_process()
 
     def _release_process(self) -> None:
-        process, self._process = self._process, None
-        pipe, self._pipe = self._pipe, None
+        process = self._process
+        pipe = self._pipe
+        self._process = None
+        self._pipe = None
         if pipe is not None:
             pipe.close()
         if process is not None:
@@ -280,7 +292,6 @@ class Observer:
     def _on_message(self, message: ToProgram) -> None:
         if self._closed:
             return
-        writes = self._writes
         match message:
             case NodePolled(poll):
                 self.polls += poll.requests
@@ -297,10 +308,11 @@ class Observer:
                 self._on_mode_changed(fast, at, reason)
             case ProbeWriteStarted(at):
                 self.probe_writes += 1
-                writes.started(at)
+                self._writes.started(at)
             case OperationEnded(write) if write.kind in WRITES:
                 # the key of a late report from an earlier run may have been removed since, and would seem lost
-                writes.ended(structs.replace(write, kind=Kind.PROBE) if write.start < self._logging_since else write)
+                is_of_earlier_run = write.start < self._logging_since
+                self._writes.ended(structs.replace(write, kind=Kind.PROBE) if is_of_earlier_run else write)
             case OperationEnded(operation):
                 self._on_register(operation)
             case PollingStarted():

@@ -23,8 +23,14 @@ from confman_tui.session.events import (
     WritesAcknowledged,
 )
 
-_READINGS = (WritesAcknowledged, GeneratorWatched, NodesSampled, UnsavedLinesRead, ThresholdsChanged)
+_READINGS = (ProgressMade, WritesAcknowledged, GeneratorWatched, NodesSampled, UnsavedLinesRead, ThresholdsChanged)
 """The events that can wait for the next redraw."""
+
+
+def _wakes_the_app(event: Event) -> bool:
+    if isinstance(event, ClusterChanged | HealthChanged):
+        return event.news
+    return not isinstance(event, _READINGS)
 
 
 class EventsArrived(Message):
@@ -66,25 +72,20 @@ class Mailbox:
     def put(self, event: Event) -> None:
         """Queue an event without blocking; safe on any thread."""
         with self._lock:
-            urgent = True
             if isinstance(event, ClusterChanged):
                 self._store_view(event)
-                urgent = event.news
             elif isinstance(event, ProgressMade):
                 self._progress = event
-                urgent = False
             else:
                 if self._progress is not None:
                     self._enqueue(self._progress)
                     self._progress = None
                 self._enqueue(event)
-                urgent = not isinstance(event, _READINGS)
-                urgent = event.news if isinstance(event, HealthChanged) else urgent
-            wake = urgent and not self._wakeup_posted
-            self._wakeup_posted = self._wakeup_posted or urgent
-        if wake:
-            with suppress(RuntimeError):
-                self._post(EventsArrived())
+            if self._wakeup_posted or not _wakes_the_app(event):
+                return
+            self._wakeup_posted = True
+        with suppress(RuntimeError):
+            self._post(EventsArrived())
 
     def _enqueue(self, event: Event) -> None:
         self._queue.append((self._clock(), event))
@@ -104,11 +105,12 @@ class Mailbox:
     def drain_with_times(self) -> list[tuple[float, Event]]:
         """Remove and return the events, each with the time at which it was queued: a blocked TUI takes them late."""
         with self._lock:
-            for gauge in (self._cluster, self._progress):
-                if gauge is not None:
-                    self._enqueue(gauge)
+            for latest in (self._cluster, self._progress):
+                if latest is not None:
+                    self._enqueue(latest)
             events = list(self._queue)
             self._queue.clear()
-            self._cluster = self._progress = None
+            self._cluster = None
+            self._progress = None
             self._wakeup_posted = False
         return events

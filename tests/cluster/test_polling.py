@@ -290,9 +290,9 @@ async def test_a_poll_given_up_in_the_moment_of_its_answer_leaves_the_next_ones_
             poller = _NodePoller(server.url, now, 0.39)
             try:
                 for _ in range(30):
-                    poller._deadline_s = chance.uniform(0.0003, 0.01)
+                    poller._timeout_s = chance.uniform(0.0003, 0.01)
                     hasty += (await poller.poll()).kind is PollKind.TIMEOUT
-                poller._deadline_s = DEADLINE_S
+                poller._timeout_s = DEADLINE_S
                 patient += (await poller.poll()).kind is PollKind.ANSWER
             finally:
                 await poller.aclose()

@@ -107,7 +107,7 @@ def test_followers_that_never_name_a_leader(nodes, word):
 
 def test_one_follower_of_a_plugin_is_no_mismatch_of_its_ids():
     health, machine = assessed(Membership.assumed([B]), ready=True, leader="1", own_name="2", term=1)
-    require_matching_ids(machine.view(101.0), *machine.reported_ids)
+    require_matching_ids(machine.view(101.0), machine.latest_polls)
     assert health_headline(health).startswith("unknown: the leader (member 1) matches no endpoint")
 
 

@@ -25,7 +25,7 @@ async def require_one_cluster(monitor: Monitor, *, writing: bool, wait_s: float 
     if writing and all(node.state is NodeState.LEARNER for node in monitor.view.nodes):
         raise UsageError(f"{membership.endpoints[0]} is a learner, which takes no requests: add a voter to --nodes")
     if writing and monitor.facts.is_plugin and not membership.serving:
-        require_matching_ids(monitor.view, *monitor.view_machine.reported_ids)
+        require_matching_ids(monitor.view, monitor.view_machine.latest_polls)
     if membership.reported or membership.is_one_cluster:
         return  # leaders that differ are then a finding of the health check
     within_s = max(MAX_ELECTION_TIMEOUTS_TO_AGREE * monitor.facts.longest_election_timeout_s, wait_s)

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Sequence
 
 from confman_tui.cluster.health.model import MIN_ENDPOINTS_OF_A_CLUSTER
-from confman_tui.cluster.states import ClusterView
+from confman_tui.cluster.states import ClusterView, Poll
 from confman_tui.core.errors import UsageError
 
 
-def require_matching_ids(view: ClusterView, own_ids: Mapping[str, str], leader_ids: Mapping[str, str]) -> None:
-    """Raise UsageError with what was expected and what came back. ``own_ids`` and ``leader_ids`` have what each
-    endpoint's status gave as ``id`` and ``leader``."""
+def require_matching_ids(view: ClusterView, polls: Sequence[Poll]) -> None:
+    """Raise UsageError with what was expected and what came back, given each endpoint's latest poll."""
+    own_ids = {poll.node: poll.own_name for poll in polls if poll.own_name}
+    leader_ids = dict.fromkeys(poll.leader for poll in polls if poll.leader)
     membership = view.membership
     unmatched = [url for url in view.ready if url in membership.unidentified]
     if unmatched and membership.unlisted:
@@ -26,6 +27,6 @@ def require_matching_ids(view: ClusterView, own_ids: Mapping[str, str], leader_i
     if view.unidentified_leader and view.ready == membership.endpoints and len(own_ids) == len(view.nodes):
         raise UsageError(
             f"the plug-in's IDs don't match: expected the leader in a status to be a node's id "
-            f"({', '.join(own_ids.values())}), got {', '.join(dict.fromkeys(leader_ids.values()))}; "
+            f"({', '.join(own_ids.values())}), got {', '.join(leader_ids)}; "
             "give both in the same form, and list every member in --nodes"
         )

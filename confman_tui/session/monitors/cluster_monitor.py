@@ -1,4 +1,8 @@
-"""Monitors one cluster: turns status polls and acknowledged writes into events. Used on one event loop."""
+"""Monitors one cluster: turns status polls and acknowledged writes into events. Used on one event loop.
+
+The observer's process delivers each poll to `Monitor._on_poll`. That updates the view, and then tells the load's
+engine, the session's `ChangeListener` (elections, faults), the front ends (`ClusterChanged`) and health, in this order.
+"""
 
 from __future__ import annotations
 
@@ -55,7 +59,8 @@ FAST_POLLING_WAIT_S = 0.3
 """The max time that a fault is delayed for fast polling to start and record the state just before the fault."""
 HEALTH_CONCLUSIVE_TIMEOUT_S = 8.0
 """How long health may stay undecided: enough for two checks to time out, or to detect a stuck applied index."""
-LOOP_LAG_CHECK_INTERVAL_S, QUIET_RUN_LOOP_LAG_CHECK_INTERVAL_S = 0.25, 0.5
+LOOP_LAG_CHECK_INTERVAL_S = 0.25
+QUIET_RUN_LOOP_LAG_CHECK_INTERVAL_S = 0.5
 
 
 class ChangeListener:
@@ -240,17 +245,14 @@ class Monitor:
             names_by_state.setdefault(state, []).append(self.short_node_names[node.node])
         parts = [f"{' and '.join(names)} {state}" for state, names in names_by_state.items()]
         term = f"term {view.term}; " if view.term is not None else ""
-        stranger = (
-            f"; leader {view.unconfigured_leader} is not among --nodes" if view.unconfigured_leader is not None else ""
-        )
         local_limit = f"{self._why_polls_not_sent}; " if self._why_polls_not_sent else ""
-        slow = (
-            "; --poll-timeout gives slow nodes more time"
-            if all(one.state is NodeState.SILENT for one in view.nodes)
-            else ""
-        )
-        advice = {self.facts.advice_on(one.detail) for one in view.nodes if one.state is NodeState.NOT_READY} - {""}
-        return "; ".join((f"{local_limit}{term}{', '.join(parts)}{stranger}{slow}", *sorted(advice)))
+        text = f"{local_limit}{term}{', '.join(parts)}"
+        if view.unconfigured_leader is not None:
+            text += f"; leader {view.unconfigured_leader} is not among --nodes"
+        if all(node.state is NodeState.SILENT for node in view.nodes):
+            text += "; --poll-timeout gives slow nodes more time"
+        advice = {self.facts.advice_on(node.detail) for node in view.nodes if node.state is NodeState.NOT_READY} - {""}
+        return "; ".join((text, *sorted(advice)))
 
     def describe_unlisted_leader(self) -> str:
         """Say that the state is unknown without the leader's address, and how to give it; "" if that is not so."""
@@ -379,10 +381,10 @@ class Monitor:
                 self._emit(NoticeGiven(Level.INFO, unknown, self._clock()))
         if not poll.kind.is_refusal:
             self.listener.on_poll(poll)
-        if self.view_machine.changed or view.at - self._view_emitted_at >= UNCHANGED_VIEW_EMIT_INTERVAL_S:
-            self._view_emitted_at = view.at
-            self._emit(ClusterChanged(view, self.loop_lag_s, news=self.view_machine.changed))
         changed = self.view_machine.changed
+        if changed or view.at - self._view_emitted_at >= UNCHANGED_VIEW_EMIT_INTERVAL_S:
+            self._view_emitted_at = view.at
+            self._emit(ClusterChanged(view, self.loop_lag_s, news=changed))
         under_load = self._is_undisturbed_run()
         self.health.on_poll(poll, view, view_changed=changed, under_load=under_load, in_doubt=in_doubt)
         self._poll_processed.set()

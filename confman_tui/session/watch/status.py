@@ -43,7 +43,7 @@ async def print_status(session: StatusSession, print_output: Callable[[CommandOu
         return
     view = cluster.monitor.view
     if cluster.system.facts.is_plugin:
-        require_matching_ids(view, *cluster.monitor.view_machine.reported_ids)
+        require_matching_ids(view, cluster.monitor.view_machine.latest_polls)
     responds = any(member.evidence.responds and not member.evidence.refuses_polls for member in health.members)
     about = {"system": cluster.found.title if responds else None, "cluster_id": view.membership.cluster_id or None}
     width = get_terminal_size().columns if sys.stdout.isatty() else sys.maxsize
