@@ -146,7 +146,7 @@ class LeaderLossFilter:
         passed = [fact for fact in facts if fact.kind in _OF_ENDPOINTS]
         self._held += [fact for fact in facts if fact.kind not in _OF_ENDPOINTS]
         lost, *later = self._held
-        news = [(one.kind, one.node, one.term) for one in later if one.kind is not FactKind.FOLLOWS_DEAD_LEADER]
+        news = [(fact.kind, fact.node, fact.term) for fact in later if fact.kind is not FactKind.FOLLOWS_DEAD_LEADER]
         if self._was_blind and news[:1] == [(FactKind.LEADER_SERVING, lost.node, lost.term)]:
             self._held = []
         elif news or view.member_lacks_leader or not (self._was_blind or in_doubt):

@@ -277,7 +277,7 @@ class ConfmanApp(
             if due and (self.state.busy or self._ticks % IDLE_TICKS == 0):
                 self.draw(Panes.CHARTS)
             elif moving and self._ticks % TIMELINE_TICKS == 0:
-                self.draw(Panes.LANES)
+                self.draw(Panes.TIMELINE)
 
     def on_dashboard_layout_changed(self) -> None:
         self.draw(Panes.ALL)

@@ -46,14 +46,13 @@ STYLESHEET_DIR = Path(__file__).parent / "styles"
 
 
 class Panes(Flag):
-    """The parts of the dashboard that a redraw covers; `LANES` is the timeline with its graphs, and `GRAPHS` the
-    histogram."""
+    """The parts of the dashboard that a redraw covers. `TIMELINE` has the nodes' lanes and the graphs over time."""
 
     TEXT = auto()
-    LANES = auto()
-    GRAPHS = auto()
-    CHARTS = LANES | GRAPHS
-    ALL = TEXT | LANES | GRAPHS
+    TIMELINE = auto()
+    HISTOGRAM = auto()
+    CHARTS = TIMELINE | HISTOGRAM
+    ALL = TEXT | TIMELINE | HISTOGRAM
 
 
 class BaseApp(GuardedApp):
@@ -233,16 +232,16 @@ class BaseApp(GuardedApp):
                 self._text_drawn_at = self.event_loop_time()
                 dashboard.list_nodes(shown, live)
                 node_view.show(shown, live)
-            if Panes.LANES in panes:
+            if Panes.TIMELINE in panes:
                 node_view.show_timeline(shown, axis)
             return
         with self.batch_update():
             if Panes.TEXT in panes:
                 self._text_drawn_at = self.event_loop_time()
                 dashboard.show(shown, live, self.key_hints())
-            if Panes.LANES in panes:
+            if Panes.TIMELINE in panes:
                 dashboard.show_timeline(shown, axis)
-            if Panes.GRAPHS in panes:
+            if Panes.HISTOGRAM in panes:
                 dashboard.show_histogram(shown)
 
     @staticmethod

@@ -20,6 +20,8 @@ MAX_CHARACTERS = 2_000
 
 ELLIPSIS = "…"
 GAP = "  "
+BORDER_LABEL_MARGIN = 6
+"""The cells of a border that its label can't use."""
 T = TypeVar("T")
 
 _LINE_BREAK_POINT = re.compile(r"(?<!\bterm) (?!(?:s|ms|%|KB|MB)\b)")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from typing import NamedTuple
 
 from confman_tui.load.run_model.causes import Cause
 from confman_tui.results.disruptions import Outage
@@ -52,7 +53,8 @@ class Grid:
 
     def cells_of(self, start: float, end: float) -> range:
         """Return the cells that are at least half inside a period or, if there are none, the cell of its middle."""
-        first, after = self.cell_after(start), self.cell_after(end)
+        first = self.cell_after(start)
+        after = self.cell_after(end)
         if after <= first:
             first = self.cell_at((start + end) / 2)
             after = first + 1
@@ -68,6 +70,13 @@ class Grid:
         return found
 
 
+class ColumnLatencies(NamedTuple):
+    p50: int
+    p95: int
+    p99: int
+    max: int
+
+
 @dataclass(slots=True)
 class RequestColumn:
     """The requests that ended within one column's time. A step that straddles two columns is shared between them."""
@@ -77,8 +86,8 @@ class RequestColumn:
     reads: float = 0.0
     writes: float = 0.0
     failed: dict[Cause, float] = field(default_factory=dict)
-    latencies_us: Sequence[int] = ()
-    """The highest p50, p95, p99 and maximum of the column's steps; empty if no request succeeded."""
+    latencies_us: ColumnLatencies | None = None
+    """The highest values of the column's steps; None if no request succeeded."""
     warmup: bool = False
 
     def add(self, step: RequestStep, share: float) -> None:
@@ -87,8 +96,8 @@ class RequestColumn:
         for cause, count in step.failed.items():
             self.failed[cause] = self.failed.get(cause, 0.0) + count * share
         if step.p50_us is not None:
-            own = step.p50_us, step.p95_us or 0, step.p99_us or 0, step.max_us or 0
-            self.latencies_us = tuple(map(max, own, self.latencies_us)) if self.latencies_us else own
+            added = (step.p50_us, step.p95_us or 0, step.p99_us or 0, step.max_us or 0)
+            self.latencies_us = ColumnLatencies(*map(max, added, self.latencies_us or added))
 
 
 class RequestColumns:
@@ -97,26 +106,34 @@ class RequestColumns:
     def __init__(self) -> None:
         self._history: History | None = None
         self._cell_s = 0.0
-        self._since = self._until = 0.0
+        self._since = 0.0
+        self._until = 0.0
+        """The samples from ``_since`` up to this time are in the columns."""
         self._by_number: dict[int, RequestColumn] = {}
         """The columns by their start, in units of ``_cell_s`` since the epoch."""
 
     def of(self, grid: Grid, history: History, now: float) -> list[RequestColumn | None]:
         """Return the grid's columns up to ``now``; None where the load ran too briefly for a rate, or not at all."""
         self._add_new_samples(grid, history)
-        first, enough_s = round(grid.start / grid.cell_s), min(grid.cell_s, 1.0) / 2
+        first = round(grid.start / grid.cell_s)
+        enough_s = min(grid.cell_s, 1.0) / 2
         found = map(self._by_number.get, range(first, first + min(grid.cell_at(now) + 1, grid.cells)))
-        columns = [one if one is not None and one.loaded_s >= enough_s else None for one in found]
+        columns = [column if column is not None and column.loaded_s >= enough_s else None for column in found]
         columns += [None] * (grid.cells - len(columns))
         for outage in history.timeline.outages(grid.start, grid.end, now):
             _clear_downtime(columns, grid, outage, history)
         return columns
 
     def _add_new_samples(self, grid: Grid, history: History) -> None:
-        is_same = history is self._history and grid.cell_s == self._cell_s and self._since <= grid.start <= self._until
-        if not is_same or len(self._by_number) > 4 * grid.cells:
-            self._history, self._cell_s, self._by_number = history, grid.cell_s, {}
-            self._since = self._until = grid.start
+        can_continue = (
+            history is self._history and grid.cell_s == self._cell_s and self._since <= grid.start <= self._until
+        )
+        if not can_continue or len(self._by_number) > 4 * grid.cells:
+            self._history = history
+            self._cell_s = grid.cell_s
+            self._by_number = {}
+            self._since = grid.start
+            self._until = grid.start
         for bucket in history.samples(self._until, grid.end):
             self._until = bucket.end
             for column, overlap_s in self._overlaps(bucket.start, bucket.end):
@@ -137,20 +154,22 @@ class RequestColumns:
 
 def _clear_downtime(columns: list[RequestColumn | None], grid: Grid, outage: Outage, history: History) -> None:
     """Remove from a downtime's columns the successes that they only got from steps which straddle its edges."""
-    start, end = outage.start + _EDGE_TOLERANCE_S, outage.end - _EDGE_TOLERANCE_S
-    cells = [cell for cell in grid.cells_of(outage.start, outage.end) if (one := columns[cell]) and one.latencies_us]
-    if not cells:
+    start = outage.start + _EDGE_TOLERANCE_S
+    end = outage.end - _EDGE_TOLERANCE_S
+    cells = grid.cells_of(outage.start, outage.end)
+    with_successes = {cell: column for cell in cells if (column := columns[cell]) and column.latencies_us}
+    if not with_successes:
         return
     buckets = history.samples(start, end)
     inside = [step for bucket in buckets for step in bucket.steps(fine=True) if start <= step.start <= step.end <= end]
     has_writes = any(step.writes_ok for step in inside)
     # without slices it is unknown when a second's reads ended
-    has_reads = any(step.reads_ok for step in inside) or any(one.reads_ok and not one.slices for one in buckets)
-    for cell in cells:
-        column = columns[cell]
-        assert column is not None
-        reads, writes = column.reads if has_reads else 0.0, column.writes if has_writes else 0.0
-        latencies_us = column.latencies_us if reads or writes else ()
+    has_unsliced_reads = any(bucket.reads_ok and not bucket.slices for bucket in buckets)
+    has_reads = has_unsliced_reads or any(step.reads_ok for step in inside)
+    for cell, column in with_successes.items():
+        reads = column.reads if has_reads else 0.0
+        writes = column.writes if has_writes else 0.0
+        latencies_us = column.latencies_us if reads or writes else None
         columns[cell] = replace(column, reads=reads, writes=writes, latencies_us=latencies_us)
 
 
@@ -158,7 +177,7 @@ def failure_rates(columns: Sequence[RequestColumn | None]) -> Mapping[Cause, Col
     """Return the failures per second in each column, for each cause that occurs."""
     seen = {cause for column in columns if column for cause in column.failed}
     return {
-        cause: [one.failed.get(cause, 0.0) / one.loaded_s if one else None for one in columns]
+        cause: [column.failed.get(cause, 0.0) / column.loaded_s if column else None for column in columns]
         for cause in Cause
         if cause in seen
     }

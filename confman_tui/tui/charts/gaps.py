@@ -62,7 +62,7 @@ def request_gaps(grid: Grid, requests: Sequence[RequestColumn | None], history: 
         if column is None:
             slots.append(Slot(start, start + grid.cell_s))
         else:
-            slowest_s = column.latencies_us[-1] / 1e6 if column.latencies_us else 0.0
+            slowest_s = column.latencies_us.max / 1e6 if column.latencies_us else 0.0
             slots.append(
                 Slot(start, start + grid.cell_s, bool(column.reads or column.writes), slowest_s, column.failed)
             )

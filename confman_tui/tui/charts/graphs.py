@@ -77,13 +77,14 @@ class Plot:
     def legend_column(self) -> int | None:
         """In a graph of the nodes' readings, the last column with a value, which the legend shows without a cursor."""
         every = () if self.of_requests else (*self.bars, *self.lines)
-        return max((at for one in every for at, value in enumerate(one.values) if value is not None), default=None)
+        columns = (column for series in every for column, value in enumerate(series.values) if value is not None)
+        return max(columns, default=None)
 
     @property
     def series(self) -> list[Series]:
         """The series that have a value in the visible period."""
         every = (*self.bars, *self.failures, *self.lines)
-        return [one for one in every if one.values.count(None) < len(one.values)]
+        return [series for series in every if series.values.count(None) < len(series.values)]
 
 
 class TimePlot:
@@ -113,7 +114,8 @@ class ThroughputPlot(TimePlot):
 
     def plot(self, view: PlotView) -> Plot:
         def rates(count: Callable[[RequestColumn], float], *, warmup: bool = False) -> ColumnValues:
-            return [count(one) / one.loaded_s if one and one.warmup is warmup else None for one in view.requests]
+            columns = (column if column and column.warmup is warmup else None for column in view.requests)
+            return [count(column) / column.loaded_s if column else None for column in columns]
 
         bars = (
             Series("writes", "writes", rates(lambda column: column.writes)),
@@ -124,9 +126,9 @@ class ThroughputPlot(TimePlot):
             Series(CAUSE_TEXT[cause], CAUSE_ROLES[cause], values, CAUSE_GLYPHS[cause])
             for cause, values in failure_rates(view.requests).items()
         ]
-        shown = [one for one in bars if any(one.values)]
+        shown = [series for series in bars if any(series.values)]
         title = "throughput" if self.rate else "throughput · requests/s"
-        return Plot(title, shown, failures, headline=self.rate, gaps=view.request_gaps, of_requests=True)
+        return Plot(title, bars=shown, failures=failures, headline=self.rate, gaps=view.request_gaps, of_requests=True)
 
 
 class LatencyPlot(TimePlot):
@@ -147,16 +149,20 @@ class LatencyPlot(TimePlot):
         if self._idle_plot is not None and view.is_without_load:
             return self._idle_plot.plot(view)
         latencies = [column and column.latencies_us for column in view.requests]
-        p50, *others = (
-            Series(name, name, [found[place] / 1000 if found else None for found in latencies])
-            for place, name in enumerate(("p50", "p95", "p99", "max"))
-            if self.all_percentiles or name in ("p50", "p99")
-        )
-        lines = (*others, Series(OLDEST_REQUEST, "warn", _oldest_request_ages_ms(view)))
-        title = "latency" if self.p99 else "latency · ms, log"
-        failed = _failed_waits_ms(view)
+
+        def series(name: str) -> Series:
+            return Series(name, role=name, values=[getattr(us, name) / 1000 if us else None for us in latencies])
+
+        percentiles = ("p95", "p99", "max") if self.all_percentiles else ("p99",)
         return Plot(
-            title, [p50], failed, lines, log_ms=True, headline=self.p99, gaps=view.request_gaps, of_requests=True
+            "latency" if self.p99 else "latency · ms, log",
+            bars=[series("p50")],
+            failures=_failed_waits_ms(view),
+            lines=(*map(series, percentiles), Series(OLDEST_REQUEST, "warn", _oldest_request_ages_ms(view))),
+            log_ms=True,
+            headline=self.p99,
+            gaps=view.request_gaps,
+            of_requests=True,
         )
 
 
@@ -218,6 +224,6 @@ class StreamPlot(TimePlot):
         return Plot(title, lines=lines, log_ms=True, gaps=gaps)
 
 
-def stream_plots() -> tuple[TimePlot, TimePlot]:
-    """Return the plots of watch events and of lease renewals, in the order of `History.has_watchers_and_leases`."""
-    return StreamPlot(WATCH_GRAPH), StreamPlot(LEASE_GRAPH)
+def stream_plots() -> dict[StreamGraphDefinition, TimePlot]:
+    """Return a new plot for each graph that `History.stream_graphs` can name."""
+    return {definition: StreamPlot(definition) for definition in (WATCH_GRAPH, LEASE_GRAPH)}

@@ -149,4 +149,4 @@ class HealthMetricPlot(TimePlot):
         lines += [Series("", bar.role, [value if value == 0 else None for value in bar.values]) for bar in bars]
         idle = ((before.at, health.at) for before, health in pairwise(known) if self.metric.is_idle(health))
         gaps = _gaps(view, series, idle)
-        return Plot(self.metric.title, bars, lines=lines, min_top=self.metric.min_axis_top, gaps=gaps)
+        return Plot(self.metric.title, bars=bars, lines=lines, min_top=self.metric.min_axis_top, gaps=gaps)

@@ -20,21 +20,22 @@ class PlotScale:
     """Chooses a graph's vertical axis, and keeps it from jumping between redraws."""
 
     def __init__(self) -> None:
-        self._linear, self._log = LinearScale(), LogScale()
+        self._linear = LinearScale()
+        self._log = LogScale()
 
     def fit(self, plot: Plot, rows: int, now: float) -> RowScale:
         if plot.log_ms:
-            values = [value for one in (*plot.bars, *plot.lines) for value in one.values if value]
+            values = [value for series in (*plot.bars, *plot.lines) for value in series.values if value]
             # a refusal within microseconds does not stretch the axis
-            failed = [value for one in plot.failures for value in one.values if value]
+            failed = [value for series in plot.failures for value in series.values if value]
             low = min(values or failed or [1.0])
             round_low, high = self._log.fit(low, max([low, *values, *failed]), now)
             steady = RowScale.logarithmic(round_low, high, rows)
             # an axis that reaches up to a stall has no row to spare
             return steady if steady.per_row <= 1 / 2 else RowScale.logarithmic(low, high, rows)
-        stacked = zip(*(one.values for one in (*plot.bars, *plot.failures)), strict=True)
+        stacked = zip(*(series.values for series in (*plot.bars, *plot.failures)), strict=True)
         heights = [sum(filter(None, column)) for column in stacked]
-        heights += [value for one in plot.lines for value in one.values if value]
+        heights += [value for series in plot.lines for value in series.values if value]
         return RowScale.linear(self._linear.fit(max([*heights, plot.min_top]), _SCALE_STEPS, now), rows)
 
 
@@ -71,11 +72,13 @@ def layers_of(plot: Plot, scale: RowScale, columns: int) -> Iterator[Layer]:
     filled = [max(math.ceil(scale.height(total) - 1 / 16), 1) if total else 0 for total in totals if plot.failures]
     failures = [(series, list(_failure_cells(series, filled, scale))) for series in plot.failures]
     # requests that failed at once don't hide the latency of the others
-    yield from (Layer("points", one.role, [at for at in cells if at[1] < 1], one.glyph) for one, cells in failures)
+    for series, cells in failures:
+        yield Layer("points", series.role, [(x, y) for x, y in cells if y < 1], series.glyph)
     for series in plot.lines:
         levels = ((column, value) for column, value in enumerate(series.values) if value is not None)
         yield Layer("steps", series.role, [(column, scale.height_inside(value)) for column, value in levels])
-    yield from (Layer("points", one.role, [at for at in cells if at[1] >= 1], one.glyph) for one, cells in failures)
+    for series, cells in failures:
+        yield Layer("points", series.role, [(x, y) for x, y in cells if y >= 1], series.glyph)
 
 
 def _failure_cells(series: Series, filled: list[int], scale: RowScale) -> Iterator[Point]:

@@ -1,5 +1,13 @@
 """Stacks the cluster's lanes and the graphs on one time axis, and draws downtime, stalls, faults, leader changes and
-the cursor through them. All rows share one `Grid`, so a moment is in the same column everywhere."""
+the cursor through them. All rows share one `Grid`, so a moment is in the same column everywhere.
+
+`TimeStack.picture` makes one redraw, in four steps:
+
+1. `RequestColumns` adds up the history's samples for each column of the grid.
+2. Each `TimePlot` turns the columns into a `Plot`: named series, with a value per column.
+3. `plot_rows` chooses each plot's scale, and turns its series into the `Layer`s that the renderer process will draw.
+4. `_Marks` notes what goes on top of them, once they are drawn.
+"""
 
 from __future__ import annotations
 
@@ -90,13 +98,12 @@ class TimeStack:
         margin = label_width(names, width)
         grid = Grid.of(axis, max(width - margin, 1))
         requests = self._requests.of(grid, history, axis.now)
-        view = self.view = PlotView(
-            axis, grid, history, names, requests, request_gaps(grid, requests, history, axis.now)
-        )
+        view = PlotView(axis, grid, history, names, requests, request_gaps(grid, requests, history, axis.now))
+        self.view = view
         lanes = self.lanes.rows(view)[:height]
         rows = [text_cells(fit_label(label, margin), role) + cells for label, role, cells in lanes]
-        room = height - len(rows) - 1
-        spec = GraphSpec(margin + grid.cells, height, [])
+        room = height - len(rows) - 1  # the last row is the time axis
+        spec = GraphSpec(margin + grid.cells, height, layers=[])
         plots = [plot for plot in self.plots if plot.is_relevant(view)] or self.plots
         plots = plots[: max(room, 0) // MIN_GRAPH_ROWS]
         series_rows: list[int] = []
@@ -109,7 +116,9 @@ class TimeStack:
             rows += graph.rows
             gaps_by_row[len(rows) - 1] = graph.gaps
             spec.layers += [structs.replace(layer, left=margin, bottom=height - len(rows)) for layer in graph.layers]
-        marks = _Marks(view, margin, len(lanes), series_rows, gaps_by_row, cursor)
+        marks = _Marks(
+            view, margin, lane_count=len(lanes), series_rows=series_rows, gaps_by_row=gaps_by_row, cursor=cursor
+        )
         if self.lanes.only_node is not None:
             marks.stalls.clear()  # the users may be waiting for another node
         node_lanes = marks.drawn_over_lanes(rows[: len(self.lanes.nodes(history))])
@@ -122,7 +131,7 @@ class TimeStack:
         width = margin + view.grid.cells
         if plot.log_ms and height <= _MAX_ROWS_WITHOUT_BARS:
             plot = replace(plot, bars=(), lines=(*plot.bars, *plot.lines))
-        title = title_rows(plot, width, cursor, max(height - (MIN_GRAPH_ROWS - 1), 1))
+        title = title_rows(plot, width, cursor, max_rows=max(height - (MIN_GRAPH_ROWS - 1), 1))
         rows = height - len(title)
         if not (plot.series or (plot.of_requests and any(view.requests))):
             return _LaidOutGraph(title, placeholder_rows(graph.placeholders, width, rows))
@@ -201,8 +210,8 @@ class _Marks:
             shade(rows, columns, GAP_CELLS[GapReason.DOWNTIME])
 
     def _draw_lines(self, rows: Sequence[Cells]) -> None:
-        for line in self._lines:
-            draw_vertical_line(rows, *line)
+        for column, glyph, role in self._lines:
+            draw_vertical_line(rows, column, glyph, role)
 
 
 def _share_rows(weights: Sequence[float], rows: int) -> list[int]:

@@ -45,7 +45,7 @@ class NodeThroughputPlot(_NodePlot):
         failed = view.grid.peaks((start, end, one.failed / (end - start)) for start, end, one in seconds if one.failed)
         bars = [Series("succeeded", "good", ok)]
         failures = [Series("failed", "alarm", failed, "×")]
-        return Plot("throughput · requests/s", bars, failures, gaps=view.request_gaps, of_requests=True)
+        return Plot("throughput · requests/s", bars=bars, failures=failures, gaps=view.request_gaps, of_requests=True)
 
 
 class NodeLatencyPlot(_NodePlot):
@@ -60,7 +60,9 @@ class NodeLatencyPlot(_NodePlot):
         waits = Series(
             OLDEST_REQUEST, "warn", milliseconds(lambda one: one.waiting_s * 1e6 if one.is_hanging else None)
         )
-        return Plot("latency · ms, log", [p50], (), [p99, waits], log_ms=True, gaps=view.request_gaps, of_requests=True)
+        return Plot(
+            "latency · ms, log", bars=[p50], lines=[p99, waits], log_ms=True, gaps=view.request_gaps, of_requests=True
+        )
 
 
 class NodePingPlot(_NodePlot):

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from datetime import datetime
-from itertools import compress
 from threading import Event as Stop
 from typing import ClassVar
 
@@ -30,7 +29,7 @@ from confman_tui.storage.runs.loader import OpenedRun
 from confman_tui.storage.runs.run_data import RunData, saved_verdict
 from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.tui.charts.axis import TimeWindow
-from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, stream_plots
+from confman_tui.tui.charts.graphs import LatencyPlot, StreamPlot, ThroughputPlot
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election_messages import BandClicked, ElectionChosen
 from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
@@ -180,11 +179,7 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
             return
         history, timeline = found.history, self._timeline
         if not timeline.plots and timeline.lanes.writes:
-            timeline.plots = (
-                ThroughputPlot(),
-                LatencyPlot(),
-                *compress(stream_plots(), history.has_watchers_and_leases),
-            )
+            timeline.plots = (ThroughputPlot(), LatencyPlot(), *map(StreamPlot, history.stream_graphs))
         graph_rows = LOW_GRAPH_ROWS if self.has_class("low") else GRAPH_ROWS
         timeline.styles.height = (
             timeline.lanes.count(history) + len(timeline.plots) * graph_rows + _AXIS_AND_BORDER_ROWS

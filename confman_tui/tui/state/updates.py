@@ -1,4 +1,10 @@
-"""Applies the session's events to the TUI's state."""
+"""Applies the session's events to the TUI's state. `apply` tells three kinds apart:
+
+- The cluster's view and health replace the previous ones, and call for a redraw only if they are news.
+- A reading, such as progress or a node's memory, is stored and waits for the next redraw.
+- Any other event may get a line in the log, and goes through `_apply_event`, `_apply_result_event` and
+  `_apply_run_event` until one of them knows it. A second's sample ends up in the last.
+"""
 
 from __future__ import annotations
 
@@ -91,21 +97,21 @@ def _unmark_queued_rows(state: UiState, names: Sequence[str]) -> None:
 def apply(state: UiState, event: Event, now: float) -> bool:
     """Apply ``event`` to ``state``. Return True if it needs an immediate redraw, False for a routine update."""
     match event:
-        case ClusterChanged(news) | ElectionMeasured(news) if state.watch_summary is not None:
-            state.watch_summary.add(news)
+        case ClusterChanged(observed) | ElectionMeasured(observed) if state.watch_summary is not None:
+            state.watch_summary.add(observed)
     if isinstance(event, ClusterChanged):
         _apply_view(state, event)
         return event.news
     if isinstance(event, HealthChanged):
         if state.watch_summary is not None:
             state.watch_summary.health.add(event.health)
-        known = state.health
+        is_first = state.health is None
         state.health = event.health
-        if known is not None and not event.news:
+        if not (is_first or event.news):
             return False
         endpoints = [member.endpoint for member in event.health.members if member.endpoint]
         state.names = display_names(endpoints, event.health)
-        if known is None:
+        if is_first:
             state.log.rename_nodes(state.names)
     if _apply_reading(state, event):
         return False
@@ -170,7 +176,7 @@ def _apply_reading(state: UiState, event: Event) -> bool:
     elif isinstance(event, WatchModeChanged):
         state.polling_mode = event
     elif isinstance(event, NodesSampled):
-        state.node_usage = {one.node: one for one in event.usage}
+        state.node_usage = {usage.node: usage for usage in event.usage}
         state.node_log.extend(event.lines)
         state.node_log.dropped += event.skipped_lines
     elif isinstance(event, UnsavedLinesRead):
@@ -332,7 +338,8 @@ def _apply_run_event(state: UiState, event: Event) -> None:
             state.running_scenario = state.rate = None
             state.sample = None
             state.generator_bound = None
-            state.last_result, state.thresholds = result, result.thresholds
+            state.last_result = result
+            state.thresholds = result.thresholds
             state.batch = state.batch.with_result(result)
             if (row := state.row(result.catalogue_name)) is not None:
                 row.end(result)

@@ -6,6 +6,7 @@ import math
 from collections import deque
 from collections.abc import Iterator
 from copy import copy
+from typing import NamedTuple
 
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.load.run_model.sample import SecondSample
@@ -13,9 +14,16 @@ from confman_tui.results.seconds_bucket import SecondsBucket
 
 MAX_RECENT_ASSESSMENTS = 900
 """Number of recent assessments that are retained without thinning: about 15 minutes."""
-MAX_OLD_ASSESSMENTS, OLD_ASSESSMENT_INTERVAL_S = 2880, 30.0
-"""Older assessments are thinned to one per `OLD_ASSESSMENT_INTERVAL_S`, and `MAX_OLD_ASSESSMENTS` of them (a day) are
-retained."""
+OLD_ASSESSMENT_INTERVAL_S = 30.0
+MAX_OLD_ASSESSMENTS = 2880
+"""Older assessments are thinned to one per `OLD_ASSESSMENT_INTERVAL_S`, and this many are retained: a day."""
+_MERGE_CHUNK = 60
+"""How many buckets move on to the next tier at once."""
+
+
+class _Tier(NamedTuple):
+    bucket_s: float
+    max_buckets: int
 
 
 def merge_buckets(buckets: list[SecondsBucket], seconds: float) -> list[SecondsBucket]:
@@ -23,12 +31,12 @@ def merge_buckets(buckets: list[SecondsBucket], seconds: float) -> list[SecondsB
     merged: list[SecondsBucket] = []
     slot: tuple[int, str] | None = None
     for bucket in buckets:
-        own = (math.floor(bucket.start / seconds), bucket.scenario)
-        if merged and own == slot:
+        bucket_slot = (math.floor(bucket.start / seconds), bucket.scenario)
+        if merged and bucket_slot == slot:
             merged[-1] = merged[-1].merged_with(bucket)
         else:
             merged.append(bucket)
-            slot = own
+            slot = bucket_slot
     return merged
 
 
@@ -41,8 +49,8 @@ class SampleStore:
     """Stores per-second request metrics: unmerged for the last 15 minutes, in coarser buckets before that."""
 
     MAX_ONE_SECOND_BUCKETS = 900
-    TIERS = ((5.0, 1_500), (30.0, 3_000))
-    """(seconds per bucket, maximum buckets) for older samples: two hours, then a day."""
+    TIERS = (_Tier(bucket_s=5.0, max_buckets=1_500), _Tier(bucket_s=30.0, max_buckets=3_000))
+    """Where older samples go: two hours, then a day."""
 
     def __init__(self) -> None:
         self._recent_seconds: deque[SecondsBucket] = deque()
@@ -52,17 +60,17 @@ class SampleStore:
     def add(self, bucket: SecondsBucket) -> None:
         """Append a bucket; buckets must come in time order."""
         self._recent_seconds.append(bucket)
-        if len(self._recent_seconds) > self.MAX_ONE_SECOND_BUCKETS + 60:
-            chunk = [self._recent_seconds.popleft() for _ in range(60)]
+        if len(self._recent_seconds) > self.MAX_ONE_SECOND_BUCKETS + _MERGE_CHUNK:
+            chunk = [self._recent_seconds.popleft() for _ in range(_MERGE_CHUNK)]
             self._merge_into_tier(0, chunk)
 
     def _merge_into_tier(self, tier: int, chunk: list[SecondsBucket]) -> None:
-        seconds, limit = self.TIERS[tier]
         retained = self._older[tier]
         joint = [retained.pop(), *chunk] if retained else chunk
-        retained.extend(merge_buckets(joint, seconds))
-        if len(retained) > limit + 60:
-            oldest, self._older[tier] = retained[:60], retained[60:]
+        retained.extend(merge_buckets(joint, self.TIERS[tier].bucket_s))
+        if len(retained) > self.TIERS[tier].max_buckets + _MERGE_CHUNK:
+            oldest = retained[:_MERGE_CHUNK]
+            del retained[:_MERGE_CHUNK]
             if tier + 1 < len(self.TIERS):
                 self._merge_into_tier(tier + 1, oldest)
             else:
@@ -71,7 +79,7 @@ class SampleStore:
     def bucket_s_at(self, at: float) -> float | None:
         """Return the length of the merged buckets at this time; None if its seconds are not merged."""
         tiers = zip(self.TIERS, self._older, strict=True)
-        return max((seconds for (seconds, _), buckets in tiers if buckets and at < buckets[-1].end), default=None)
+        return max((tier.bucket_s for tier, buckets in tiers if buckets and at < buckets[-1].end), default=None)
 
     def copy(self) -> SampleStore:
         retained = SampleStore()
@@ -125,5 +133,6 @@ class HealthStore:
 
     def copy(self) -> HealthStore:
         clone = copy(self)
-        clone._recent, clone._older = self._recent.copy(), self._older.copy()
+        clone._recent = self._recent.copy()
+        clone._older = self._older.copy()
         return clone

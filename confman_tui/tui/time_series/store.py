@@ -11,6 +11,9 @@ from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.metrics.history import MetricsHistory
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState
 from confman_tui.core.text.numbers import format_target_rate
+from confman_tui.history.stream_records import StreamSample
+from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.presentation.graphs.over_time import LEASE_GRAPH, WATCH_GRAPH, StreamGraphDefinition
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.seconds_bucket import SecondsBucket
 from confman_tui.results.timeline.incident_text import user_change_text
@@ -69,12 +72,17 @@ class _PollLatencies:
 
 
 class History:
+    """What the graphs are drawn from. `apply` hands each event to the store of its kind; the rest are queries."""
+
     def __init__(self) -> None:
         self.nodes: tuple[str, ...] = ()
+        self._begin_anew(cleared_at=0.0)
+
+    def _begin_anew(self, cleared_at: float) -> None:
         self.chosen_names: dict[str, str] = {}
         """The names that the program has given to its own nodes, which are known before their health is."""
         self.earliest_time: float | None = None
-        self._cleared_at = 0.0
+        self._cleared_at = cleared_at
         self.timeline = RunTimeline()
         self.load_reported_until: float | None = None
         """While a load runs, the end of its latest sample or else its start; None at other times."""
@@ -82,8 +90,8 @@ class History:
         self._acks = AckStore()
         self.reads = ReadStore()
         self.metrics = MetricsHistory()
-        self.has_watchers_and_leases = (False, False)
-        """Whether the latest run has watchers, and whether it has leases."""
+        self.stream_graphs: tuple[StreamGraphDefinition, ...] = ()
+        """The graphs of the latest run's watchers and leases, as far as it has any."""
         self.health_store = HealthStore()
         self.inside_nodes = NodeStore()
         self._polls: dict[str, _PollLatencies] = {}
@@ -104,11 +112,7 @@ class History:
             case events.FactObserved(fact):
                 self._update_earliest_time(fact.at)
             case events.SampleRecorded(scenario, sample):
-                self._update_earliest_time(sample.start)
-                self._samples.add(SecondsBucket.from_sample(sample, WARMUP if sample.warmup else scenario))
-                self.timeline.waits.add(sample)
-                self.inside_nodes.add_requests(sample, self.nodes)
-                self.load_reported_until = self.load_reported_until and sample.end
+                self._record_sample(scenario, sample)
             case events.WritesAcknowledged(counts):
                 for start, count in counts:
                     self._acks.add(start, count)
@@ -122,9 +126,9 @@ class History:
             case events.UnsavedLinesRead(lines):
                 self.inside_nodes.add_lines(lines)
             case events.StreamsSampled(second):
-                self.has_watchers_and_leases = (second.silence_s is not None, second.alive is not None)
+                self._record_stream_graphs(second)
             case events.ScenarioStarted():
-                self.has_watchers_and_leases = (False, False)
+                self.stream_graphs = ()
                 self.load_reported_until = event.at
                 self.timeline.waits.begin_run()
                 self._record_scenario_start(event)
@@ -134,11 +138,24 @@ class History:
                 self.load_reported_until = None
                 self._record_scenario_end(event)
 
+    def _record_sample(self, scenario: str, sample: SecondSample) -> None:
+        self._update_earliest_time(sample.start)
+        self._samples.add(SecondsBucket.from_sample(sample, WARMUP if sample.warmup else scenario))
+        self.timeline.waits.add(sample)
+        self.inside_nodes.add_requests(sample, self.nodes)
+        if self.load_reported_until is not None:
+            self.load_reported_until = sample.end
+
+    def _record_stream_graphs(self, second: StreamSample) -> None:
+        self.stream_graphs = () if second.silence_s is None else (WATCH_GRAPH,)
+        if second.alive is not None:
+            self.stream_graphs += (LEASE_GRAPH,)
+
     def _record_phase(self, event: events.PhaseChanged) -> None:
         if event.phase is events.Phase.STARTING:
             # new nodes are starting, perhaps on the same ports: what was seen so far is not their past
             cleared_at = self._cleared_at if self.earliest_time is None else event.at
-            vars(self).update(vars(History()), nodes=self.nodes, _cleared_at=cleared_at)
+            self._begin_anew(cleared_at)
         elif event.phase not in _LOAD_PHASES:
             self.load_reported_until = None
         if event.chosen_names:
@@ -170,7 +187,7 @@ class History:
         polls = self._polls.setdefault(node, _PollLatencies(deque(maxlen=POLL_HISTORY_S), epoch_second=int(at)))
         if int(at) > polls.epoch_second:
             polls.max_by_second.append((polls.epoch_second, None if polls.had_no_response else polls.max_latency_s))
-            polls.epoch_second, polls.max_latency_s, polls.had_no_response = int(at), None, False
+            polls = self._polls[node] = _PollLatencies(polls.max_by_second, epoch_second=int(at))
         if latency_s is None:
             polls.had_no_response = True
         else:
@@ -230,7 +247,7 @@ class History:
         return self._acks.per_cell(start, width, cells)
 
     def has_acknowledged_writes(self, start: float, end: float) -> bool:
-        return end > start and self._acks.per_cell(start, end - start, 1)[0] > 0
+        return end > start and self.acks_per_cell(start, width=end - start, cells=1)[0] > 0
 
     def scenarios(self, start: float, end: float) -> tuple[ScenarioSpan, ...]:
         return tuple(span for span in self._scenarios if span.start < end and (span.end is None or span.end > start))
@@ -243,8 +260,8 @@ class History:
             at=at,
             leader=roles.leader.at(at) if known else None,
             term=roles.term.at(at) if known else None,
-            states={node: was[0] for node in self.nodes if known and (was := roles.nodes.get(node, Track()).at(at))},
-            acks_per_s=sum(self._acks.per_cell(at - 0.5, 0.5, 2)),
-            outage=next((one for one in self.timeline.outages(at, at + 1e-3, now) if one.start <= at), None),
+            states={node: role[0] for node in self.nodes if known and (role := roles.nodes.get(node, Track()).at(at))},
+            acks_per_s=sum(self.acks_per_cell(at - 0.5, width=0.5, cells=2)),
+            outage=next((outage for outage in self.timeline.outages(at, at + 1e-3, now) if outage.start <= at), None),
             faults=self.timeline.faults_between(at - 0.5, at + 0.5),
         )

@@ -27,7 +27,7 @@ from confman_tui.tui.colours import STATE_HELP, ThemeStyles
 from confman_tui.tui.layout import CardStyle
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.frame import Frame
-from confman_tui.tui.text import Part, PartRank, clean, fit, fit_line, pad
+from confman_tui.tui.text import BORDER_LABEL_MARGIN, Part, PartRank, clean, fit, fit_line, pad
 from confman_tui.tui.widgets.card_parts import (
     card_load_parts,
     cpu_and_ping_line,
@@ -48,8 +48,6 @@ from confman_tui.tui.widgets.node_selector import SELECTION_MARK, NodeSelector
 HEADING_WIDTH = 22
 ALIGNED_WIDTH = 76
 """From this width on, one-line cards pad their heading to `HEADING_WIDTH`, so that the details line up."""
-_BORDER_LABEL_MARGIN = 6
-"""The cells of a border that its label can't use."""
 
 
 class NodeCard(Lines):
@@ -121,7 +119,7 @@ class NodeCard(Lines):
         if not usage:
             return clean(address, 60)
         both = f"{usage} · {clean(address, 60)}"
-        return both if cell_len(both) <= self.outer_size.width - _BORDER_LABEL_MARGIN else usage
+        return both if cell_len(both) <= self.outer_size.width - BORDER_LABEL_MARGIN else usage
 
     def _node_view(self, frame: Frame) -> NodeView:
         """Return the node's state. The frame lacks a node that has just left, or joined while the view is held."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from rich.cells import cell_len
 from textual.content import Content
@@ -17,7 +18,8 @@ from confman_tui.tui.textual_hacks import DirectCellsWidget
 
 def changed_cells(old: Content, new: Content) -> tuple[int, int] | None:
     """Return (first, one past the last) of the cells that differ in character or style, or None if none does."""
-    before, after = _styled_characters(old), _styled_characters(new)
+    before = _styled_characters(old)
+    after = _styled_characters(new)
     shorter = min(len(before), len(after))
     start = 0
     while start < shorter and before[start] == after[start]:
@@ -41,6 +43,13 @@ def _styled_characters(content: Content) -> list[tuple[str, object]]:
     return list(zip(content.plain, styles, strict=True))
 
 
+class _RenderedLine(NamedTuple):
+    content: Content
+    style: Style
+    width: int
+    strip: Strip
+
+
 class Lines(DirectCellsWidget):
     """Shows lines that subclasses make in `build_lines`, and writes only the cells that changed. Textual's `Static`
     repaints as a whole, which delays the load in this process and resends unchanged cells."""
@@ -51,7 +60,7 @@ class Lines(DirectCellsWidget):
         super().__init__(id=id)
         self._shown: list[Content] = []
         self._shown_width = -1
-        self._strips: dict[int, tuple[Content, Style, int, Strip]] = {}
+        self._strips: dict[int, _RenderedLine] = {}
 
     def build_lines(self, width: int, height: int, theme: ThemeStyles) -> Sequence[Content]:
         """Return at most ``height`` lines for a content area of this size."""
@@ -69,19 +78,17 @@ class Lines(DirectCellsWidget):
         lines = list(self.build_lines(width, height, self.theme_styles))[:height]
         old = self._shown
         if width != self._shown_width or len(lines) != len(old):
-            self._shown, self._shown_width = lines, width
+            self._shown = lines
+            self._shown_width = width
             self.refresh()
             return
         changed = []
         for index, (new, before) in enumerate(zip(lines, old, strict=True)):
             if not new.is_same(before) and (span := changed_cells(before, new)) is not None:
-                changed.append(Region(span[0], index, min(width, span[1]) - span[0], 1))
+                start, stop = span
+                changed.append(Region(start, index, min(width, stop) - start, 1))
+                self._shown[index] = new  # an unchanged line keeps its object, so that its strip is reused
         if changed:
-            # an unchanged line keeps its object, so that its strip is reused
-            looks_new = {region.y for region in changed}
-            self._shown = [
-                new if y in looks_new else before for y, (new, before) in enumerate(zip(lines, old, strict=True))
-            ]
             self.repaint(*changed)
 
     def on_mount(self) -> None:
@@ -100,16 +107,17 @@ class Lines(DirectCellsWidget):
 
     def render_line(self, y: int) -> Strip:
         """Return a line from a cache. Textual would lay out all lines after any change, which delays the load."""
-        width, style = self.size.width, self.visual_style
+        width = self.size.width
+        style = self.visual_style
         self.forget_dirty_regions()
         content = self._shown[y] if y < len(self._shown) else Content("")
         cached = self._strips.get(y)
-        if cached is not None and cached[0] is content and cached[1] == style and cached[2] == width:
-            return cached[3]
+        if cached is not None and cached.content is content and cached.style == style and cached.width == width:
+            return cached.strip
         strip = Strip(self.render_content_line(content, style), content.cell_length).adjust_cell_length(
             width, style.rich_style
         )
-        self._strips[y] = (content, style, width, strip)
+        self._strips[y] = _RenderedLine(content, style, width, strip)
         return strip
 
 

@@ -45,7 +45,8 @@ class _Canvas:
     """plotext's figure, with colour roles in place of colours."""
 
     def __init__(self, width: int, height: int) -> None:
-        self._width, self._height = width, height
+        self._width = width
+        self._height = height
         self._roles: dict[str, int] = {}
         self._markers: dict[Cell, Any] = {}
         self._is_empty = True
@@ -78,7 +79,8 @@ class _Canvas:
         """Return the cells of all signals so far, and begin an empty figure."""
         if self._is_empty:
             return [[BLANK] * self._width for _ in range(self._height)]
-        ansi, self._is_empty = plotext.figure.build().string(), True
+        ansi = plotext.figure.build().string()
+        self._is_empty = True
         plotext.figure.clear.data()
         self._set_limits()
         return ansi_to_rows(ansi, list(self._roles))
@@ -109,23 +111,36 @@ def _draw_bars(canvas: _Canvas, layers: Sequence[Layer]) -> None:
 def _draw_stems(canvas: _Canvas, tops: Sequence[tuple[int, int]], bottom: int, role: str) -> None:
     """Fill each (column, row) down to ``bottom``. Level neighbours share one line, since each point takes 40 µs."""
     edges: list[Point] = []
-    joined = []
-    for _, same in groupby(enumerate(tops), lambda one: (one[1][0] - one[0], one[1][1])):
-        (first, row), *others = (top for _, top in same)
+    joined_to_previous = []
+    for first, last, row in _level_stretches(tops):
         edges.append((first + 0.5, row - 0.5))
-        if others:
-            joined.append(len(edges))
-            edges.append((others[-1][0] + 0.5, row - 0.5))
+        if last > first:
+            joined_to_previous.append(len(edges))
+            edges.append((last + 0.5, row - 0.5))
     block = [(BAR_GLYPHS[-1], role)]
     signal = canvas.signal(edges, block).fill(canvas.signal([(x, bottom + 0.5) for x, _ in edges], block))
-    for index in joined:
+    for index in joined_to_previous:
         signal.line(index)
     canvas.add(signal.density("full"))
 
 
+def _level_stretches(tops: Sequence[tuple[int, int]]) -> Iterator[tuple[int, int, int]]:
+    """Yield (first column, last column, row) for each stretch of adjacent columns whose tops are in the same row."""
+    first, row = tops[0]
+    last = first
+    for column, top in tops[1:]:
+        if column != last + 1 or top != row:
+            yield first, last, row
+            first = column
+            row = top
+        last = column
+    yield first, last, row
+
+
 def _bar_parts(heights: list[tuple[float, str]], bottom: int) -> list[_BarPart]:
     """Round a column's bars to eighths, lowest first. Each gets at least one, so that no value above zero vanishes."""
-    parts, top = [], 0
+    parts = []
+    top = 0
     for height, role in sorted(heights, key=itemgetter(0)):
         top = max(round(height * EIGHTHS), top + 1)
         parts.append((top, role))
@@ -137,7 +152,8 @@ def _cap(parts: Sequence[_BarPart], row: int) -> Cell:
     """Return the cell in which a bar ends. It has only two colours, so a higher bar that also ends there is rounded to
     the cell's top or takes the lower one's colour, whichever is closer to the truth."""
     inside = [(min(top - row * EIGHTHS, EIGHTHS), role) for top, role in parts if top > row * EIGHTHS]
-    (low, low_role), (high, high_role) = inside[0], inside[-1]
+    low, low_role = inside[0]
+    high, high_role = inside[-1]
     if low == high:
         return BAR_GLYPHS[low], low_role
     if EIGHTHS - high <= min(low, high - low):
@@ -163,17 +179,20 @@ def _draw_line_or_points(canvas: _Canvas, layer: Layer) -> None:
 
 def _step_corners(points: Sequence[Point | None]) -> Iterator[Point | None]:
     """Yield the corners of a line that is level in each column, and is interrupted where a column is missing."""
-    last: Point | None = None
+    last_column: float | None = None
+    last_level = 0.0
     for column, height in filter(None, points):
         level = (int(height * _DOTS) + 0.5) / _DOTS
-        if last is None or column != last[0] + 1:
-            yield from ((last[0] + 0.75, last[1]), None) if last else ()
+        if last_column is None:
             yield column + 0.25, level
-        elif level != last[1]:
-            yield from ((column + 0.25, last[1]), (column + 0.25, level))
-        last = column, level
-    if last is not None:
-        yield last[0] + 0.75, last[1]
+        elif column != last_column + 1:
+            yield from ((last_column + 0.75, last_level), None, (column + 0.25, level))
+        elif level != last_level:
+            yield from ((column + 0.25, last_level), (column + 0.25, level))
+        last_column = column
+        last_level = level
+    if last_column is not None:
+        yield last_column + 0.75, last_level
 
 
 def ansi_to_rows(ansi: str, roles: Sequence[str]) -> list[Cells]:

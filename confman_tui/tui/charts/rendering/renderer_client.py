@@ -118,7 +118,8 @@ class ChartRenderer:
             batch.on_delivered()
 
     def _pop_batch_and_cancel_timer(self) -> _DrawnGraphBatch | None:
-        batch, self._batch = self._batch, None
+        batch = self._batch
+        self._batch = None
         if batch is not None:
             batch.timer.cancel()
         return batch
@@ -214,7 +215,8 @@ class ChartRenderer:
         self._send_waiting_requests()
 
     def _terminate_child(self) -> None:
-        child, self._child = self._child, None
+        child = self._child
+        self._child = None
         if child is not None:
             child.pipe.close()
             # without a grace period: it has nothing to save, and the TUI must not wait

@@ -1,4 +1,9 @@
-"""The base of widgets that show rows of coloured cells, and rewrite only the cells that changed."""
+"""The base of widgets that show rows of coloured cells, and rewrite only the cells that changed.
+
+A picture takes a round trip: `show_picture` sends its series to the renderer process, and `_on_series_drawn` paints the
+result. Newer pictures may come meanwhile, so the widget knows the latest picture, the series that it has requested, and
+the series that were last drawn. If only the cursor has moved, those still fit, and it paints at once.
+"""
 
 from __future__ import annotations
 
@@ -21,6 +26,7 @@ from confman_tui.tui.charts.picture import Picture
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.charts.rendering.spec import GraphSpec, Rows
 from confman_tui.tui.charts.strips import Row, StripCache, row_of
+from confman_tui.tui.text import BORDER_LABEL_MARGIN
 from confman_tui.tui.textual_hacks import DirectCellsWidget
 
 TitlePart = tuple[str, str]
@@ -39,6 +45,11 @@ class _Shown(NamedTuple):
     subtitle: Sequence[TitlePart]
 
 
+class _DrawnSeries(NamedTuple):
+    spec: GraphSpec
+    rows: Rows
+
+
 class ChartWidget(DirectCellsWidget):
     """Base of the graphs and the timeline: shows a `Picture` in the theme's colours, once the renderer process has
     drawn its series. A cell's role is a colour from `palette.role_colors`, any of ``bold`` and ``reverse``, and ``on``
@@ -51,15 +62,15 @@ class ChartWidget(DirectCellsWidget):
         self._latest: _Shown | None = None
         self._requested: GraphSpec | None = None
         self._waits_since = 0.0
-        self._series: tuple[GraphSpec, Rows] | None = None
-        """The renderer's last drawing, which serves again while only the lanes, the marks or the cursor change."""
+        self._drawn: _DrawnSeries | None = None
         self._painted_size: Size | None = None
         self._strip_cache = StripCache()
         self._role_numbers: dict[str, int] = {}
         self._rows: list[Row] = []
         self._styles: list[Style] = []
         self._last_style_cache_key: tuple[object, ...] = ()
-        self._titles: tuple[tuple[TitlePart, ...], tuple[TitlePart, ...]] | None = None
+        self._title: tuple[TitlePart, ...] | None = None
+        self._subtitle: tuple[TitlePart, ...] | None = None
         self._suppress_refresh = False
 
     def on_mount(self) -> None:
@@ -70,10 +81,11 @@ class ChartWidget(DirectCellsWidget):
         self._renderer.cancel(self._key)
 
     def _recolour_borders(self) -> None:
-        if self._titles is not None:
-            titles = self._titles
-            self._titles = None
-            self.set_border_titles(*titles)
+        title = self._title
+        subtitle = self._subtitle
+        if title is not None and subtitle is not None:
+            self._title = self._subtitle = None
+            self.set_border_titles(title, subtitle)
 
     @property
     def is_drawable(self) -> bool:
@@ -87,12 +99,14 @@ class ChartWidget(DirectCellsWidget):
     def show_picture(self, picture: Picture, title: Sequence[TitlePart], subtitle: Sequence[TitlePart]) -> None:
         """Show a picture with its border's titles. The previous one stays until the series are drawn, because parts of
         different pictures would not line up."""
-        shown = self._latest = _Shown(picture, self.size, title, subtitle)
+        shown = _Shown(picture, self.size, title, subtitle)
+        self._latest = shown
         spec = picture.spec
-        if not spec.layers or (self._series is not None and self._series[0] == spec):
+        drawn = self._drawn if spec.layers else _DrawnSeries(spec, rows=[])
+        if drawn is not None and drawn.spec == spec:
             self._renderer.cancel(self._key)
             self._requested = None
-            self._paint(shown, self._series[1] if self._series and spec.layers else [])
+            self._paint(shown, drawn.rows)
             return
         if self._requested is None:
             self._waits_since = time.monotonic()
@@ -101,10 +115,10 @@ class ChartWidget(DirectCellsWidget):
             self._renderer.request(self._key, spec, partial(self._on_series_drawn, shown))
         is_late = time.monotonic() - self._waits_since > MAX_SERIES_WAIT_S
         if self._requested is not None and (is_late or self._painted_size != self.size):
-            self._paint(shown, None)
+            self._paint(shown, series=None)
 
     def _on_series_drawn(self, shown: _Shown, series: Rows) -> None:
-        self._series = (shown.picture.spec, series)
+        self._drawn = _DrawnSeries(shown.picture.spec, series)
         self._waits_since = time.monotonic()
         if self._latest is not None and self._latest.picture.spec == shown.picture.spec:
             shown = self._latest
@@ -168,7 +182,7 @@ class ChartWidget(DirectCellsWidget):
     def parts_that_fit(self, parts: Sequence[TitlePart], gap: str) -> list[TitlePart]:
         """Return the first parts that have room in the border, with ``gap`` between them."""
         shown: list[TitlePart] = []
-        room = self.outer_size.width - 6 + len(gap)
+        room = self.outer_size.width - BORDER_LABEL_MARGIN + len(gap)
         for text, role in parts:
             if (room := room - cell_len(gap + text)) < 0:
                 break
@@ -176,11 +190,12 @@ class ChartWidget(DirectCellsWidget):
         return shown[1:]
 
     def set_border_titles(self, title: Sequence[TitlePart], subtitle: Sequence[TitlePart]) -> None:
-        titles = (tuple(title), tuple(subtitle))
-        if titles == self._titles:
+        is_new_title = tuple(title) != self._title
+        is_new_subtitle = tuple(subtitle) != self._subtitle
+        if not (is_new_title or is_new_subtitle):
             return
-        before = self._titles
-        self._titles = titles
+        self._title = tuple(title)
+        self._subtitle = tuple(subtitle)
         self._suppress_refresh = True
         try:
             self.border_title = self._border_content(title)
@@ -191,9 +206,9 @@ class ChartWidget(DirectCellsWidget):
             return
         width = self.outer_size.width
         left, top = self.content_offset
-        if before is None or before[0] != titles[0]:
+        if is_new_title:
             self.repaint(Region(-left, -top, width, 1))
-        if before is None or before[1] != titles[1]:
+        if is_new_subtitle:
             self.repaint(Region(-left, self.outer_size.height - top - 1, width, 1))
 
     def _border_content(self, parts: Sequence[TitlePart]) -> Content:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from itertools import compress
-
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot, stream_plots
 from confman_tui.tui.charts.health import HEALTH_METRICS, HealthMetricPlot, HealthPlot, HeartbeatPlot
 from confman_tui.tui.charts.inside_nodes import usage_plots
@@ -28,7 +26,7 @@ class GraphPages:
         self._health_plots = tuple(map(HealthMetricPlot, HEALTH_METRICS))
         self._reported_health_plots: tuple[HealthMetricPlot, ...] = ()
         self._has_node_metrics = False
-        self._has_watchers_and_leases = (False, False)
+        self._active_stream_plots: tuple[TimePlot, ...] = ()
         self.graphs_per_page = 1
         self.has_table_page = False
         self.has_menu_page = False
@@ -50,8 +48,9 @@ class GraphPages:
             self._reported_health_plots = tuple(
                 plot for plot in self._health_plots if plot in known or plot.metric.is_reported(health)
             )
-        if (streams := frame.history.has_watchers_and_leases) != self._has_watchers_and_leases:
-            self._has_watchers_and_leases = streams
+        streams = tuple(self._stream_plots[graph] for graph in frame.history.stream_graphs)
+        if streams != self._active_stream_plots:
+            self._active_stream_plots = streams
             self.chosen = None  # show their graph without a key press
         if usage := live.history.inside_nodes.latest_usage:
             has_disk = self._disk_plot in self._usage_plots or any(node.disk_bytes is not None for node in usage)
@@ -71,10 +70,6 @@ class GraphPages:
         if self.has_menu_page:
             return (self._ping, *others)
         return (self.throughput, *self._active_stream_plots, self.latency, *others)
-
-    @property
-    def _active_stream_plots(self) -> tuple[TimePlot, ...]:
-        return tuple(compress(self._stream_plots, self._has_watchers_and_leases))
 
     @property
     def pages(self) -> tuple[GraphPage, ...]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import ClassVar
+from typing import ClassVar, NamedTuple
 
 from textual import events
 from textual.binding import Binding, BindingType
@@ -29,6 +29,11 @@ from confman_tui.tui.widgets.graphs.base import ChartWidget, TitlePart
 
 _MAX_NAMED_NODES = 2
 """At the cursor, more nodes than these in one state are counted, so that the border has room for all."""
+
+
+class _Period(NamedTuple):
+    axis: TimeAxis
+    history: History
 
 
 class ClusterTimeline(ChartWidget, can_focus=True):
@@ -57,14 +62,14 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         self._window = window
         self.lanes = Lanes(writes=show_writes)
         self._stack = TimeStack(self.lanes)
-        self._axis_and_history: tuple[TimeAxis, History] | None = None
+        self._period: _Period | None = None
         self._names: dict[str, str] = {}
         self._hovered_column: int | None = None
         self._cursor_time: float | None = None
 
     def show(self, axis: TimeAxis, history: History) -> None:
         """Show this period of the history; to be called twice a second at most."""
-        self._axis_and_history = (axis, history)
+        self._period = _Period(axis, history)
         names = display_names(history.nodes, history.health_store.latest)
         self._names = {node: clean(history.chosen_names.get(node, name), 40) for node, name in names.items()}
         self._draw()
@@ -110,9 +115,9 @@ class ClusterTimeline(ChartWidget, can_focus=True):
     def on_click(self, event: events.Click) -> None:
         offset = event.get_content_offset(self)
         grid = self._time_column_grid()
-        if offset is None or offset.x < self._label_width() or grid is None or self._axis_and_history is None:
+        if offset is None or offset.x < self._label_width() or grid is None or self._period is None:
             return
-        axis, history = self._axis_and_history
+        axis, history = self._period
         column = offset.x - self._label_width()
         at = grid.cell_midpoint_time(column)
         bands = (band for band in downtimes(grid, history, axis.now) if column in grid.cells_of(*band))
@@ -133,14 +138,15 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         self.action_scroll_time(0.1)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        return self._cursor_time is not None or self._hovered_column is not None if action == "drop_cursor" else True
+        has_cursor = self._cursor_time is not None or self._hovered_column is not None
+        return has_cursor or action != "drop_cursor"
 
     def action_move(self, cells: int) -> None:
         """Move the time cursor by this many columns; negative is back in time."""
         grid = self._time_column_grid()
-        if grid is None or self._axis_and_history is None:
+        if grid is None or self._period is None:
             return
-        newest = min(grid.cell_at(self._axis_and_history[0].now), grid.cells - 1)
+        newest = min(grid.cell_at(self._period.axis.now), grid.cells - 1)
         current = self._cursor_column(grid)
         target = newest if current is None else min(max(current + cells, 0), newest)
         self._hovered_column = None
@@ -153,8 +159,8 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         self._draw()
 
     def action_scroll_time(self, window_fraction: float) -> None:
-        if self._axis_and_history is not None:
-            axis, history = self._axis_and_history
+        if self._period is not None:
+            axis, history = self._period
             self._window.scroll(window_fraction, axis.now, history.earliest_time)
             self.post_message(self.ViewChanged())
 
@@ -171,9 +177,9 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         return label_width(self._names, self.size.width)
 
     def _time_column_grid(self) -> Grid | None:
-        if self._axis_and_history is None or not self.size.width:
+        if self._period is None or not self.size.width:
             return None
-        return Grid.of(self._axis_and_history[0], max(self.size.width - self._label_width(), 1))
+        return Grid.of(self._period.axis, max(self.size.width - self._label_width(), 1))
 
     def _cursor_column(self, grid: Grid) -> int | None:
         if self._hovered_column is not None:
@@ -184,10 +190,10 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         if not self.is_drawable:
             return
         grid = self._time_column_grid()
-        if grid is None or self._axis_and_history is None:
+        if grid is None or self._period is None:
             self.set_border_titles([(f"cluster · {self._window.title}", "")], [])
             return
-        axis, history = self._axis_and_history
+        axis, history = self._period
         cursor = self._cursor_column(grid)
         picture = self._stack.picture(axis, history, self._names, self.size, cursor)
         assert self._stack.view is not None
