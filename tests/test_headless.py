@@ -2,7 +2,8 @@
 
 import io
 
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Problem, Role, Severity
+from confman_tui.cluster.health.findings.of_members import SlowFsync
+from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role, Severity
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.headless import Printer
@@ -76,11 +77,11 @@ def test_on_a_terminal_a_recurring_problem_has_one_line_and_members_have_their_n
     printer = Printer(stream, with_log=False)
     health = ClusterHealth(1.0, (MemberHealth("node-1", node, Role.LEADER, True),))
     for severity, again in ((Severity.WARNING, False), (Severity.WARNING, True), (Severity.DEGRADED, False)):
-        slow = HealthFinding(Problem.SLOW_FSYNC, severity, "node-1 has a slow disk", "Get another.", "node-1")
+        slow = SlowFsync(members=("node-1",), severity=severity, p99_ms=80.0, limit_ms=10.0)
         printer(HealthChanged(health, raised=(slow,), recurring=(slow,) * again))
     printer(ScenarioStarted("write-10u", 1.0, 10, 10.0, 100, 1024))
     printer(FaultCaused(Fault(FaultKind.KILL, node, 1.0, "drill")))
-    assert stream.getvalue().count("slow disk") == 2
+    assert stream.getvalue().count("WAL fsync p99") == 2
     assert "kill node-1" in stream.getvalue()
 
 

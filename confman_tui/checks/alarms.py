@@ -21,5 +21,5 @@ def alarms_finding(health: HealthRecord) -> Finding | None:
     """Return a warning if an alarm blocked writes, or None. An alarm by itself never fails a run."""
     if not (alarms := blocking_alarms(health)):
         return None
-    quotes = (Quote(alarm.past_text, Reason(f"{alarm.subject} alarm")) for alarm in alarms)
+    quotes = (Quote(alarm.past_text, Reason(f"{alarm.topic} alarm")) for alarm in alarms)
     return Finding.of_check(CHECK, FindingStatus.WARNING, *quotes)

@@ -100,7 +100,7 @@ def _cluster_problems(health: ClusterHealth, *, had_faults: bool) -> Iterator[St
         yield Quote(finding.past_text, Reason("members contradict each other"))
     for finding in health.findings:
         if finding.kind is Problem.LEADER_UNKNOWN or (finding.kind in _ALSO_CAUSED_BY_FAULTS and not had_faults):
-            yield Quote(finding.past_text, Reason(finding.kind.replace("_", " ")))
+            yield Quote(finding.past_text, Reason(finding.kind.label))
 
 
 def _is_excused(member: MemberHealth, node: NodeView, now: float, load_start: float, disturbed: bool) -> bool:
@@ -121,12 +121,12 @@ def gray_failures(record: HealthRecord) -> Iterator[Statement]:
     for seen in record.seen:
         kind = seen.finding.kind
         text = seen.finding.past_text + ("" if seen.active else ", since cleared")
-        if kind is Problem.NOT_OBSERVED and seen.finding.subject:
-            yield Quote(
-                text, Reason("serving not checked") if seen.finding.is_serving_unchecked else Reason.POLLS_REFUSED
-            )
+        if seen.finding.is_serving_unchecked:
+            yield Quote(text, Reason("serving not checked"))
+        elif kind is Problem.NOT_OBSERVED and seen.finding.members:
+            yield Quote(text, Reason.POLLS_REFUSED)
         elif kind is Problem.LINK_DOWN or (not seen.active and kind in (Problem.MEMBER_STALLED, Problem.NOT_SERVING)):
-            yield Quote(text, Reason(kind.replace("_", " ")))
+            yield Quote(text, Reason(kind.label))
 
 
 def end_state_finding(

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping
 from functools import cached_property
 
 from confman_tui.clients.node_names import full_name, short_names
+from confman_tui.cluster.health.findings.health_finding import Phrasing
 from confman_tui.cluster.health.model import ClusterHealth
 from confman_tui.history.write_verdict import Verification
 from confman_tui.results.formatting import node_display_name, one_line
@@ -48,6 +49,11 @@ class NodeNames:
         return {
             form: name for node, name in self.by_url.items() for form in (node, full_name(node), ports.get(node, node))
         }
+
+    @property
+    def phrasing(self) -> Phrasing:
+        """Words a health finding with these names."""
+        return Phrasing(name=lambda address: self._by_address.get(address, address), quote=self.in_quoted_text)
 
     def in_quoted_text(self, text: str) -> str:
         """Return an error's message, or a text that runs are saved with, with names for the addresses in it. Pass that

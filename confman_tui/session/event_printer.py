@@ -140,7 +140,8 @@ class Printer(WarningsOnlyPrinter):
                 return None  # the table or JSON on stdout shows it
             case FactObserved(fact=fact) if fact.kind is FactKind.ALL_AGREE:
                 return None  # the lines around it already say the same
-        line = log_line_of(event, self._names, self._printed_election_start_times, now())
+        names = NO_NAMES if isinstance(event, HealthChanged) else self._names  # its advice may be about an address
+        line = log_line_of(event, names, self._printed_election_start_times, now())
         if isinstance(event, ElectionMeasured):
             self._printed_election_start_times.add(event.election.origin)
         if line is not None and isinstance(event, LeftoversFound):

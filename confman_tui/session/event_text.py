@@ -11,6 +11,7 @@ from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import format_stale_read, reads_finding
 from confman_tui.cluster.downtime.part_lists import main_reason, parts_text, parts_text_with_advice
 from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.cluster.health.findings.health_finding import Phrasing
 from confman_tui.cluster.health.model import HealthFinding, Problem, Role, Severity
 from confman_tui.cluster.restarts.model import restart_text
 from confman_tui.cluster.states import Fact, FactKind
@@ -146,7 +147,7 @@ def log_line_of(
         case FactObserved(fact):
             return cluster_change_line(fact, names)
         case HealthChanged():
-            return _health_line(event)
+            return _health_line(event, names.phrasing)
         case FaultCaused(fault):
             return EventLine(fault.at, "⚑", fault_text(fault, names), Topic.FAULTS, Level.WARNING)
         case WindowClosed(window) if window.end is not None:
@@ -445,7 +446,7 @@ def logged_health_changes(event: HealthChanged) -> tuple[list[HealthFinding], li
     unlisted = {member.name for member in event.health.members if member.endpoint is None}
 
     def logged(finding: HealthFinding) -> bool:
-        return finding.kind not in _PROBLEMS_LOGGED_BY_OTHER_EVENTS or finding.subject in unlisted
+        return finding.kind not in _PROBLEMS_LOGGED_BY_OTHER_EVENTS or finding.member in unlisted
 
     # a warning such as a slow fsync comes and goes with the load, so a session says it once
     raised = [
@@ -456,15 +457,16 @@ def logged_health_changes(event: HealthChanged) -> tuple[list[HealthFinding], li
     cleared = [
         finding
         for finding in event.cleared
-        if logged(finding) and finding.subject not in down and finding.severity is not Severity.WARNING
+        if logged(finding) and finding.member not in down and finding.severity is not Severity.WARNING
     ]
     return raised, cleared
 
 
-def _health_line(event: HealthChanged) -> EventLine | None:
+def _health_line(event: HealthChanged, words: Phrasing) -> EventLine | None:
     raised, cleared = logged_health_changes(event)
-    texts = [f"{'; '.join(finding.shown_text for finding in raised)}. {raised[0].advice}"] if raised else []
-    texts += [f"Cleared: {finding.shown_text}." for finding in cleared]
+    sentences = "; ".join(finding.sentence(words) for finding in raised)
+    texts = [f"{sentences}. {words.quote(raised[0].advice)}"] if raised else []
+    texts += [f"Cleared: {finding.sentence(words)}." for finding in cleared]
     if not raised or raised[0].severity is Severity.INFO:
         return EventLine(event.health.at, "·", " ".join(texts), Topic.CLUSTER) if texts else None
     glyph, level = ("✗", Level.ERROR) if raised[0].severity is Severity.CRITICAL else ("▲", Level.WARNING)

@@ -7,14 +7,13 @@ import pytest
 from confman_tui.checks.end_state import end_state_finding, gray_failures, member_problems
 from confman_tui.cluster.health.model import (
     ClusterHealth,
-    HealthFinding,
     MemberEvidence,
     MemberHealth,
     Problem,
     Role,
-    Severity,
 )
 from confman_tui.cluster.health.record import HealthRecord
+from confman_tui.storage.runs.early_health import EarlyFinding
 from confman_tui.wording.finding_text import finding_text, statement_text
 from tests.support.health import URLS, view_of
 
@@ -65,7 +64,8 @@ def test_brief_failures_and_effects_of_injected_faults_are_not_reported():
     ],
 )
 def test_a_gray_failure_during_the_run_is_named_once(kind, lasts, expected):
-    record, findings = HealthRecord(), (HealthFinding(kind, Severity.DEGRADED, "text", "advice"),)
+    record = HealthRecord()
+    findings = (EarlyFinding(kind=kind, saved_text="text"),)
     record.add(ClusterHealth(1.0, (), findings))
     record.add(ClusterHealth(2.0, (), findings * lasts))
     assert [(said.word, statement_text(said)) for said in gray_failures(record)] == expected

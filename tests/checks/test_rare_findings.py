@@ -1,6 +1,5 @@
 """Findings that a healthy cluster never gives."""
 
-from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
@@ -16,7 +15,10 @@ from confman_tui.checks.recorder import HistoryRecorder
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.checks.stalled_writes import StalledWriteCounter
 from confman_tui.checks.watches import check_watches
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Severity
+from confman_tui.cluster.health.findings.of_cluster import AlarmRaised, NoWorkingLeader
+from confman_tui.cluster.health.findings.of_members import MemberRefusesPolls
+from confman_tui.cluster.health.findings.of_unobserved import NoVoterObserved, ServingNotChecked
+from confman_tui.cluster.health.model import ClusterHealth, Severity
 from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import Poll, PollKind
@@ -40,20 +42,22 @@ def record_of(*findings):
 
 
 def test_only_an_alarm_that_blocked_writes_warns_even_if_it_is_over():
-    alarm = HealthFinding(Problem.ALARM, Severity.CRITICAL, "NOSPACE alarm blocks all writes", "", "NOSPACE")
+    alarm = AlarmRaised(topic="NOSPACE", severity=Severity.CRITICAL)
     finding = alarms_finding(record_of(alarm))
     assert (finding.status, finding.brief) == ("warning", "NOSPACE alarm")
-    others = replace(alarm, severity=Severity.DEGRADED), replace(alarm, kind=Problem.NO_LEADER)
+    others = AlarmRaised(topic="NOSPACE"), NoWorkingLeader()
     assert alarms_finding(record_of(*others)) is None
 
 
 def test_a_member_that_refused_polls_warns_but_one_that_is_not_listed_does_not():
-    refused = HealthFinding(Problem.NOT_OBSERVED, Severity.DEGRADED, "n1 is not checked", "", "n1")
+    refused = MemberRefusesPolls(members=("n1",), error="denies the poll")
     [said] = gray_failures(record_of(refused))
-    assert (said.word, statement_text(said)) == ("polls refused", "n1 was not checked, since cleared")
-    assert list(gray_failures(record_of(replace(refused, subject="")))) == []
-    unchecked = replace(refused, severity=Severity.INFO, subject="serves")
-    assert [said.word for said in gray_failures(record_of(unchecked))] == ["serving not checked"]
+    assert (said.word, statement_text(said)) == (
+        "polls refused",
+        "n1 was not checked: it denies the poll, since cleared",
+    )
+    assert list(gray_failures(record_of(NoVoterObserved()))) == []
+    assert [said.word for said in gray_failures(record_of(ServingNotChecked()))] == ["serving not checked"]
 
 
 @pytest.mark.parametrize(("launched", "status"), [(True, "failed"), (False, "warning")])

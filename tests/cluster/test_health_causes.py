@@ -1,21 +1,22 @@
 """One cause is said once, with the members that have it."""
 
 from confman_tui.cluster.health.causes import findings_by_cause
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Severity
+from confman_tui.cluster.health.findings.of_cluster import ReadsFail
+from confman_tui.cluster.health.findings.of_members import MemberDown, MemberStalled, SlowFsync
+from confman_tui.cluster.health.model import ClusterHealth, Severity
 from confman_tui.session.watch.status import status_text
 
 TOKEN = "Give a token."
 
 
 def down(name, error="connection refused"):
-    return HealthFinding(Problem.MEMBER_DOWN, Severity.DEGRADED, f"{name} is down ({error})", "Restart it.", name)
+    return MemberDown(members=(name,), error=error)
 
 
 def test_status_gives_the_advice_on_a_missing_token_once():
-    findings = [HealthFinding(Problem.NOT_SERVING, Severity.CRITICAL, "reads fail on a, b, c (403)", TOKEN)]
+    findings = [ReadsFail(failing=("a", "b", "c"), error="403", system_advice=TOKEN)]
     findings += [
-        HealthFinding(Problem.MEMBER_STALLED, Severity.DEGRADED, f"{name} is not serving (403)", TOKEN, name)
-        for name in "abc"
+        MemberStalled(members=(name,), condition="not serving", read_error="403", system_advice=TOKEN) for name in "abc"
     ]
     text = status_text(ClusterHealth(0.0, (), tuple(findings)), 100)
     assert text.count(TOKEN) == 1
@@ -29,12 +30,12 @@ def test_members_with_the_same_problem_share_a_sentence_and_another_error_is_kep
 
 def test_other_causes_stay_apart_and_the_worst_severity_counts():
     slow = [
-        HealthFinding(Problem.SLOW_FSYNC, severity, f"{name}'s fsync is slow", "Get a disk.", name)
+        SlowFsync(members=(name,), severity=severity, p99_ms=80.0, limit_ms=10.0, system_advice="Get a disk.")
         for name, severity in (("a", Severity.WARNING), ("b", Severity.DEGRADED))
     ]
     first, second = findings_by_cause([down("c"), *slow])
-    assert first == down("c")
-    assert (second.severity, second.text) == (Severity.DEGRADED, "b's fsync is slow; a's fsync is slow")
+    assert first == (down("c"), down("c").text)
+    assert (second.worst.severity, second.text) == (Severity.DEGRADED, f"{slow[1].text}; {slow[0].text}")
 
 
 def test_no_member_is_lost_from_a_long_list():

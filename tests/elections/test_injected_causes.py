@@ -3,9 +3,10 @@
 import pytest
 
 from confman_tui.cluster.health.injected import with_injected_causes
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Problem, Role, Severity
+from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Problem, Role
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.settings.faults.kinds import FaultKind
+from confman_tui.storage.runs.early_health import EarlyFinding
 
 ROLES = {"a": Role.LEADER, "b": Role.FOLLOWER, "c": Role.FOLLOWER, "d": Role.DOWN, "e": Role.DOWN}
 MEMBERS = tuple(MemberHealth(name, f"http://{name}", role, True) for name, role in ROLES.items())
@@ -16,11 +17,11 @@ def fault(kind, name, peer=""):
 
 
 @pytest.mark.parametrize(
-    ("problem", "subject", "faults", "is_ours"),
+    ("problem", "members", "faults", "is_ours"),
     [
-        (Problem.LINK_DOWN, "a, b", [fault(FaultKind.PARTITION, "a", "b")], True),
-        (Problem.LINK_DOWN, "b, c", [fault(FaultKind.ISOLATE, "c")], True),
-        (Problem.LINK_DOWN, "b, c", [fault(FaultKind.KILL, "d")], False),
+        (Problem.LINK_DOWN, "ab", [fault(FaultKind.PARTITION, "a", "b")], True),
+        (Problem.LINK_DOWN, "bc", [fault(FaultKind.ISOLATE, "c")], True),
+        (Problem.LINK_DOWN, "bc", [fault(FaultKind.KILL, "d")], False),
         (Problem.MEMBER_DOWN, "d", [fault(FaultKind.PAUSE, "d")], True),
         (Problem.MEMBER_DOWN, "d", [fault(FaultKind.KILL, "e")], False),
         (Problem.MEMBER_DOWN, "d", [fault(FaultKind.SLOW, "d")], False),
@@ -30,8 +31,8 @@ def fault(kind, name, peer=""):
         (Problem.SPLIT_BRAIN, "", [fault(FaultKind.ISOLATE, "a")], False),
     ],
 )
-def test_only_what_a_fault_explains_loses_its_advice(problem, subject, faults, is_ours):
-    finding = HealthFinding(problem, Severity.DEGRADED, "text", "Check the firewall.", subject)
+def test_only_what_a_fault_explains_loses_its_advice(problem, members, faults, is_ours):
+    finding = EarlyFinding(kind=problem, members=tuple(members), saved_text="text", system_advice="Check the firewall.")
     (shown,) = with_injected_causes(ClusterHealth(0.0, MEMBERS, (finding,)), faults).findings
     assert (shown.key, shown.text) == (finding.key, finding.text)
     assert ("injected" in shown.advice) is is_ours

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Severity
+from confman_tui.cluster.health.model import ClusterHealth, Problem
 from confman_tui.core.errors import Bottleneck
 from confman_tui.elections.diagnosis.causes import DiagnosedCause, ElectionDiagnosis
 from confman_tui.elections.election import ElectionCause
@@ -16,7 +16,7 @@ from confman_tui.results.timeline.incident_text import election_cause_text, outa
 from confman_tui.results.timeline.run_timeline import outages_from_elections
 from confman_tui.session.watch.status import status_text
 from confman_tui.storage.files.health_json import health_document
-from confman_tui.storage.runs.early_health import with_timeouts_marked
+from confman_tui.storage.runs.early_health import EarlyFinding, with_timeouts_marked
 from tests.support import result_samples
 
 
@@ -35,7 +35,7 @@ def test_a_leader_is_gone_only_if_it_was_seen_down(cause, label):
 
 @pytest.mark.parametrize(("error", "state"), [("timed out", "unresponsive"), ("connection refused", "down")])
 def test_saved_health_tells_people_of_a_timeout_and_keeps_its_json(error, state):
-    finding = HealthFinding(Problem.MEMBER_DOWN, Severity.DEGRADED, f"a is down ({error})", "Restart it.", "a")
+    finding = EarlyFinding(kind=Problem.MEMBER_DOWN, members=("a",), saved_text=f"a is down ({error})")
     saved = ClusterHealth(0.0, (), (finding,))
     health = with_timeouts_marked(HealthChanged(saved)).health
     assert f"a is {state} ({error})" in status_text(health, 100)

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from confman_tui.cluster.health.model import HealthFinding, Problem, Severity
+from confman_tui.cluster.health.findings.of_members import MemberStalled
 from confman_tui.presentation.building.session_page import session_page
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.systems import SYSTEMS
@@ -156,5 +156,5 @@ def test_the_slowest_ordinary_failover_of_a_system_is_usual(system, slowest_s):
 
 
 def test_the_past_tense_leaves_the_words_of_a_server_alone():
-    finding = HealthFinding(Problem.MEMBER_STALLED, Severity.DEGRADED, "a is not serving (500 it is (too) full)", "")
+    finding = MemberStalled(members=("a",), condition="not serving", read_error="500 it is (too) full")
     assert finding.past_text == "a was not serving (500 it is (too) full)"

@@ -11,6 +11,9 @@ from pathlib import Path
 from types import NoneType, UnionType
 from typing import Any
 
+from confman_tui.cluster.health.findings.of_members import MemberDown
+from confman_tui.cluster.health.model import HealthFinding
+
 
 class AnyValue:
     """Makes values, the same ones for the same seed."""
@@ -28,6 +31,7 @@ class AnyValue:
             float: lambda: draw.choice([0.0, 1e-9, -3.25, 1_795_449_600.123456]) + draw.random(),
             str: lambda: draw.choice(["", 'a\n"b\\', "Knoten-ä ☃ 🙂", "\x00\x1b[2J", "http://127.0.0.1:6100"]),
             Path: lambda: Path(draw.choice(["results/a_stats.csv", "/tmp/ä ö"])),
+            HealthFinding: lambda: MemberDown(members=(self.of(str),), error=self.of(str), timed_out=self.of(bool)),
             object: lambda: "anything",
         }
         if kind in plain:

@@ -5,7 +5,8 @@ from dataclasses import replace
 
 import pytest
 
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Severity
+from confman_tui.cluster.health.findings.of_members import SlowFsync
+from confman_tui.cluster.health.model import ClusterHealth, Severity
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.session import events
 from confman_tui.tui.state.event_log import log_line_for
@@ -52,7 +53,7 @@ def test_the_end_of_a_drills_load_does_not_say_that_the_drill_passed():
 
 
 def test_a_health_finding_is_amber_for_as_long_as_it_lasts():
-    slow = HealthFinding(Problem.SLOW_FSYNC, Severity.WARNING, "node-2 takes 80 ms to fsync", "Use an SSD.", "node-2")
+    slow = SlowFsync(members=("node-2",), severity=Severity.WARNING, p99_ms=80.0, limit_ms=10.0)
     health = ClusterHealth(story.START, (), (slow,))
     line = log_line_for(events.HealthChanged(health, raised=(slow,)), NAMES, (), story.START)
     assert line.titles[0] == "node-2: slow fsync"

@@ -9,7 +9,7 @@ from base64 import b64decode
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
-from datetime import UTC, datetime
+from datetime import datetime
 from pathlib import Path
 from typing import NamedTuple
 
@@ -30,15 +30,14 @@ class Expiry(NamedTuple):
     certificate: str
     """Names the certificate for the user, such as "the client certificate"."""
     at: float
-
-    def describe(self, now: float) -> str:
-        verb = "has expired: it was valid until" if self.at <= now else "expires on"
-        return f"{self.certificate} {verb} {datetime.fromtimestamp(self.at, UTC):%Y-%m-%d %H:%M} UTC"
+    node: str = ""
+    """The base URL of the node that serves the certificate, if any does."""
 
 
 async def read_expiries(nodes: Sequence[str], options: TlsOptions) -> list[Expiry]:
     """Return the expiry of each readable client, server and CA certificate. Sends no request to the nodes."""
     nodes, found = [node for node in nodes if node.startswith("https:")], {}
+    nodes_by_certificate = {f"the certificate of {node}": node for node in nodes}
     with suppress(OSError, ValueError, UsageError):  # the files may be replaced at this moment
         if not nodes:
             return []
@@ -48,14 +47,14 @@ async def read_expiries(nodes: Sequence[str], options: TlsOptions) -> list[Expir
             found[CLIENT_CERTIFICATE] = [b64decode(own[1])]
         unverified = make_context(replace(options, insecure=True))
         served = await asyncio.gather(*(_server_certificate(node, unverified) for node in nodes))
-        found |= {f"the certificate of {node}": [der] for node, der in zip(nodes, served, strict=True)}
+        found |= {name: [der] for name, der in zip(nodes_by_certificate, served, strict=True)}
         cas = make_context(options).get_ca_certs(binary_form=True)
         # a bundle may hold expired CAs that nothing depends on
         found["the CA certificate"] = [
             ca for ca in cas if len(cas) == 1 or any(_is_issuer_of(ca, der) for der in served)
         ]
     ends = {name: max(map(_expiry_timestamp, ders), default=0.0) for name, ders in found.items()}
-    return [Expiry(name, at) for name, at in ends.items() if at]
+    return [Expiry(name, at, nodes_by_certificate.get(name, "")) for name, at in ends.items() if at]
 
 
 async def _server_certificate(node: str, context: ssl.SSLContext) -> bytes:

@@ -6,14 +6,22 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from itertools import combinations, permutations
 
-from confman_tui.cluster.health.model import Problem
+from confman_tui.cluster.health.findings.health_finding import HealthFinding
+from confman_tui.cluster.health.findings.of_cluster import (
+    DataDiverged,
+    DeposedLeaderServes,
+    MemberListsDiffer,
+    QuorumDropped,
+    RevisionMismatch,
+    SeparateClusters,
+)
 from confman_tui.cluster.health.reports import EndpointReports
 from confman_tui.cluster.membership import Membership
 from confman_tui.core.quorum import quorum_of
 from confman_tui.core.silence import FAILURE_GRACE_S
 
-Conflict = tuple[Problem, str]
-"""The kind and the description of a contradiction between members."""
+Conflicts = dict[str, HealthFinding]
+"""The contradiction that each member is involved in, by its name."""
 
 
 class MemberListComparison:
@@ -27,21 +35,21 @@ class MemberListComparison:
         self._departed_voters: set[str] = set()
         """The voters that were seen to leave while a quorum stayed."""
 
-    def compare(self, members: Sequence[EndpointReports], membership: Membership, now: float) -> dict[str, str]:
-        """Return a description of each lasting contradiction, keyed by the names of the members involved."""
+    def compare(self, members: Sequence[EndpointReports], membership: Membership, now: float) -> Conflicts:
+        """Return the contradictions that have lasted."""
         self._track_removed_voters({member.raft_id for member in membership.voters if membership.reported})
         listing = [member for member in members if member.poll and member.poll.listed]
         found = {
-            (member.name, other.name): (min(member.listed_voters.at, other.listed_voters.at), text)
+            (member.name, other.name): (min(member.listed_voters.at, other.listed_voters.at), finding)
             for member, other in permutations(listing, 2)
             if member.listed_voters.raft_ids
             and other.listed_voters.raft_ids
-            and (text := self._describe_contradiction(member, other, now))
+            and (finding := self._contradiction(member, other, now))
         }
         self._contradicting_since = {pair: self._contradicting_since.get(pair, now) for pair in found}
         lasting = {
-            pair: text
-            for pair, (read_at, text) in found.items()
+            pair: finding
+            for pair, (read_at, finding) in found.items()
             if read_at > self._contradicting_since[pair] + FAILURE_GRACE_S
         }
         self.pending = not lasting and (bool(found) or any(not member.listed_voters.at for member in listing))
@@ -53,26 +61,23 @@ class MemberListComparison:
         self._departed_voters -= voters
         self._voters = voters
 
-    def _describe_contradiction(self, member: EndpointReports, other: EndpointReports, now: float) -> str:
-        """Describe how the serving ``member`` contradicts ``other``; empty if ``other`` may just be lagging."""
+    def _contradiction(self, member: EndpointReports, other: EndpointReports, now: float) -> HealthFinding | None:
+        """Return how the serving ``member`` contradicts ``other``; None if ``other`` may just be lagging."""
         assert member.poll is not None
         assert other.poll is not None
         own = set(member.listed_voters.raft_ids)
         others = set(other.listed_voters.raft_ids)
         if own == others or not member.poll.leader or not member.serves(now, member.leader_reported_since):
-            return ""
+            return None
         if member.poll.leader == other.poll.leader:
             if member.has_applied(other.voters_commit_index) and other.has_applied(member.voters_commit_index):
-                return f"{member.name} and {other.name} have applied the same log, but list different voters"
-            return ""
+                return MemberListsDiffer(serving=member.name, other=other.name)
+            return None
         # Raft removes one voter at a time. Those dropped all at once could elect a leader of their own.
         dropped = others - own - self._departed_voters
         if other.poll.own_name in dropped and len(dropped) >= quorum_of(len(others)):
-            return (
-                f"{member.name} serves in a cluster that has dropped {len(dropped)} of the {len(others)} voters that "
-                f"{other.name} lists, enough for a quorum of their own"
-            )
-        return ""
+            return QuorumDropped(serving=member.name, other=other.name, dropped=len(dropped), listed=len(others))
+        return None
 
 
 class ContradictionFinder:
@@ -83,19 +88,19 @@ class ContradictionFinder:
         self.member_lists = MemberListComparison()
         self.hashes: Mapping[str, int] = {}
         """Each member's hash of the data at one revision, by member name."""
-        self._revisions: dict[tuple[str, str], tuple[int | None, int | None, int | None]] = {}
-        """For each pair of diverged members: (applied index, first member's revision, second member's revision)."""
+        self._revisions: dict[tuple[str, str], RevisionMismatch] = {}
+        """By the names of the two members."""
 
     def compare(
         self, members: Sequence[EndpointReports], membership: Membership, now: float
-    ) -> tuple[dict[str, Conflict], set[str]]:
+    ) -> tuple[Conflicts, set[str]]:
         """Return the conflicts by member name, and the names of members whose disagreement may be only momentary."""
         names = {member.name for member in members}
         self._revisions = {pair: seen for pair, seen in self._revisions.items() if names.issuperset(pair)}
         responding = [member for member in members if member.poll and member.poll.leader and not member.poll.proxy]
         suspects = self._members_with_unconfirmed_revisions(responding)
         split, serving_apart = _rival_leaders(responding, now)
-        list_conflicts = self._member_list_conflicts(members, membership, now)
+        list_conflicts = self.member_lists.compare(members, membership, now)
         if list_conflicts:
             # Two leaders that serve under contradicting lists are no momentary difference, and one finding is enough.
             conflicts = _split_brain_conflicts(responding, split | serving_apart) or list_conflicts
@@ -126,36 +131,24 @@ class ContradictionFinder:
                 self._revisions.pop((first.name, second.name), None)
             return False
         if still_s >= FAILURE_GRACE_S:
-            self._revisions[first.name, second.name] = (
+            self._revisions[first.name, second.name] = RevisionMismatch(
                 first.vitals.applied_index,
                 first.vitals.revision,
                 second.vitals.revision,
             )
         return 0 < still_s < FAILURE_GRACE_S
 
-    def _member_list_conflicts(
-        self, members: Sequence[EndpointReports], membership: Membership, now: float
-    ) -> dict[str, Conflict]:
-        return {
-            name: (Problem.MEMBERS_DISAGREE, f"the member lists disagree: {text}")
-            for name, text in self.member_lists.compare(members, membership, now).items()
-        }
-
-    def _data_conflicts(self) -> dict[str, Conflict]:
-        pairs = {
-            pair: f"revisions {revision} and {other_revision} at applied index {index}"
-            for pair, (index, revision, other_revision) in self._revisions.items()
-        }
+    def _data_conflicts(self) -> Conflicts:
+        pairs: dict[tuple[str, str], RevisionMismatch | None] = dict(self._revisions)
         for first, second in combinations(self.hashes, 2):
             if self.hashes[first] != self.hashes[second]:
-                pairs.setdefault((first, second), "different hashes at one revision")
+                pairs.setdefault((first, second), None)
         if not pairs:
             return {}
         counts = Counter(name for pair in pairs for name in pair)
-        odd = [name for name, count in counts.items() if count == max(counts.values())]
-        others = ", ".join(name for name in counts if name not in odd) or "each other"
-        text = f"the data of {', '.join(odd)} has diverged from {others} ({next(iter(pairs.values()))})"
-        return dict.fromkeys(odd, (Problem.DATA_DIVERGED, text))
+        odd = tuple(name for name, count in counts.items() if count == max(counts.values()))
+        others = tuple(name for name in counts if name not in odd)
+        return dict.fromkeys(odd, DataDiverged(diverged=odd, others=others, revisions=next(iter(pairs.values()))))
 
 
 def _rival_leaders(responding: Sequence[EndpointReports], now: float) -> tuple[set[str], set[str]]:
@@ -178,7 +171,7 @@ def _rival_leaders(responding: Sequence[EndpointReports], now: float) -> tuple[s
 
 def _deposed_leader_conflicts(
     responding: Sequence[EndpointReports], leaders: set[str], membership: Membership
-) -> dict[str, Conflict]:
+) -> Conflicts:
     """Return a conflict for each of these serving leaders that the majority does not follow. Only without terms: there,
     a server that has missed its own replacement stays active and serves what it has."""
     polls = {member.name: member.poll for member in responding if member.poll and member.poll.term is None}
@@ -187,19 +180,17 @@ def _deposed_leader_conflicts(
         for name in leaders & polls.keys()
         if membership.spare_votes(poll.node for poll in polls.values() if poll.leader == polls[name].leader) >= 0
     ]
-    text = "two leaders in one cluster: {} claims to lead, but can't write, because the majority follows {}"
     if len(followed) != 1 or any(poll.has_only_role for poll in polls.values()):
         return {}
-    return {name: (Problem.SPLIT_BRAIN, text.format(name, *followed)) for name in leaders.difference(followed)}
+    return {name: DeposedLeaderServes(deposed=name, followed=followed[0]) for name in leaders.difference(followed)}
 
 
-def _split_brain_conflicts(responding: Sequence[EndpointReports], leaders: set[str]) -> dict[str, Conflict]:
+def _split_brain_conflicts(responding: Sequence[EndpointReports], leaders: set[str]) -> Conflicts:
     """Return a conflict for each of these serving leaders, given by name, and for the members that follow them."""
     named = {member.poll.leader for member in responding if member.poll and member.name in leaders}
     members = [member for member in responding if member.poll and member.poll.leader in named]
     halves: dict[str | None, list[str]] = {}
     for member in members:
         halves.setdefault(member.poll.leader if member.poll else None, []).append(member.name)
-    listed = " and ".join(f"({', '.join(names)})" for names in halves.values())
-    text = f"split brain: {listed} serve as separate clusters, each with its own leader"
-    return {member.name: (Problem.SPLIT_BRAIN, text) for member in members}
+    finding = SeparateClusters(halves=tuple(tuple(names) for names in halves.values()))
+    return {member.name: finding for member in members}

@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache
 from itertools import combinations
 from typing import Final
 
+from confman_tui.cluster.health.findings import of_members
+from confman_tui.cluster.health.findings.of_cluster import (
+    NewConnectionsFail,
+    NoWorkingLeader,
+    ReadsFail,
+    TooManyVotersDown,
+)
+from confman_tui.cluster.health.findings.of_unobserved import NoVoterObserved
 from confman_tui.cluster.health.model import (
-    UNREACHABLE_FOLLOWER_ADVICE,
     ClusterHealth,
     HealthFinding,
-    MemberEvidence,
     MemberHealth,
     Problem,
     Role,
@@ -24,11 +29,6 @@ from confman_tui.core.quorum import quorum_of
 
 _MAX_VOTERS_FOR_EXACT_SEARCH: Final = 9
 """In larger clusters a voter with a broken link simply counts as failed: the exact search is exponential."""
-NO_QUORUM_ADVICE: Final = "Bring the members back. If they are permanently lost, restore the cluster from a snapshot."
-_NEW_CONNECTIONS_ADVICE: Final = (
-    "Only clients that are already connected are served. Check the certificates, and the limits of open files and "
-    "connections."
-)
 
 
 def assess(
@@ -37,6 +37,7 @@ def assess(
     *,
     has_leader: bool,
     may_serve: bool = False,
+    contradictions: Iterable[HealthFinding] = (),
     other_findings: Iterable[HealthFinding] = (),
     counted_voters: int | None = None,
     unlisted_leader: HealthFinding | None = None,
@@ -48,7 +49,7 @@ def assess(
     ``unlisted_leader`` says that a member without an endpoint may lead; only a known lack of quorum outweighs it.
     ``lost_quorum`` says that there is no quorum, for a cluster whose voters are unknown."""
     known = ClusterHealth(at, tuple(members), tuple(other_findings), counted_voters=counted_voters)
-    failures = list(_split_brain_and_divergence_findings(members))
+    failures = list(contradictions)
     outage = _outage_finding(known, has_leader, may_serve)
     lacks_quorum = outage is not None and outage.kind is Problem.NO_QUORUM and not known.size_assumed
     if unlisted_leader is not None and outage is not None and not lacks_quorum:
@@ -119,27 +120,13 @@ def _broken_links(members: Iterable[MemberHealth], among: frozenset[str], optimi
     }
 
 
-def _split_brain_and_divergence_findings(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
-    advice = {
-        Problem.SPLIT_BRAIN: "Stop the clients' writes and keep one half: wipe the other's members and add them again.",
-        Problem.MEMBERS_DISAGREE: "Was a new cluster forced (--force-new-cluster, peers.json)? Keep the members with "
-        "the right list: stop the others, wipe them and add them again.",
-        Problem.DATA_DIVERGED: "Remove the member whose data is wrong, wipe its data directory, and add it again.",
-    }
-    alone = "It may serve old data: restart it. If it was forced to be a cluster of its own, wipe it and add it again."
-    for (kind, text), count in Counter(filter(None, (member.evidence.conflict for member in members))).items():
-        is_deposed_leader = kind is Problem.SPLIT_BRAIN and count == 1
-        yield HealthFinding(kind, Severity.CRITICAL, text, alone if is_deposed_leader else advice[kind])
-
-
 def _outage_finding(health: ClusterHealth, has_leader: bool, may_serve: bool) -> HealthFinding | None:
     """Return the outage, if any. Voters are counted first: a leader without a quorum claims to lead for seconds."""
     members = health.members
     voters = [member for member in members if member.voter]
     if not voters:
         # An etcd learner lists no members, and keeps naming a leader that is gone.
-        text = "no voter is observed, so the quorum is unknown"
-        return HealthFinding(Problem.NOT_OBSERVED, Severity.DEGRADED, text, "Add a voter to --nodes.")
+        return NoVoterObserved()
     if may_serve or any(member.evidence.conflict for member in members):
         return None
     quorum = quorum_of(health.voter_count)
@@ -149,7 +136,8 @@ def _outage_finding(health: ClusterHealth, has_leader: bool, may_serve: bool) ->
     if failing := _members_whose_failing_reads_are_an_outage(members, spare_voters, has_leader or len(voters) == 1):
         return _not_serving_finding(failing)
     if spare_voters < 0 or not (has_leader or _may_hide_leader(voters, quorum)):
-        return _no_leader_finding(members, has_leader)
+        has_advice = any(member.evidence.not_ready_advice for member in members)
+        return NoWorkingLeader(has_leader=has_leader, has_advice_on_members=has_advice)
     return None
 
 
@@ -162,18 +150,13 @@ def _no_quorum_finding(health: ClusterHealth, voters: Sequence[MemberHealth], qu
     down = sum(voter.role is Role.DOWN for voter in voters)
     if len(voters) - down >= quorum or health.size_unknown:
         return None
-    who = "members" if health.unidentified_non_voters else "voters"
-    text = f"no quorum ({down} of {len(voters)} {who} down, {quorum} needed)"
-    timed_out = any(voter.timed_out for voter in voters)
-    return HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, NO_QUORUM_ADVICE, timed_out=timed_out)
-
-
-def _no_leader_finding(members: Sequence[MemberHealth], has_leader: bool) -> HealthFinding:
-    text = "no majority follows the leader" if has_leader else "no leader"
-    advice = "If no election succeeds within seconds, check that a majority runs and can reach each other."
-    if any(member.evidence.not_ready_advice for member in members):
-        advice = "First see to the members that are not ready."
-    return HealthFinding(Problem.NO_LEADER, Severity.CRITICAL, text, advice)
+    return TooManyVotersDown(
+        down=down,
+        total=len(voters),
+        needed=quorum,
+        includes_non_voters=bool(health.unidentified_non_voters),
+        timed_out=any(voter.timed_out for voter in voters),
+    )
 
 
 def _members_whose_failing_reads_are_an_outage(
@@ -196,54 +179,44 @@ def _may_hide_leader(voters: Sequence[MemberHealth], quorum: int) -> bool:
 
 
 def _not_serving_finding(failing: Sequence[MemberHealth]) -> HealthFinding:
-    names = ", ".join(member.name for member in failing)
+    names = tuple(member.name for member in failing)
+    evidence = failing[0].evidence
     if all(member.evidence.connect_error for member in failing):
-        text = f"new connections fail on {names} ({failing[0].evidence.connect_error})"
-        return HealthFinding(Problem.NOT_SERVING, Severity.CRITICAL, text, _NEW_CONNECTIONS_ADVICE)
-    text = f"reads fail on {names}"
-    advice = "Check the disks, the leader's first: a leader whose disk hangs may keep sending heartbeats."
-    return HealthFinding(Problem.NOT_SERVING, Severity.CRITICAL, *_with_read_error(failing[0].evidence, text, advice))
-
-
-def _with_read_error(evidence: MemberEvidence, text: str, advice: str) -> tuple[str, str]:
-    """Return a finding's (text, advice) with what is known of the member's failed reads."""
-    if evidence.serves is not False or not evidence.read_error:
-        return text, advice
-    return f"{text} ({evidence.read_error})", as_sentence(evidence.read_advice) or advice
+        return NewConnectionsFail(failing=names, error=evidence.connect_error)
+    advice = as_sentence(evidence.read_advice) if evidence.read_error else ""
+    return ReadsFail(failing=names, error=evidence.read_error, system_advice=advice)
 
 
 def _member_findings(member: MemberHealth, has_leader: bool) -> Iterator[HealthFinding]:
-    name = member.name
+    about = (member.name,)
     evidence = member.evidence
     if evidence.refuses_polls:
-        advice = "That says nothing about the cluster. Check the credentials, or the rate limit for this client."
-        yield HealthFinding(
-            Problem.NOT_OBSERVED, Severity.DEGRADED, f"{name} is not checked: it {member.error}", advice, name
-        )
+        yield of_members.MemberRefusesPolls(members=about, error=member.error)
     elif member.role is Role.DOWN or evidence.responds is False:
-        advice = "Check its process, its log and the network. Restart or replace it before any maintenance."
-        state = "still leads, but we can't reach it" if member.role is Role.LEADER else "is down"
-        text = f"{name} {state} ({member.error})"
-        yield HealthFinding(Problem.MEMBER_DOWN, Severity.DEGRADED, text, advice, name, timed_out=member.timed_out)
+        leads = member.role is Role.LEADER
+        yield of_members.MemberDown(members=about, error=member.error, still_leads=leads, timed_out=member.timed_out)
     elif evidence.conflict or not (has_leader or member.role is Role.UNKNOWN or evidence.not_ready_advice):
         return
-    elif evidence.connect_error or evidence.leader_contact_error:
-        advice = _NEW_CONNECTIONS_ADVICE if evidence.connect_error else UNREACHABLE_FOLLOWER_ADVICE
-        yield HealthFinding(Problem.MEMBER_STALLED, Severity.DEGRADED, f"{name} is {member.problem_text}", advice, name)
+    elif evidence.connect_error:
+        yield of_members.MemberRefusesConnections(members=about, condition=member.problem_text)
+    elif evidence.leader_contact_error:
+        yield of_members.MemberOutOfReach(members=about, condition=member.problem_text)
     elif False in (evidence.serves, evidence.progresses) and not evidence.not_ready_advice:
-        advice = "Check its disk, its connection to the leader, and whether it is being defragmented."
-        text, advice = _with_read_error(evidence, f"{name} is {member.problem_text}", advice)
-        yield HealthFinding(Problem.MEMBER_STALLED, Severity.DEGRADED, text, advice, name)
+        yield _stalled_finding(member)
     elif member.error:
-        text = f"{name} is not ready ({member.error})"
-        advice = "Wait if it has just started. Otherwise check its load, and its connection to the other members."
-        advice = as_sentence(evidence.not_ready_advice) or advice
-        yield HealthFinding(Problem.MEMBER_NOT_READY, Severity.DEGRADED, text, advice, name)
+        advice = as_sentence(evidence.not_ready_advice)
+        yield of_members.MemberNotReady(members=about, error=member.error, system_advice=advice)
+
+
+def _stalled_finding(member: MemberHealth) -> HealthFinding:
+    error = member.evidence.read_error if member.evidence.serves is False else ""
+    advice = as_sentence(member.evidence.read_advice) if error else ""
+    return of_members.MemberStalled(
+        members=(member.name,), condition=member.problem_text, read_error=error, system_advice=advice
+    )
 
 
 def _broken_link_findings(members: Sequence[MemberHealth]) -> Iterator[HealthFinding]:
     for first, second in combinations((member for member in members if member.role is not Role.DOWN), 2):
         if second.name in first.evidence.cut_from or first.name in second.evidence.cut_from:
-            text = f"the link between {first.name} and {second.name} is down"
-            advice = "Check the network and the firewall between their peer addresses before any maintenance."
-            yield HealthFinding(Problem.LINK_DOWN, Severity.DEGRADED, text, advice, f"{first.name}, {second.name}")
+            yield of_members.PeerLinkDown(members=(first.name, second.name))

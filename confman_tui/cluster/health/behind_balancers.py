@@ -9,14 +9,14 @@ from typing import Final
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.node_names import full_name
+from confman_tui.cluster.health.findings.of_members import NotReadyBehindBalancer
+from confman_tui.cluster.health.findings.of_unobserved import EndpointIsBalancer
 from confman_tui.cluster.health.model import (
     HEALTH_SIGNALS,
     HealthFinding,
     MemberEvidence,
     MemberHealth,
-    Problem,
     Role,
-    Severity,
     as_sentence,
 )
 from confman_tui.cluster.health.reports import CommitCounter, EndpointReports
@@ -84,9 +84,8 @@ class BalancedMembers:
         self._not_ready = {key: at for key, at in self._not_ready.items() if view.at - at < RECENT_S}
         for (url, reason), at in self._not_ready.items():
             if reason or at > (view.leader_since or inf) + FAILURE_GRACE_S:
-                text = f"a member behind {full_name(url)} is not ready ({reason or 'it knows no leader'})"
-                advice = as_sentence(advice_on(reason)) or "List the members' own addresses in --nodes to see which."
-                yield HealthFinding(Problem.MEMBER_NOT_READY, Severity.DEGRADED, text, advice, full_name(url))
+                advice = as_sentence(advice_on(reason))
+                yield NotReadyBehindBalancer(members=(full_name(url),), error=reason, system_advice=advice)
 
     def expects_first_responses(self, members: Iterable[MemberHealth], now: float) -> bool:
         """Return whether some member's state is still unknown, within `FIRST_ROUND_S` of the first response."""
@@ -96,13 +95,7 @@ class BalancedMembers:
 
 
 def balancer_finding(url: str) -> HealthFinding:
-    """Return the health notice which tells the user that ``url`` is a load balancer."""
-    text = f"{full_name(url)} is a load balancer or proxy: different members respond through it"
-    advice = (
-        "A response counts for the member that it names; errors name none. "
-        "Links and data are checked only at the members' own addresses."
-    )
-    return HealthFinding(Problem.BALANCER, Severity.INFO, text, advice, full_name(url))
+    return EndpointIsBalancer(members=(full_name(url),))
 
 
 def health_through_balancer(

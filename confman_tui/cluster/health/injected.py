@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from msgspec import structs
+
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Role
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.settings.faults.kinds import FaultKind
@@ -26,7 +28,7 @@ def _with_cause(finding: HealthFinding, health: ClusterHealth, faults: Sequence[
     if fault is None:
         return finding
     what = "power cut" if fault.power_cut and fault.kind is FaultKind.KILL else fault.kind.noun
-    return replace(finding, advice=f"Expected after the {what} that this program injected.")
+    return structs.replace(finding, injected_fault=what)
 
 
 def _fault_behind(finding: HealthFinding, health: ClusterHealth, faults: Sequence[Fault]) -> Fault | None:
@@ -53,8 +55,7 @@ def _are_all_silent_members_ours(health: ClusterHealth, faults: Sequence[Fault])
 
 def _endpoints_of(finding: HealthFinding, health: ClusterHealth) -> set[str | None]:
     """Return the endpoint of the finding's member, or those at both ends of its link."""
-    names = finding.subject.split(", ")
-    return {member.endpoint for member in health.members if member.name in names}
+    return {member.endpoint for member in health.members if member.name in finding.members}
 
 
 def _latest_on(endpoints: set[str | None], faults: Sequence[Fault]) -> Fault | None:

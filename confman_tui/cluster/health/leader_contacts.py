@@ -10,14 +10,9 @@ from dataclasses import dataclass, field, replace
 from math import inf
 from typing import Final
 
-from confman_tui.cluster.health.model import (
-    UNREACHABLE_FOLLOWER_ADVICE,
-    HealthFinding,
-    MemberHealth,
-    Problem,
-    Role,
-    Severity,
-)
+from confman_tui.cluster.health.findings.of_members import UnmatchedFollowerOutOfReach
+from confman_tui.cluster.health.findings.of_unobserved import ContactsNotChecked
+from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Role
 from confman_tui.cluster.health.reports import EndpointReports
 from confman_tui.cluster.states import ClusterView, NodeView
 from confman_tui.core.silence import FAILURE_GRACE_S, MAX_EVIDENCE_AGE_S
@@ -25,7 +20,6 @@ from confman_tui.systems.members import ContactReport, LeaderContact
 
 CONTACT_DELAY_S: Final = 0.5
 """A report counts for a follower only this long after it began to follow: before, it may be about its last process."""
-CHECK_NAME: Final = "whether the leader reaches its followers"
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,17 +82,9 @@ class LeaderContacts:
     def findings(self, reachability: Reachability) -> list[HealthFinding]:
         """Return the findings that belong to no member."""
         if reason := self._report.not_checked:
-            advice = "Until it can be, a follower that came back at another address may count as a working voter."
-            text = f"{CHECK_NAME} was not checked: {reason}"
-            return [HealthFinding(Problem.NOT_CHECKED, Severity.INFO, text, advice, CHECK_NAME)]
+            return [ContactsNotChecked(error=reason)]
         return [
-            HealthFinding(
-                Problem.LINK_DOWN,
-                Severity.DEGRADED,
-                f"the leader can't reach the follower that advertises {contact.url} ({contact.problem})",
-                UNREACHABLE_FOLLOWER_ADVICE,
-                contact.url,
-            )
+            UnmatchedFollowerOutOfReach(members=(contact.url,), error=contact.problem)
             for contact in reachability.unmatched
         ]
 

@@ -2,40 +2,21 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Final
 
-from confman_tui.clients.poll_kind import TIMED_OUT
-from confman_tui.cluster.states import NO_NODE_RESPONDS
+from confman_tui.cluster.health.findings.health_finding import HealthFinding as HealthFinding
+from confman_tui.cluster.health.findings.health_finding import Problem as Problem
+from confman_tui.cluster.health.findings.health_finding import Severity as Severity
+from confman_tui.cluster.health.findings.of_unobserved import AllChecksRefused
 
 HEALTH_SIGNALS: Final = ("responds", "serves", "progresses", "connected", "agrees")
 """The fields of `MemberEvidence` that are true, false or unknown."""
 MIN_ENDPOINTS_OF_A_CLUSTER: Final = 3
 """Without a member list, fewer endpoints than this are probably only a part of their cluster."""
-
-_PAST_TENSE: Final = {
-    "is": "was",
-    "are": "were",
-    "has": "had",
-    "can't": "couldn't",
-    "fail": "failed",
-    "blocks": "blocked",
-    "claims": "claimed",
-    "follows": "followed",
-    "knows": "knew",
-    "leads": "led",
-    "matches": "matched",
-    "responds": "responded",
-    "hangs": "hung",
-    "serve": "served",
-    "deny": "denied",
-    "disagree": "disagreed",
-}
-_PRESENT_VERB: Final = re.compile(rf"\(.*\)$|(?<= )(?:{'|'.join(_PAST_TENSE)})(?=[ ,]|$)")
-"""Also matches the reason in brackets at a text's end, so that it stays whole: it may be a server's words."""
+CONTRADICTIONS: Final = (Problem.SPLIT_BRAIN, Problem.MEMBERS_DISAGREE, Problem.DATA_DIVERGED)
 
 
 class Health(StrEnum):
@@ -63,130 +44,6 @@ class Role(StrEnum):
     """An endpoint whose member has left the cluster."""
 
 
-class Severity(StrEnum):
-    """What a finding means for the cluster, the worst first."""
-
-    CRITICAL = "critical"
-    """The cluster is unavailable."""
-    DEGRADED = "degraded"
-    WARNING = "warning"
-    """The finding deserves attention, but the cluster is healthy."""
-    INFO = "info"
-    """Something could not be observed."""
-
-
-class Problem(StrEnum):
-    ALARM = "alarm"
-    """The cluster itself has raised an alarm, such as etcd's NOSPACE."""
-    NO_QUORUM = "no_quorum"
-    NO_LEADER = "no_leader"
-    MEMBER_DOWN = "member_down"
-    MEMBER_NOT_READY = "member_not_ready"
-    LAG = "replication_lag"
-    QUOTA = "quota"
-    SLOW_FSYNC = "slow_fsync"
-    MIXED_VERSIONS = "mixed_versions"
-    EVEN_VOTERS = "even_voters"
-    NOT_OBSERVED = "not_observed"
-    MEMBERSHIP_UNKNOWN = "membership_unknown"
-    NO_METRICS = "no_metrics"
-    BALANCER = "balancer"
-    """An endpoint is a load balancer or proxy: different members respond through it."""
-    NOT_SERVING = "not_serving"
-    MEMBER_STALLED = "member_stalled"
-    LINK_DOWN = "link_down"
-    SPLIT_BRAIN = "split_brain"
-    DATA_DIVERGED = "data_diverged"
-    CERTIFICATE_EXPIRY = "certificate_expiry"
-    MEMBERS_DISAGREE = "members_disagree"
-    NON_VOTERS = "non_voters"
-    """Some members have no vote, and the member list does not say which."""
-    LEADER_UNKNOWN = "leader_unknown"
-    """The leader that the nodes name matches no endpoint and no member."""
-    LEADER_NOT_LISTED = "leader_not_listed"
-    """No endpoint leads, but a member whose address was not given may, so the cluster's state is unknown."""
-    UNREACHABLE = "unreachable"
-    """No member responds, so nothing is known of any."""
-    VOTERS_MISSING = "voters_missing"
-    """The cluster has fewer voters than it is configured to have, or than it had before."""
-    NOT_CHECKED = "not_checked"
-    """The check that the finding's subject names could not be made."""
-
-
-CONTRADICTIONS: Final = (Problem.SPLIT_BRAIN, Problem.MEMBERS_DISAGREE, Problem.DATA_DIVERGED)
-
-
-@dataclass(frozen=True, slots=True)
-class HealthFinding:
-    kind: Problem
-    severity: Severity
-    text: str
-    advice: str
-    subject: str = ""
-    """The name of the member, alarm or check; empty if it is about the whole cluster."""
-    own_subject: str = ""
-    """``subject`` by `MemberHealth.own_name`, if it is a member that has one."""
-    timed_out: bool = False
-    """Whether a member that ``text`` calls down only timed out."""
-    command: str = ""
-    """A command line that carries out the advice; empty if there is none."""
-
-    @property
-    def advice_with_command(self) -> str:
-        """The advice, ending with the command, so that nothing follows what is to be pasted."""
-        return f"{self.advice} Run: {self.command}" if self.command else self.advice
-
-    @property
-    def shown_text(self) -> str:
-        """The text for people. JSON has ``text``, in which every member that does not respond is down."""
-        if not self.timed_out:
-            return self.text
-        return self.text.replace(" down", " unresponsive" if self.subject else " not responding")
-
-    @property
-    def past_text(self) -> str:
-        """`shown_text` for a finding that has ended, or may have."""
-        return _PRESENT_VERB.sub(lambda found: _PAST_TENSE.get(found[0], found[0]), self.shown_text)
-
-    @property
-    def is_serving_unchecked(self) -> bool:
-        """Whether it says that the nodes deny the read that checks them."""
-        return self.kind is Problem.NOT_OBSERVED and self.severity is Severity.INFO and bool(self.subject)
-
-    @property
-    def key(self) -> tuple[Problem, Severity, str]:
-        """The finding's identity over time, while the numbers in its text change."""
-        return self.kind, self.severity, self.subject
-
-
-def as_sentence(advice: str) -> str:
-    """Turn a system's advice, which is a clause, into a finding's; empty without any."""
-    return advice and f"{advice[0].upper()}{advice[1:]}."
-
-
-UNREACHABLE_FOLLOWER_ADVICE: Final = (
-    "Restore its address, or remove the member and add it again, before any maintenance."
-)
-UNREACHABLE_FINDING: Final = HealthFinding(
-    Problem.UNREACHABLE,
-    Severity.CRITICAL,
-    "the cluster is unreachable from here",
-    "It may still serve others. Check the network, tunnels and proxies from here, then the members' processes.",
-)
-AWAY_FINDING: Final = HealthFinding(
-    Problem.UNREACHABLE,
-    Severity.CRITICAL,
-    NO_NODE_RESPONDS,
-    "Check the members' processes, and any tunnel or proxy on the way.",
-)
-ALL_CHECKS_REFUSED_FINDING: Final = HealthFinding(
-    Problem.NOT_OBSERVED,
-    Severity.DEGRADED,
-    "no member was seen to serve: all refused the read that checks it",
-    "Check the credentials, and any --system-option.",
-)
-
-
 @dataclass(frozen=True, slots=True)
 class MemberEvidence:
     """What was observed of one member. None: unknown, which is neither up nor down."""
@@ -210,8 +67,8 @@ class MemberEvidence:
     """The names of the voters to which its link is down."""
     unconfirmed_links: tuple[str, ...] = ()
     """The names of the voters whose link to it is not reported yet."""
-    conflict: tuple[Problem, str] | None = None
-    """The kind and description of the member's disagreement with other members, such as a split brain."""
+    conflict: Problem | None = None
+    """How the member contradicts other members: one of `CONTRADICTIONS`."""
     unobservable: tuple[str, ...] = HEALTH_SIGNALS
     """The `HEALTH_SIGNALS` that can't be observed on this member, whose health then follows from its role."""
     lacks_credentials: bool = False
@@ -256,6 +113,8 @@ class MemberHealth:
     alarms: tuple[str, ...] | None = None
     error: str = ""
     """Why it is down or not ready."""
+    timed_out: bool = field(default=False, kw_only=True)
+    """Whether it does not respond because its polls time out."""
     evidence: MemberEvidence = MemberEvidence()
     own_name: str = ""
     """If this program chose ``name``: the name in the member list, or else the address. JSON and metrics have this."""
@@ -269,10 +128,6 @@ class MemberHealth:
             return False
         observed = all(holds or sign in evidence.unobservable for sign, holds in signs.items())
         return True if observed and self.role is not Role.UNKNOWN else None
-
-    @property
-    def timed_out(self) -> bool:
-        return self.error == TIMED_OUT
 
     @property
     def role_text(self) -> str:
@@ -336,7 +191,7 @@ class ClusterHealth:
 
     @property
     def alarms(self) -> tuple[str, ...]:
-        return tuple(finding.subject for finding in self.findings if finding.kind is Problem.ALARM)
+        return tuple(finding.topic for finding in self.findings if finding.kind is Problem.ALARM)
 
     @property
     def contradictions(self) -> tuple[HealthFinding, ...]:
@@ -358,13 +213,13 @@ class ClusterHealth:
                 labels.append(wording.get(sign, sign) + (f" ({', '.join(who)})" if len(who) < len(voters) else ""))
         if any(voter.evidence.has_only_role for voter in voters):
             labels.append("whom followers follow")
-        labels += [finding.subject for finding in self.findings if finding.kind is Problem.NOT_CHECKED]
+        labels += [finding.topic for finding in self.findings if finding.kind is Problem.NOT_CHECKED]
         return (*labels, *filter(None, ("cluster size" if self.size_assumed else "", self.data_not_compared)))
 
     @property
     def serving_not_checked(self) -> bool:
         """Whether all members refused the read that checks them, or a voter counts as up without that read."""
-        if ALL_CHECKS_REFUSED_FINDING in self.findings:
+        if AllChecksRefused() in self.findings:
             return True
         return any(
             member.voter and member.works and (member.evidence.lacks_credentials or member.evidence.reads_elsewhere)
@@ -409,3 +264,8 @@ class ClusterHealth:
 
     def member(self, endpoint: str) -> MemberHealth | None:
         return next((member for member in self.members if member.endpoint == endpoint), None)
+
+
+def as_sentence(advice: str) -> str:
+    """Turn a system's advice, which is a clause, into a finding's; empty without any."""
+    return advice and f"{advice[0].upper()}{advice[1:]}."

@@ -5,12 +5,12 @@ from __future__ import annotations
 from copy import copy
 from dataclasses import dataclass, replace
 
-from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Role, Severity
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem, Role
 
 
 @dataclass(frozen=True, slots=True)
 class SeenFinding:
-    """A health finding in its latest words, with how often (``times``) and how long (``seconds``) it occurred."""
+    """A health finding with its latest numbers, and how often (``times``) and how long (``seconds``) it occurred."""
 
     finding: HealthFinding
     first_at: float
@@ -35,12 +35,10 @@ class SeenFinding:
 def _shows_end_of(finding: HealthFinding, health: ClusterHealth) -> bool:
     """Return whether this assessment, which lacks the finding, is evidence that the problem is gone."""
     down = {member.name for member in health.members if member.role is Role.DOWN}
-    unobserved = finding.subject in down or all(member.role in (Role.DOWN, Role.UNKNOWN) for member in health.members)
+    unobserved = finding.member in down or all(member.role in (Role.DOWN, Role.UNKNOWN) for member in health.members)
     unobserved |= any(other.kind is Problem.UNREACHABLE for other in health.findings)
     kinds = (finding.kind, Problem.NO_QUORUM) if finding.kind is Problem.NO_LEADER else (finding.kind,)
-    return not (
-        unobserved or any(other.kind in kinds and other.subject == finding.subject for other in health.findings)
-    )
+    return not (unobserved or any(other.kind in kinds and other.about == finding.about for other in health.findings))
 
 
 class HealthRecord:
@@ -48,7 +46,7 @@ class HealthRecord:
 
     def __init__(self) -> None:
         self.latest: ClusterHealth | None = None
-        self._seen: dict[tuple[Problem, Severity, str], SeenFinding] = {}
+        self._seen: dict[tuple[object, ...], SeenFinding] = {}
 
     def add(self, health: ClusterHealth) -> None:
         elapsed = max(0.0, health.at - self.latest.at) if self.latest is not None else 0.0

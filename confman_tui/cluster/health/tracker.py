@@ -18,24 +18,20 @@ from dataclasses import replace
 from threading import RLock
 from typing import Final, NamedTuple
 
+from msgspec import structs
+
 from confman_tui.clients.discovery.certificates import Expiry
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.health import rules
-from confman_tui.cluster.health.agreement import Conflict, ContradictionFinder
+from confman_tui.cluster.health.agreement import Conflicts, ContradictionFinder
 from confman_tui.cluster.health.assessment import assess
 from confman_tui.cluster.health.behind_balancers import BalancedMembers, balancer_finding
+from confman_tui.cluster.health.findings.of_cluster import ClusterUnreachable, NoNodeResponds
+from confman_tui.cluster.health.findings.of_unobserved import AllChecksRefused
 from confman_tui.cluster.health.leader_contacts import LeaderContacts, Reachability
 from confman_tui.cluster.health.member_evidence import MemberAssessor
-from confman_tui.cluster.health.model import (
-    ALL_CHECKS_REFUSED_FINDING,
-    AWAY_FINDING,
-    UNREACHABLE_FINDING,
-    ClusterHealth,
-    HealthFinding,
-    MemberHealth,
-    Role,
-)
+from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, MemberHealth, Role
 from confman_tui.cluster.health.peer_links import with_links
 from confman_tui.cluster.health.reports import CommitCounter, EndpointReports
 from confman_tui.cluster.health.unlisted_leader import CommandWithNode, unlisted_leader_finding
@@ -155,7 +151,7 @@ class HealthTracker:
                 self._alarms = tuple({alarm for reports in responding for alarm in reports.vitals.alarms or ()})
             commits = self._leading_commits(view, responding)
             service = self._service_after_failure(view)
-            members = self._assess_members(view, responding, commits, may_serve=service.is_possible)
+            members, conflicts = self._assess_members(view, responding, commits, may_serve=service.is_possible)
             reachability = self.leader_contacts.reachability(view, self._reports)
             members = [reachability.applied_to(member) for member in members]
             lost_quorum = lost_quorum_finding(members, self._reports, view.at)
@@ -165,7 +161,7 @@ class HealthTracker:
             ]
         counted_voters = view.membership.counted.voters if view.membership.counted else None
         if not service.is_possible and _is_unreachable(view, members):
-            unreachable = AWAY_FINDING if view.is_away else UNREACHABLE_FINDING
+            unreachable = NoNodeResponds() if view.is_away else ClusterUnreachable()
             return ClusterHealth(view.at, tuple(members), (unreachable, *findings), counted_voters=counted_voters)
         has_leader = view.leader is not None
         health = assess(
@@ -173,6 +169,7 @@ class HealthTracker:
             members,
             has_leader=has_leader,
             may_serve=service.is_possible,
+            contradictions=dict.fromkeys(conflicts[member.name] for member in members if member.evidence.conflict),
             other_findings=findings,
             counted_voters=counted_voters,
             unlisted_leader=self.unlisted_leader(view),
@@ -194,7 +191,7 @@ class HealthTracker:
 
     def _assess_members(
         self, view: ClusterView, responding: Sequence[EndpointReports], commits: CommitCounter, *, may_serve: bool
-    ) -> list[MemberHealth]:
+    ) -> tuple[list[MemberHealth], Conflicts]:
         """Assess the polled members, and then those without an endpoint. ``may_serve`` is
         `_ServiceAfterFailure.is_possible`."""
         self._name_endpoints(view)
@@ -214,7 +211,7 @@ class HealthTracker:
             member = assessor.of_endpoint(_as_follower_if_served(node, view) if may_serve else node)
             polled.append(_with_agreement(member, node, conflicts.get(member.name), member.name in suspects))
         unlisted = [assessor.without_endpoint(member, responding, polled) for member in view.membership.unlisted]
-        return self._with_links_between_voters([*polled, *unlisted], view.at)
+        return self._with_links_between_voters([*polled, *unlisted], view.at), conflicts
 
     def _with_links_between_voters(self, members: Sequence[MemberHealth], now: float) -> list[MemberHealth]:
         voters = [member for member in members if member.voter and member.role is not Role.DOWN]
@@ -241,7 +238,7 @@ class HealthTracker:
         self, view: ClusterView, members: Sequence[MemberHealth]
     ) -> Iterator[HealthFinding]:
         if view.leader is not None and self._all_checks_inconclusive(view):
-            yield ALL_CHECKS_REFUSED_FINDING
+            yield AllChecksRefused()
         yield from rules.check_leader_identity(view)
         yield from rules.check_alarms(self._alarms, members, self._limits)
         for member in members:
@@ -315,13 +312,13 @@ class HealthTracker:
 
 
 def _with_own_names(health: ClusterHealth, by_chosen_name: Mapping[str, str]) -> ClusterHealth:
-    def own_subject(finding: HealthFinding) -> str:
-        return ", ".join(by_chosen_name.get(name, name) for name in finding.subject.split(", "))
+    def with_own_members(finding: HealthFinding) -> HealthFinding:
+        return structs.replace(finding, own_members=tuple(by_chosen_name.get(name, name) for name in finding.members))
 
     return replace(
         health,
         members=tuple(replace(member, own_name=by_chosen_name.get(member.name, "")) for member in health.members),
-        findings=tuple(replace(finding, own_subject=own_subject(finding)) for finding in health.findings),
+        findings=tuple(map(with_own_members, health.findings)),
     )
 
 
@@ -329,14 +326,17 @@ def _alarms_and_check_results(reports: EndpointReports) -> tuple[object, ...]:
     return set(reports.vitals.alarms or ()), reports.check.serves, reports.check.answers, reports.new_connections
 
 
-def _with_agreement(member: MemberHealth, node: NodeView, conflict: Conflict | None, is_suspect: bool) -> MemberHealth:
+def _with_agreement(
+    member: MemberHealth, node: NodeView, conflict: HealthFinding | None, is_suspect: bool
+) -> MemberHealth:
     """Add whether the member agrees with the others. That is unknown while it has no status, or ``is_suspect``."""
     agrees: bool | None = True
     if conflict:
         agrees = False
     elif is_suspect or node.state in _STATES_WITHOUT_STATUS or member.role is Role.NOT_READY:
         agrees = None
-    return replace(member, evidence=replace(member.evidence, agrees=agrees, conflict=conflict))
+    kind = conflict.kind if conflict else None
+    return replace(member, evidence=replace(member.evidence, agrees=agrees, conflict=kind))
 
 
 def _is_unreachable(view: ClusterView, members: Sequence[MemberHealth]) -> bool:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from confman_tui.cluster.health.assessment import NO_QUORUM_ADVICE
-from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Role, Severity
+from confman_tui.cluster.health.findings.of_cluster import LeaderlessEndpoints
+from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Role
 from confman_tui.cluster.health.reports import EndpointReports
 from confman_tui.core.quorum import quorum_of
 from confman_tui.core.silence import MAX_EVIDENCE_AGE_S
@@ -20,12 +20,14 @@ def lost_quorum_finding(
     heard = [reports[member.endpoint] for member in up if member.endpoint and member.role is Role.NOT_READY]
     if not up or len(heard) < len(up) or not all(said.poll and said.poll.lacks_status for said in heard):
         return None
-    leaderless = f"no leader at {', '.join(member.name for member in up)}"
-    if len(up) < quorum_of(len(members)):
-        text = f"no quorum ({len(members) - len(up)} of {len(members)} endpoints down, {leaderless})"
-    elif all(said.metrics.live_peers == () and now - said.metrics_at < MAX_EVIDENCE_AGE_S for said in heard):
-        text = f"no quorum ({leaderless}, and no contact with other members)"
-    else:
+    are_minority = len(up) < quorum_of(len(members))
+    are_cut_off = all(said.metrics.live_peers == () and now - said.metrics_at < MAX_EVIDENCE_AGE_S for said in heard)
+    if not (are_minority or are_cut_off):
         return None
-    timed_out = any(member.timed_out for member in members)
-    return HealthFinding(Problem.NO_QUORUM, Severity.CRITICAL, text, NO_QUORUM_ADVICE, timed_out=timed_out)
+    return LeaderlessEndpoints(
+        up=tuple(member.name for member in up),
+        down=len(members) - len(up),
+        total=len(members),
+        are_minority=are_minority,
+        timed_out=any(member.timed_out for member in members),
+    )

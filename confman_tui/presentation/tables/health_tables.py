@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import replace
 
 from confman_tui.cluster.health.causes import findings_by_cause
 from confman_tui.cluster.health.model import (
@@ -20,7 +19,6 @@ from confman_tui.cluster.health.record import HealthRecord
 from confman_tui.core.text.numbers import UNKNOWN_TEXT, clock_time, plural_s, short_seconds, three_digits
 from confman_tui.presentation.tables.table import Table, Tone
 from confman_tui.results.formatting import node_display_name
-from confman_tui.results.reasons.labels import in_present_words
 from confman_tui.settings.values import format_size
 
 HEALTH_TONES: dict[Health, Tone] = {Health.HEALTHY: "good", Health.DEGRADED: "warn", Health.UNAVAILABLE: "bad"}
@@ -69,7 +67,7 @@ def _degradation_text(health: ClusterHealth) -> str:
     subjects_by_kind: dict[str, list[str]] = {}
     for finding in health.findings:
         if finding.severity is Severity.DEGRADED and finding.kind is not Problem.NOT_OBSERVED:
-            subjects_by_kind.setdefault(finding.kind.replace("_", " "), []).append(finding.subject)
+            subjects_by_kind.setdefault(finding.kind.label, []).append(finding.subject)
     return "; ".join(
         ": ".join(filter(None, (kind, ", ".join(filter(None, subjects)))))
         for kind, subjects in subjects_by_kind.items()
@@ -150,7 +148,7 @@ def members_table(health: ClusterHealth, title: str = "") -> Table:
 def _member_row_tone(member: MemberHealth, health: ClusterHealth) -> Tone:
     if member.role is Role.DOWN or member.alarms or member.evidence.conflict:
         return "bad"
-    if member.role is Role.NOT_READY or any(finding.subject == member.name for finding in health.findings):
+    if member.role is Role.NOT_READY or any(finding.member == member.name for finding in health.findings):
         return "warn"
     return "good" if member.role is Role.LEADER else "plain"
 
@@ -164,12 +162,11 @@ def _tone_of(finding: HealthFinding) -> Tone:
 
 
 def health_findings_table(health: ClusterHealth) -> Table:
-    causes = findings_by_cause(health.findings)
     pairs: list[tuple[str, str, Tone]] = []
-    for cause in causes:
-        pairs.append((_severity_text(cause), f"{cause.text}. {in_present_words(cause.advice)}", _tone_of(cause)))
-        if cause.command:
-            pairs.append((COMMAND_LABEL, cause.command, "plain"))
+    for worst, text in findings_by_cause(health.findings):
+        pairs.append((_severity_text(worst), f"{text}. {worst.advice}", _tone_of(worst)))
+        if worst.command:
+            pairs.append((COMMAND_LABEL, worst.command, "plain"))
     if health.not_checked:
         pairs.append((Severity.INFO, f"not checked: {'; '.join(health.unknown_labels(_UNKNOWN_SIGNALS))}.", "plain"))
     return Table.of_pairs("", *pairs)
@@ -177,9 +174,8 @@ def health_findings_table(health: ClusterHealth) -> Table:
 
 def findings_history_table(record: HealthRecord) -> Table:
     seen = record.seen
-    lasting = findings_by_cause(
-        replace(sighting.finding, text=sighting.text, timed_out=False) for sighting in seen if not sighting.cleared
-    )
+    lasting = [sighting.finding for sighting in seen if not sighting.cleared]
+    causes = findings_by_cause(lasting, ended=[sighting.finding for sighting in seen if not sighting.active])
     rows = [
         (
             clock_time(sighting.first_at, "%Y-%m-%d %H:%M:%S"),
@@ -195,7 +191,7 @@ def findings_history_table(record: HealthRecord) -> Table:
         "Health findings",
         ("first seen", "severity", "finding", "at the end", "times", "total duration"),
         rows,
-        notes=[f"{cause.text}: {in_present_words(cause.advice_with_command)}" for cause in lasting],
+        notes=[f"{cause.text}: {cause.worst.advice_with_command}" for cause in causes],
         texts=4,
         tones=[_tone_of(sighting.finding) for sighting in seen],
         optional_columns=("times", "first seen", "total duration"),

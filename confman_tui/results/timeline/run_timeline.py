@@ -147,7 +147,7 @@ class RunTimeline:
 
     def _add_lag(self, health: ClusterHealth) -> None:
         lagging = {
-            finding.subject
+            finding.member
             for finding in health.findings
             if finding.kind is Problem.LAG and finding.severity is not Severity.WARNING
         }

@@ -13,6 +13,7 @@ from confman_tui.clients.discovery.certificates import CLIENT_CERTIFICATE
 from confman_tui.clients.key_by_key import KeyByKeyClient, WrittenKeys
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.clients.tls import TlsOptions, context_for, needs_tls
+from confman_tui.cluster.health.rules import check_certificates
 from confman_tui.cluster.member_changes import limitations
 from confman_tui.cluster.polling_mode import PROBE_TIMEOUT_S, MonitoringIntervals
 from confman_tui.cluster.states import ClusterView, NodeState
@@ -175,9 +176,9 @@ class MonitoredCluster:
                 await reject_unusable_endpoints(self._settings, odd, self.system)
             self.monitor.reject_wrong_nodes()
         except ClusterError as error:
-            for expiry in self.monitor.health.tracker.certificate_expiries:
-                if expiry.certificate == CLIENT_CERTIFICATE and expiry.at <= now and not view.responding:
-                    raise ClusterError(f"--cert: {expiry.describe(now)}") from None
+            for finding in check_certificates(self.monitor.health.tracker.certificate_expiries, now):
+                if finding.topic == CLIENT_CERTIFICATE and finding.has_expired and not view.responding:
+                    raise ClusterError(f"--cert: {finding.text}") from None
             if not self._settings.traits.only_monitors or not view.responding:
                 raise
             self._emit(NoticeGiven(Level.WARNING, str(error), now))

@@ -12,11 +12,11 @@ from typing import Any, get_args
 import msgspec
 
 from confman_tui.load.run_model.sample import SecondSample
-from confman_tui.session.events import Event, SampleRecorded, ScenarioEnded, SeriesEnded
+from confman_tui.session.events import Event, HealthChanged, SampleRecorded, ScenarioEnded, SeriesEnded
 from confman_tui.storage.files.event_lines import EventLineError as EventLineError
-from confman_tui.storage.files.event_lines import LineDecoder
 from confman_tui.storage.files.event_lines import UnknownEventError as UnknownEventError
 from confman_tui.storage.files.formats import with_legacy_reasons_fixed
+from confman_tui.storage.runs.saved_health import HealthAwareDecoder, saved_health
 
 EVENT_TYPES: Mapping[str, type[Event]] = {kind.__name__: kind for kind in get_args(Event)}
 
@@ -24,7 +24,7 @@ _LATENCY_SIGNIFICANT_BITS = 7
 """Latencies are stored in buckets up to 1.6 % wide (64 per doubling); exact ones take ten times the file size."""
 
 
-class EventCodec(LineDecoder):
+class EventCodec(HealthAwareDecoder):
     def __init__(self) -> None:
         super().__init__(EVENT_TYPES.values())
         self._encode = msgspec.json.Encoder(enc_hook=_path_or_mapping_as_json).encode
@@ -33,7 +33,7 @@ class EventCodec(LineDecoder):
         """Return the event's line, without a line break. Raises TypeError for values that JSON can't hold."""
         if isinstance(event, SampleRecorded) and event.sample.latencies:
             event = replace(event, sample=_with_bucketed_latencies(event.sample))
-        line = (at, type(event).__name__, event)
+        line = (at, type(event).__name__, saved_health(event) if isinstance(event, HealthChanged) else event)
         try:
             return self._encode(line)
         except UnicodeEncodeError:

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from confman_tui.core.clock import Clock, now
 from confman_tui.results.model import DrillEnded
-from confman_tui.results.timeline.cluster_events import HealthChanged, WindowClosed, WindowRevised
+from confman_tui.results.timeline.cluster_events import WindowClosed, WindowRevised
 from confman_tui.session.commands import RefusingSession
 from confman_tui.session.event_log.event_codec import EventLineError
 from confman_tui.session.event_log.event_reader import EventsReader, RawEventLine
@@ -26,7 +26,6 @@ from confman_tui.session.events import (
 )
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.early_elections import EarlyElections
-from confman_tui.storage.runs.early_health import with_timeouts_marked
 
 SPEEDS = (0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0)
 """Playback speeds, as multiples of real time."""
@@ -102,8 +101,6 @@ class RecordedEvents:
                 return replace(event, election=self._early_elections.with_events(election))
             case WindowClosed(window) | WindowRevised(window):
                 return replace(event, window=self._early_elections.with_parts(window))
-            case HealthChanged():
-                return with_timeouts_marked(event)
             case ScenarioEnded(result):
                 return replace(event, result=self._early_elections.in_result(result))
             case DrillRoundEnded(round_):

@@ -62,9 +62,9 @@ class HealthMonitor:
         self.current = health
         self._is_outdated = False
         old = {finding.key: finding for finding in before.findings} if before is not None else {}
-        remaining = {(finding.kind, finding.subject) for finding in health.findings}
+        remaining = {(finding.kind, finding.about) for finding in health.findings}
         raised = tuple(finding for finding in health.findings if finding.key not in old)
-        cleared = tuple(finding for finding in old.values() if (finding.kind, finding.subject) not in remaining)
+        cleared = tuple(finding for finding in old.values() if (finding.kind, finding.about) not in remaining)
         news = (
             before is None
             or bool(raised or cleared)

@@ -64,7 +64,7 @@ def _problem_findings(problems: Iterable[SeenFinding], *, has_gaps: bool) -> Ite
         is_checked_by_time = not seen.active and finding.kind in _PROBLEMS_OF_AN_ELECTION
         is_said = has_gaps and finding.kind is Problem.UNREACHABLE
         if finding.kind is Problem.ALARM and finding.severity is Severity.CRITICAL:
-            yield Finding.of_statement(EXIT_UNHEALTHY, Quote(seen.text_at_end, Reason(f"{finding.subject} alarm")))
+            yield Finding.of_statement(EXIT_UNHEALTHY, Quote(seen.text_at_end, Reason(f"{finding.topic} alarm")))
         elif finding.kind in CONTRADICTIONS:
             yield Finding.of_statement(EXIT_UNHEALTHY, _quote(seen))
         elif finding.is_serving_unchecked:
@@ -79,7 +79,7 @@ def _is_warning(finding: HealthFinding) -> bool:
 
 
 def _quote(seen: SeenFinding) -> Quote:
-    return Quote(seen.text_at_end, Reason(seen.finding.kind.replace("_", " ")))
+    return Quote(seen.text_at_end, Reason(seen.finding.kind.label))
 
 
 def _absences(timeline: RunTimeline) -> Iterator[NodeOutOfService]:
@@ -94,7 +94,7 @@ def _absences(timeline: RunTimeline) -> Iterator[NodeOutOfService]:
     problems = [seen for seen in watched.findings_besides_restarts if _is_warning(seen.finding)]
     for absence in unexplained_absences(timeline, watched.started_at, timeline.roles.known_until, lambda _: restarts):
         member = health.member(absence.nodes[0])
-        own = [seen for seen in problems if member is not None and seen.finding.subject == member.name]
+        own = [seen for seen in problems if member is not None and seen.finding.member == member.name]
         was_only_down = absence.not_ready_s + absence.behind_s < MIN_OUT_OF_SERVICE_S
         is_said = any(seen.active or (was_only_down and seen.finding.kind is Problem.MEMBER_DOWN) for seen in own)
         if not is_said:

@@ -52,9 +52,9 @@ def json_lines_of(event: Event, now: float) -> Iterator[dict[str, Any]]:
             yield _json_line(at, "notice", level=str(level), text=text)
         case HealthChanged(health, news=True):
             for name, findings in (("alarm", event.raised), ("alarm_cleared", event.cleared)):
-                for one in findings:
-                    if one.kind is Problem.ALARM:
-                        yield _json_line(health.at, name, alarm=one.subject, **health_finding_document(one))
+                for finding in findings:
+                    if finding.kind is Problem.ALARM:
+                        yield _json_line(health.at, name, alarm=finding.topic, **health_finding_document(finding))
             yield _json_line(health.at, "health", **health_document(health))
 
 

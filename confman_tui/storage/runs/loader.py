@@ -11,15 +11,15 @@ from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.hunt.model import Hunt
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.seconds_bucket import SlicedSecond
-from confman_tui.results.timeline.cluster_events import ClusterEvent, HealthChanged
+from confman_tui.results.timeline.cluster_events import ClusterEvent
 from confman_tui.results.timeline.run_timeline import RunTimeline
-from confman_tui.storage.files.event_lines import EventLines, LineDecoder
+from confman_tui.storage.files.event_lines import EventLines
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.timeline_rows import Timeline, read_timeline
 from confman_tui.storage.runs.early_elections import EarlyElections
-from confman_tui.storage.runs.early_health import with_timeouts_marked
 from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
 from confman_tui.storage.runs.run_store import StoredRun
+from confman_tui.storage.runs.saved_health import HealthAwareDecoder
 
 _T = TypeVar("_T")
 _MAX_SLICED_SECONDS = 1_000
@@ -76,12 +76,12 @@ class OpenedRun:
         return self.read_or_default(self._read_events, RunTimeline())
 
     def _read_events(self) -> RunTimeline:
-        decoder = LineDecoder(get_args(ClusterEvent), SampleRecorded=_ReportedSecond)
+        decoder = HealthAwareDecoder(get_args(ClusterEvent), SampleRecorded=_ReportedSecond)
         events = RunTimeline()
         lines = EventLines(self.stored.path(EVENT_LOG_NAME), decoder)
         for _, event in lines:
             if not isinstance(event, _ReportedSecond):
-                events.add_event(with_timeouts_marked(event) if isinstance(event, HealthChanged) else event)
+                events.add_event(event)
                 continue
             events.waits.add(event.sample)
             if len(events.sliced_seconds) < _MAX_SLICED_SECONDS:

@@ -51,7 +51,7 @@ class NodeValues:
         health = self._frame.state.health
         if health is None or self.member is None:
             return False
-        return any(finding.kind is kind and finding.subject == self.member.name for finding in health.findings)
+        return any(finding.kind is kind and finding.member == self.member.name for finding in health.findings)
 
     def _role(self) -> Iterator[NamedValue]:
         view = self.view
@@ -87,7 +87,7 @@ class NodeValues:
         for alarm in member.alarms or ():
             yield self._cell("alarm", clean(alarm, 40), is_problem=True)
         if member.evidence.conflict:
-            yield self._cell("conflict", member.evidence.conflict[0].replace("_", " "), is_problem=True)
+            yield self._cell("conflict", member.evidence.conflict.label, is_problem=True)
         if self._has_problem(Problem.MEMBER_STALLED):
             yield self._cell("log", "stalled", is_problem=True)
         if member.evidence.cut_from:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from textual.content import Content
 
-from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Problem, Severity
+from confman_tui.cluster.health.model import HealthFinding, MemberHealth, Severity
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import STATE_TEXT, NodeState
 from confman_tui.core.text import numbers
@@ -196,6 +196,5 @@ class NodePage:
 
 def _concerns(finding: HealthFinding, member: MemberHealth) -> bool:
     """Return whether a finding is about the member, one of its links or alarms, or makes every node useless."""
-    if finding.kind is Problem.LINK_DOWN:
-        return member.name in finding.subject.split(", ")
-    return finding.severity is Severity.CRITICAL or finding.subject in (member.name, *(member.alarms or ()))
+    is_its_own = member.name in finding.members or finding.topic in (member.alarms or ())
+    return is_its_own or finding.severity is Severity.CRITICAL

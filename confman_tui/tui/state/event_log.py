@@ -256,7 +256,7 @@ def log_line_for(
     text = line.text
     if isinstance(event, NoticeGiven) and event.statement is not None:
         text = statements_text([event.statement], shown) or text
-    elif isinstance(event, NoticeGiven | PhaseChanged | HealthChanged):  # these come as finished texts
+    elif isinstance(event, NoticeGiven | PhaseChanged):  # these come as finished texts
         text = shown.in_quoted_text(text)
     return LogLine(
         line.at,

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.checks.reads.finding import reads_finding
+from confman_tui.cluster.health.findings.health_finding import Phrasing
 from confman_tui.cluster.health.model import HealthFinding, Problem
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.core.text.numbers import name_list
@@ -56,7 +57,7 @@ def _cluster_titles(event: events.Event, names: Mapping[str, str]) -> Titles:
         case events.FactObserved(fact):
             return _fact_titles(fact, names)
         case events.HealthChanged():
-            return tuple(map(DashboardNames(names).in_quoted_text, _health_titles(event)))
+            return _health_titles(event, DashboardNames(names).phrasing)
         case events.WindowClosed():
             return ("writes resumed",)
         case events.WindowRevised():
@@ -86,12 +87,12 @@ def _fact_titles(fact: Fact, names: Mapping[str, str]) -> Titles:
     return tuple(event_text.cluster_change_line(form, DashboardNames(names)).text for form in forms)
 
 
-def _health_titles(event: events.HealthChanged) -> Titles:
+def _health_titles(event: events.HealthChanged, words: Phrasing) -> Titles:
     raised, cleared = event_text.logged_health_changes(event)
     findings = raised or cleared
     ending = "" if raised else " cleared"
     problems = dict.fromkeys(map(_problem_text, findings))
-    subjects = name_list(dict.fromkeys(finding.subject for finding in findings if finding.subject))
+    subjects = name_list(dict.fromkeys(finding.shown_subject(words) for finding in findings if finding.subject))
     if len(problems) > 1:
         return ", ".join(problems) + ending, f"{len(findings)} health findings{ending}"
     problem = _problem_text(findings[0]) + ending
@@ -99,7 +100,7 @@ def _health_titles(event: events.HealthChanged) -> Titles:
 
 
 def _problem_text(finding: HealthFinding) -> str:
-    return _PROBLEM_TITLES.get(finding.kind) or finding.kind.replace("_", " ")
+    return _PROBLEM_TITLES.get(finding.kind) or finding.kind.label
 
 
 def _recovery_titles(recovery: NodeRecovery, name: str) -> Titles:

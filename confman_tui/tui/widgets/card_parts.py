@@ -122,10 +122,10 @@ def _health_parts(frame: Frame, node: str, theme: ThemeStyles) -> list[Part]:
     health = frame.state.health
     if health is None or (member := health.member(node)) is None:
         return []
-    problems = {finding.kind for finding in health.findings if finding.subject == member.name}
+    problems = {finding.kind for finding in health.findings if finding.member == member.name}
     alarms = list(member.alarms or ())
     if member.evidence.conflict:
-        alarms.append(member.evidence.conflict[0].replace("_", " "))
+        alarms.append(member.evidence.conflict.label)
     if Problem.MEMBER_STALLED in problems:
         alarms.append("stalled")
     if member.evidence.cut_from:

@@ -83,6 +83,6 @@ def _unavailable_badge(health: ClusterHealth | None, theme: ThemeStyles) -> Part
     if health is None or health.state is not Health.UNAVAILABLE or health.findings[0].kind in leaderless:
         return None
     if (kind := health.findings[0].kind) is not Problem.ALARM:
-        return Part(f" ✕ {kind.replace('_', ' ').upper()} ", theme.badge(theme.alarm))
+        return Part(f" ✕ {kind.label.upper()} ", theme.badge(theme.alarm))
     alarms = ", ".join(health.alarms)
     return Part(f" ✕ WRITES BLOCKED: {alarms} alarm ", theme.badge(theme.alarm), short=f" ✕ {alarms} ")

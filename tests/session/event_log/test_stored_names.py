@@ -4,7 +4,9 @@ from pathlib import Path
 
 from msgspec import inspect
 
+from confman_tui.cluster.health.model import HealthFinding
 from confman_tui.session.event_log.event_codec import EVENT_TYPES
+from confman_tui.storage.runs.early_health import WordedFinding
 
 PINNED = Path(__file__).parents[2] / "data/stored/event-fields.txt"
 
@@ -14,6 +16,8 @@ def stored_fields():
     found = {}
 
     def visit(path, kind, above=()):
+        if getattr(kind, "cls", None) is HealthFinding:
+            kind = inspect.type_info(WordedFinding)
         if hasattr(kind, "fields"):
             if kind.cls not in above:
                 found.setdefault(path, set()).update(field.encode_name for field in kind.fields)

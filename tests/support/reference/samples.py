@@ -20,6 +20,7 @@ from confman_tui.checks.client_stall import ClientStall, stall_finding
 from confman_tui.checks.observed import unobserved_finding
 from confman_tui.checks.registry import CHECKS, run_checks
 from confman_tui.checks.run_history import RunHistory
+from confman_tui.cluster.health.findings.of_cluster import AlarmRaised
 from confman_tui.cluster.health.model import ClusterHealth, HealthFinding, Problem
 from confman_tui.cluster.states import ClusterView, Fact
 from confman_tui.cluster.unobserved import Unobserved
@@ -95,6 +96,8 @@ def full(kind: Any, /, **changes: Any) -> Any:
 
 
 def _full_instance(kind: Any, changes: dict[str, Any]) -> Any:
+    if kind is HealthFinding:
+        kind = AlarmRaised
     if kind is GeneratorUse:
         changes = {"gauges": dict.fromkeys(GAUGES, full(MeanAndMax))}
     if kind is Finding:

@@ -1,0 +1,121 @@
+"""Findings on one member, or on a link between two."""
+
+from __future__ import annotations
+
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Phrasing, Problem
+from confman_tui.settings.values import format_size
+
+
+class MemberDown(HealthFinding, frozen=True, kw_only=True):
+    usual_advice = "Check its process, its log and the network. Restart or replace it before any maintenance."
+    kind: Problem = Problem.MEMBER_DOWN
+    error: str
+    still_leads: bool = False
+
+    def predicate(self, words: Phrasing) -> str:
+        if self.still_leads:
+            state = words.tense("still leads, but we can't reach it", "still led, but we couldn't reach it")
+        else:
+            state = f"{words.is_} {'unresponsive' if self.timed_out and words.tells_timeouts else 'down'}"
+        return state + words.because(self.error)
+
+
+class MemberRefusesPolls(HealthFinding, frozen=True, kw_only=True):
+    usual_advice = "That says nothing about the cluster. Check the credentials, or the rate limit for this client."
+    kind: Problem = Problem.NOT_OBSERVED
+    error: str
+
+    def predicate(self, words: Phrasing) -> str:
+        return f"{words.is_} not checked: it {words.quote(self.error)}"
+
+
+class MemberNotReady(HealthFinding, frozen=True, kw_only=True):
+    usual_advice = "Wait if it has just started. Otherwise check its load, and its connection to the other members."
+    kind: Problem = Problem.MEMBER_NOT_READY
+    error: str
+
+    def predicate(self, words: Phrasing) -> str:
+        return f"{words.is_} not ready{words.because(self.error)}"
+
+
+class NotReadyBehindBalancer(HealthFinding, frozen=True, kw_only=True):
+    """Its member is the load balancer."""
+
+    usual_advice = "List the members' own addresses in --nodes to see which."
+    kind: Problem = Problem.MEMBER_NOT_READY
+    error: str
+
+    def sentence(self, words: Phrasing) -> str:
+        why = words.because(self.error or "it knows no leader")
+        return f"a member behind {words.names(self.members)} {words.is_} not ready{why}"
+
+
+class MemberStalled(HealthFinding, frozen=True, kw_only=True):
+    usual_advice = "Check its disk, its connection to the leader, and whether it is being defragmented."
+    kind: Problem = Problem.MEMBER_STALLED
+    condition: str
+    """The member's `MemberHealth.problem_text`."""
+    read_error: str = ""
+
+    def predicate(self, words: Phrasing) -> str:
+        return f"{words.is_} {words.quote(self.condition)}{words.because(self.read_error)}"
+
+
+class MemberRefusesConnections(MemberStalled, frozen=True):
+    usual_advice = (
+        "Only clients that are already connected are served. Check the certificates, and the limits of open files and "
+        "connections."
+    )
+
+
+class MemberOutOfReach(MemberStalled, frozen=True):
+    usual_advice = "Restore its address, or remove the member and add it again, before any maintenance."
+
+
+class UnmatchedFollowerOutOfReach(HealthFinding, frozen=True, kw_only=True):
+    """Its member is the address that the follower advertises, which is no endpoint's."""
+
+    usual_advice = MemberOutOfReach.usual_advice
+    kind: Problem = Problem.LINK_DOWN
+    error: str
+
+    def sentence(self, words: Phrasing) -> str:
+        fails = words.tense("can't reach", "couldn't reach")
+        return f"the leader {fails} the follower that advertises {words.names(self.members)}{words.because(self.error)}"
+
+
+class PeerLinkDown(HealthFinding, frozen=True, kw_only=True):
+    usual_advice = "Check the network and the firewall between their peer addresses before any maintenance."
+    kind: Problem = Problem.LINK_DOWN
+
+    def sentence(self, words: Phrasing) -> str:
+        return f"the link between {' and '.join(map(words.name, self.members))} {words.is_} down"
+
+
+class MemberLags(HealthFinding, frozen=True, kw_only=True):
+    kind: Problem = Problem.LAG
+    entries: int
+    limit: float
+
+    def predicate(self, words: Phrasing) -> str:
+        return f"{words.is_} {self.entries:,} entries behind (limit {self.limit:,.0f})"
+
+
+class QuotaNearlyUsed(HealthFinding, frozen=True, kw_only=True):
+    kind: Problem = Problem.QUOTA
+    share: float
+    in_use_bytes: int | None
+
+    def sentence(self, words: Phrasing) -> str:
+        in_use = f" ({format_size(self.in_use_bytes)} of it in use)" if self.in_use_bytes else ""
+        return f"{words.names(self.members)}'s database {words.is_} at {self.share:.0%} of its quota{in_use}"
+
+
+class SlowFsync(HealthFinding, frozen=True, kw_only=True):
+    kind: Problem = Problem.SLOW_FSYNC
+    p99_ms: float
+    limit_ms: float
+
+    def sentence(self, words: Phrasing) -> str:
+        measured = f"{self.p99_ms:.1f} ms (should be under {self.limit_ms:g} ms)"
+        return f"{words.names(self.members)}'s WAL fsync p99 {words.is_} {measured}"

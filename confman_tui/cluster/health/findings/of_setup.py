@@ -1,0 +1,74 @@
+"""Findings on how the cluster is set up: its voters, versions and certificates."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+
+from confman_tui.cluster.health.findings.health_finding import HealthFinding, Phrasing, Problem, Severity
+from confman_tui.core.text.numbers import plural_s
+
+
+class SetupWarning(HealthFinding, frozen=True, kw_only=True):
+    severity: Severity = Severity.WARNING
+
+
+class VotersMissing(HealthFinding, frozen=True, kw_only=True):
+    kind: Problem = Problem.VOTERS_MISSING
+    voters: int
+    expected: int
+    is_configured: bool
+    """Whether the nodes are configured for ``expected`` voters. Otherwise the cluster had that many."""
+
+    def sentence(self, words: Phrasing) -> str:
+        expected = f"there were {self.expected}"
+        if self.is_configured:
+            expected = f"{self.expected} {words.tense('are', 'were')} configured"
+        return f"only {self.voters} voter{plural_s(self.voters)}, but {expected}"
+
+    def own_advice(self) -> str:
+        remedy = "lower the configured size" if self.is_configured else "start this program again"
+        return f"Wait until all members vote before you stop another. If the cluster was shrunk on purpose, {remedy}."
+
+
+class UnidentifiedNonVoters(SetupWarning, frozen=True, kw_only=True):
+    usual_advice = "The failure tolerance assumes the worst. Promote the members that should vote."
+    kind: Problem = Problem.NON_VOTERS
+    voters: int
+    total: int
+
+    def sentence(self, words: Phrasing) -> str:
+        return f"only {self.voters} of {self.total} nodes vote, and the list does not say which"
+
+
+class EvenVoters(SetupWarning, frozen=True, kw_only=True):
+    usual_advice = "Use an odd number of voters. If a failed member was removed, replace it."
+    kind: Problem = Problem.EVEN_VOTERS
+    voters: int
+
+    def sentence(self, words: Phrasing) -> str:
+        return f"{self.voters} voters tolerate no more failures than {self.voters - 1}"
+
+
+class MixedVersions(SetupWarning, frozen=True, kw_only=True):
+    usual_advice = "Finish the upgrade."
+    kind: Problem = Problem.MIXED_VERSIONS
+    versions: tuple[str, ...]
+
+    def sentence(self, words: Phrasing) -> str:
+        return f"members run different versions: {', '.join(self.versions)}"
+
+
+class CertificateExpires(SetupWarning, frozen=True, kw_only=True):
+    usual_advice = "Renew it."
+    kind: Problem = Problem.CERTIFICATE_EXPIRY
+    valid_until: float
+    has_expired: bool
+    node: str = ""
+    """The base URL of the node that serves the certificate, if any does."""
+
+    def predicate(self, words: Phrasing) -> str:
+        verb = f"{words.tense('has', 'had')} expired: it was valid until" if self.has_expired else "expires on"
+        return f"{verb} {datetime.fromtimestamp(self.valid_until, UTC):%Y-%m-%d %H:%M} UTC"
+
+    def shown_subject(self, words: Phrasing) -> str:
+        return f"the certificate of {words.name(self.node)}" if self.node else self.topic

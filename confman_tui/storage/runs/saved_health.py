@@ -1,0 +1,72 @@
+"""`HealthChanged` in an event log. A finding is saved with its words, which every version reads, and its ``data``."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import replace
+from typing import Any, Final
+
+import msgspec
+
+from confman_tui.clients.poll_kind import TIMED_OUT
+from confman_tui.cluster.health.findings import of_cluster, of_members, of_setup, of_unobserved
+from confman_tui.cluster.health.model import HealthFinding
+from confman_tui.results.timeline.cluster_events import HealthChanged
+from confman_tui.storage.files.event_lines import EventLineError, LineDecoder
+from confman_tui.storage.runs.early_health import WordedFinding, early_finding, with_timeouts_marked
+
+FINDING_CLASSES: Final = {
+    name: value
+    for module in (of_cluster, of_members, of_setup, of_unobserved)
+    for name, value in vars(module).items()
+    if isinstance(value, type) and issubclass(value, HealthFinding)
+}
+_CHANGES: Final = ("raised", "cleared", "recurring")
+"""The event's fields that hold findings."""
+
+
+def saved_health(event: HealthChanged) -> dict[str, Any]:
+    fields: dict[str, Any] = msgspec.to_builtins(event)
+    for name in _CHANGES:
+        fields[name] = [_saved_finding(finding) for finding in getattr(event, name)]
+    fields["health"]["findings"] = [_saved_finding(finding) for finding in event.health.findings]
+    texts = {finding.kind: finding.text for finding in event.health.contradictions}
+    for member in fields["health"]["members"]:
+        if kind := member["evidence"]["conflict"]:
+            member["evidence"]["conflict"] = (kind, texts.get(kind, ""))
+    return fields
+
+
+def _saved_finding(finding: HealthFinding) -> dict[str, object]:
+    return {name: getattr(finding, name) for name in WordedFinding.__struct_fields__} | {"data": finding}
+
+
+class HealthAwareDecoder(LineDecoder):
+    def decode(self, name: str, fields: msgspec.Raw | bytes) -> Any:
+        if name != HealthChanged.__name__:
+            return super().decode(name, fields)
+        try:
+            return with_timeouts_marked(_loaded_health(msgspec.json.decode(fields)))
+        except (msgspec.MsgspecError, RecursionError, LookupError, TypeError, AttributeError) as error:
+            raise EventLineError(f"the health is damaged: {error}") from error
+
+
+def _loaded_health(fields: dict[str, Any]) -> HealthChanged:
+    changes = {name: tuple(map(_loaded_finding, fields.pop(name, ()))) for name in _CHANGES}
+    findings = tuple(map(_loaded_finding, fields["health"].pop("findings", ())))
+    for member in fields["health"]["members"]:
+        member.setdefault("timed_out", member.get("error") == TIMED_OUT)  # versions up to 0.8.0 saved only the error
+        if conflict := member.get("evidence", {}).get("conflict"):
+            member["evidence"]["conflict"] = conflict[0]
+    event = msgspec.convert(fields, HealthChanged)
+    return HealthChanged(replace(event.health, findings=findings), event.news, **changes)
+
+
+def _loaded_finding(fields: dict[str, Any]) -> HealthFinding:
+    """Return the finding from its data. If that is missing, unknown, or gives another sentence, use the saved words."""
+    worded = msgspec.convert(fields, WordedFinding)
+    with suppress(msgspec.ValidationError, KeyError, ValueError, OverflowError, OSError):
+        finding = msgspec.convert(fields["data"], FINDING_CLASSES[fields["data"]["type"]])
+        if finding.text == worded.text:
+            return finding
+    return early_finding(worded)
