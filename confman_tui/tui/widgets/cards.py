@@ -1,11 +1,11 @@
 """The dashboard's node cards. Each lays out one `NodeView`, in the `CardStyle` for which the terminal has room:
 
-    ╭─ ★ :6100  LEADER ────────────────╮
-    │ 812.0 req/s · p99 3.21 ms        │   FULL: a box with the status, then ping, error, metrics and last fault
-    │ cpu 12 % · ping ▁▁▂▁ 1.2 ms      │
-    ╰────────────────────── mem 48 MB ─╯
-    ★ :6100  LEADER  812.0 req/s  term 3   LINE: a line for each node
-    ★ :6100 812/s                          CHIP: several nodes in a line
+    ╭─ ★ node-1  LEADER ───────────────────╮
+    │ 11.0 req/s · p99 14.5 ms · term 1    │    FULL: the status, then ping, error, metrics and last fault
+    │ cpu 4 % · ping █▃▂▆▅▅ 7.4 ms         │
+    ╰──────────── mem 36 MB · disk 164 KB ─╯
+    ★ node-1  LEADER  11.0 req/s  term 1        LINE: a line for each node
+    ★ node-1 11/s                               CHIP: several nodes in a line
 
 `card_parts` has the words. A border or tooltip is set only when it changes, because Textual then repaints the card.
 """
