@@ -138,7 +138,7 @@ def test_metrics_in_seconds_become_milliseconds(tmp_path):
     system = load(tmp_path, MINIMAL + "    metrics_path, metrics = '/m', {'flushes': 'sync_seconds'}")
     flushes = parse(
         b"# TYPE sync_seconds summary\nsync_seconds_sum 0.5\nsync_seconds_count 2\n", system.metrics.series
-    ).flushes
+    ).timing("flushes")
     assert (flushes.count, flushes.total_ms) == (2, 500)
 
 

@@ -7,7 +7,8 @@ from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.text.log_lines import LogLevel
 from confman_tui.session.events import NodesSampled, Phase, PhaseChanged
 from confman_tui.tui.charts.axis import TimeAxis
-from confman_tui.tui.charts.inside_nodes import lane_marks, usage_plots
+from confman_tui.tui.charts.inside_nodes import lane_marks
+from confman_tui.tui.charts.node_metrics import NodeMetricPlot
 from tests.support import screen_story
 from tests.support.screen import open_screen
 from tests.support.stacked import plot_of
@@ -46,7 +47,8 @@ async def test_the_graphs_show_memory_and_disk_and_a_gap_while_a_node_is_down(tm
             await screen.press("t")
         assert "node memory · MB" in shown
         assert "node disk space · MB" in shown
-        memory = plot_of(usage_plots()[0], TimeAxis(START, START + 3, START + 3), screen.app.history, 3)
+        graph = next(plot for plot in screen.app.dashboard.graphs.plots if isinstance(plot, NodeMetricPlot))
+        memory = plot_of(graph, TimeAxis(START, START + 3, START + 3), screen.app.history, 3)
         assert [list(one.values) for one in memory.lines[:2]] == [[140, None, 140], [141, None, 141]]
 
 

@@ -5,6 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import reduce
+from typing import Any
+
+from confman_tui.clients.metrics.table import SCRAPED_METRICS, MetricSource, NodeMetric
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +46,8 @@ NO_DURATIONS = Durations()
 
 @dataclass(frozen=True, slots=True)
 class NodeActivity:
-    """A node's Raft activity from one scrape's request (``since``) to a later scrape's response (``until``)."""
+    """A node's Raft activity from one scrape's request (``since``) to a later scrape's response (``until``).
+    Saved runs store it. Each metric has a row in `NODE_METRICS`, and keeps its default on a system that lacks it."""
 
     since: float
     until: float
@@ -71,22 +75,13 @@ class NodeActivity:
     restarts: int = 0
     """Process restarts. Activity between the last scrape and a restart is lost."""
 
-    def merged(self, other: NodeActivity) -> NodeActivity:
+    def merged(self, *others: NodeActivity) -> NodeActivity:
+        spans = (self, *others)
         return NodeActivity(
-            since=min(self.since, other.since),
-            until=max(self.until, other.until),
-            to_candidate=self.to_candidate + other.to_candidate,
-            to_leader=self.to_leader + other.to_leader,
-            to_follower=self.to_follower + other.to_follower,
-            pre_votes=self.pre_votes + other.pre_votes,
-            heartbeats=self.heartbeats.merged(other.heartbeats),
-            appends=self.appends.merged(other.appends),
-            applies=self.applies.merged(other.applies),
-            flushes=self.flushes.merged(other.flushes),
-            deleted_bytes=self.deleted_bytes + other.deleted_bytes,
-            slow_applies=self.slow_applies + other.slow_applies,
-            pending=max(self.pending, other.pending),
-            restarts=self.restarts + other.restarts,
+            since=min(span.since for span in spans),
+            until=max(span.until for span in spans),
+            restarts=sum(span.restarts for span in spans),
+            **{name: aggregate(metric, spans) for name, metric in SCRAPED_METRICS.items()},
         )
 
 
@@ -125,4 +120,14 @@ class NodeScrape:
 
 def sum_of(activities: Iterable[NodeActivity]) -> NodeActivity | None:
     found = tuple(activities)
-    return reduce(NodeActivity.merged, found) if found else None
+    return NodeActivity.merged(*found) if found else None
+
+
+def aggregate(metric: NodeMetric, spans: Iterable[NodeActivity]) -> Any:
+    """Return a scraped metric's value over several spans; None if none of them has it."""
+    values = [value for span in spans if (value := getattr(span, metric.name)) is not None]
+    if not values:
+        return None
+    if metric.source is MetricSource.TIMING:
+        return reduce(Durations.merged, values)
+    return max(values) if metric.source is MetricSource.GAUGE else sum(values)

@@ -14,6 +14,7 @@ from typing import Final
 from prometheus_client.parser import text_string_to_metric_families
 from prometheus_client.samples import Sample
 
+from confman_tui.clients.metrics.table import SCRAPED_METRICS, MetricSource
 from confman_tui.clients.metrics.totals import Histogram, NodeTotals
 from confman_tui.systems.interface import MetricSelector
 
@@ -27,7 +28,6 @@ MAX_COUNT: Final = 2**53
 _HISTOGRAM_SUFFIXES: Final = tuple(f"_{part}{end}" for part in ("bucket", "sum", "count") for end in "{ ")
 _P99: Final = 'quantile="0.99"'
 _PROCESS_START: Final = re.compile(r"\nprocess_start_time_seconds (\d{1,12}(?:\.\d{1,20})?(?:e\+\d\d)?)\s")
-_ZERO_TOTALS: Final = NodeTotals()
 
 
 class ExpositionError(ValueError):
@@ -35,18 +35,20 @@ class ExpositionError(ValueError):
 
 
 def parse(body: bytes, series_by_field: Mapping[str, Sequence[MetricSelector]]) -> NodeTotals:
-    """Return a scrape's totals, or raise ExpositionError. ``series_by_field`` lists the series to sum for each field of
-    `NodeTotals`. A missing series counts as zero, because nodes publish a series only after its first event."""
+    """Return a scrape's totals, or raise ExpositionError. ``series_by_field`` lists the series to sum for each scraped
+    metric. A missing counter or timing is zero, because nodes publish a series only after its first event."""
     text = body.decode("utf-8", "replace")
     if "# TYPE " not in text:
         raise ExpositionError("not Prometheus' text format")
     names = tuple(series.name for several in series_by_field.values() for series in several)
     lines = [line for line in text.split("\n") if line.startswith(names)]
-    found: dict[str, int | Histogram] = {}
+    counts: dict[str, int] = {}
+    timings: dict[str, Histogram] = {}
     each: dict[tuple[str, str], Histogram] = {}
     left = MAX_LINES
     for field, several in series_by_field.items():
-        is_histogram = isinstance(getattr(_ZERO_TOTALS, field), Histogram)
+        source = SCRAPED_METRICS[field].source
+        is_histogram = source is MetricSource.TIMING
         sums = _SeriesSums()
         for series in several:
             used = [line for line in lines if _belongs_to_series(line, series, is_histogram)]
@@ -55,21 +57,20 @@ def parse(body: bytes, series_by_field: Mapping[str, Sequence[MetricSelector]]) 
             if left < 0 or any(len(line) > MAX_LINE_CHARS for line in used):
                 raise ExpositionError("far more lines than a node's metrics have")
             sums.add(_parse_samples(used), series)
-        found[field] = (
-            Histogram(sums.count, sum(sums.totals_ms.values(), 0.0), sums.buckets, sums.p99_ms)
-            if is_histogram
-            else sums.count
-        )
+        if is_histogram:
+            timings[field] = Histogram(sums.count, sum(sums.totals_ms.values(), 0.0), sums.buckets, sums.p99_ms)
+        elif sums.count or sums.counts or source is MetricSource.COUNTER:
+            counts[field] = sums.count
         each |= {(field, name): Histogram(count, sums.totals_ms[name]) for name, count in sums.counts.items()}
     started = _PROCESS_START.search(text)
-    return NodeTotals(**found, process_start=started and float(started[1]), series=each)  # type: ignore[arg-type]
+    return NodeTotals(counts, timings, float(started[1]) if started else None, each)
 
 
 def gauge(body: bytes, series: MetricSelector) -> int:
     """Return one gauge's value: 0 if it is missing, -1 if it is negative. Raise ExpositionError if malformed."""
     if f"\n{series.name} -".encode() in body:
         return -1
-    return parse(body, {"pending": (series,)}).pending
+    return parse(body, {"pending": (series,)}).counts.get("pending", 0)
 
 
 def _belongs_to_series(line: str, series: MetricSelector, is_histogram: bool) -> bool:

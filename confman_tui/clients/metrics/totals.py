@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping
-from dataclasses import dataclass, field, fields, replace
+from dataclasses import dataclass, field, replace
 from math import inf
+from typing import Any
 
 from confman_tui.clients.metrics.activity import NO_DURATIONS, Durations, NodeActivity
+from confman_tui.clients.metrics.table import SCRAPED_METRICS, MetricSource
 
 _START_JITTER_S = 1.5
 """Process start times that differ by less than this mean the same process. They are computed from the machine's boot
@@ -43,27 +46,15 @@ class Histogram:
 
 @dataclass(frozen=True, slots=True)
 class NodeTotals:
-    """A node's metrics, cumulative since its start. The ``to_*`` fields count changes of its Raft role. The histograms
-    time heartbeat rounds, AppendEntries calls, applying entries and WAL fsyncs."""
+    """A node's scraped metrics by name, as far as its system has them. All but gauges are cumulative."""
 
-    to_candidate: int = 0
-    to_leader: int = 0
-    to_follower: int = 0
-    pre_votes: int = 0
-    heartbeats: Histogram = Histogram()
-    appends: Histogram = Histogram()
-    applies: Histogram = Histogram()
-    flushes: Histogram = Histogram()
-    deleted_bytes: int = 0
-    """Bytes removed by log compaction."""
-    slow_applies: int = 0
-    """The number of entries that the node itself reported as slow to apply."""
-    pending: int = 0
-    """The number of writes that are pending now. Unlike the other fields, it is not cumulative."""
+    counts: Mapping[str, int] = field(default_factory=dict)
+    """The counters and gauges."""
+    timings: Mapping[str, Histogram] = field(default_factory=dict)
     process_start: float | None = field(default=None, compare=False)
     """When the node's process was started, in seconds since the epoch; None if not reported."""
     series: Mapping[tuple[str, str], Histogram] = field(default_factory=dict, compare=False)
-    """Each Prometheus series' count and sum, keyed by (field name, series name with labels)."""
+    """Each Prometheus series' count and sum, keyed by (metric name, series name with labels)."""
 
     def since(self, before: NodeTotals, began: float, ended: float) -> NodeActivity:
         """Return the node's activity between the scrape ``before`` (sent at ``began``) and this scrape (received at
@@ -74,35 +65,31 @@ class NodeTotals:
         else:
             restarted = abs(self.process_start - before.process_start) > _START_JITTER_S
         before = NodeTotals() if restarted else self._without_dropped_series(before)
-        return NodeActivity(
-            began,
-            ended,
-            to_candidate=self.to_candidate - before.to_candidate,
-            to_leader=self.to_leader - before.to_leader,
-            to_follower=self.to_follower - before.to_follower,
-            pre_votes=self.pre_votes - before.pre_votes,
-            heartbeats=self.heartbeats.since(before.heartbeats),
-            appends=self.appends.since(before.appends),
-            applies=self.applies.since(before.applies),
-            flushes=self.flushes.since(before.flushes),
-            deleted_bytes=self.deleted_bytes - before.deleted_bytes,
-            slow_applies=self.slow_applies - before.slow_applies,
-            pending=self.pending,
-            restarts=int(restarted),
-        )
+        values: dict[str, Any] = {name: now.since(before.timing(name)) for name, now in self.timings.items()}
+        for name, count in self.counts.items():
+            values[name] = count if _is_gauge(name) else count - before.counts.get(name, 0)
+        return NodeActivity(began, ended, restarts=int(restarted), **values)
+
+    def timing(self, name: str) -> Histogram:
+        return self.timings.get(name, Histogram())
 
     def _without_dropped_series(self, before: NodeTotals) -> NodeTotals:
+        counts = Counter(before.counts)
+        timings = dict(before.timings)
         for (name, labelled), then in before.series.items():
-            if self.series.get((name, labelled), Histogram()).count < then.count:
-                total = getattr(before, name)
-                if isinstance(total, Histogram):
-                    total = replace(total, count=total.count - then.count, total_ms=total.total_ms - then.total_ms)
-                else:
-                    total -= then.count
-                before = replace(before, **{name: total})
-        return before
+            if self.series.get((name, labelled), Histogram()).count >= then.count:
+                continue
+            if total := timings.get(name):
+                timings[name] = replace(total, count=total.count - then.count, total_ms=total.total_ms - then.total_ms)
+            else:
+                counts[name] -= then.count
+        return NodeTotals(counts, timings)
 
     def _any_counter_fell(self, before: NodeTotals) -> bool:
-        counted = [item.name for item in fields(self) if item.name not in ("pending", "process_start", "series")]
-        pairs = ((getattr(self, name), getattr(before, name)) for name in counted)
-        return any(now.count < then.count if isinstance(now, Histogram) else now < then for now, then in pairs)
+        if any(self.timing(name).count < then.count for name, then in before.timings.items()):
+            return True
+        return any(self.counts.get(name, 0) < then for name, then in before.counts.items() if not _is_gauge(name))
+
+
+def _is_gauge(name: str) -> bool:
+    return SCRAPED_METRICS[name].source is MetricSource.GAUGE

@@ -4,7 +4,8 @@ Choose a duration's format by its purpose:
 
     seconds               125.00 s        a measurement, such as write downtime
     format_age            0.86 ± 0.01 s   a measurement with its uncertainty
-    milliseconds          3.21            a latency, in a column or sentence that names the unit
+    milliseconds          3.21            a latency, in a column or sentence that names the unit; given in µs
+    precise_milliseconds  3.21 ms         the same with its unit, given in ms; empty if unknown
     short_milliseconds    3.2 ms          a node's own timing, such as an fsync
     short_seconds         2 min 5 s       how long something took, from a moment to hours
     rough_seconds         250 ms          evidence in a sentence, from under 1 ms to seconds
@@ -96,6 +97,10 @@ def format_age(age_s: float | None, uncertainty_s: float) -> str:
 def milliseconds(us: float | None) -> str:
     """Format microseconds as milliseconds with about three digits; ``-`` for None."""
     return UNKNOWN_TEXT if us is None else three_digits(us / 1000)
+
+
+def precise_milliseconds(ms: float | None) -> str:
+    return "" if ms is None else f"{three_digits(ms)} ms"
 
 
 def short_milliseconds(ms: float) -> str:

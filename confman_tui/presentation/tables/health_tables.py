@@ -16,7 +16,13 @@ from confman_tui.cluster.health.model import (
     Severity,
 )
 from confman_tui.cluster.health.record import HealthRecord
-from confman_tui.core.text.numbers import UNKNOWN_TEXT, clock_time, plural_s, short_seconds, three_digits
+from confman_tui.core.text.numbers import (
+    UNKNOWN_TEXT,
+    clock_time,
+    plural_s,
+    precise_milliseconds,
+    short_seconds,
+)
 from confman_tui.presentation.tables.table import Table, Tone
 from confman_tui.results.formatting import node_display_name
 from confman_tui.settings.values import format_size
@@ -110,10 +116,6 @@ def _failed_checks_or_ok_text(member: MemberHealth) -> str:
     return "ok" if member.works and "serves" not in member.evidence.unobservable else ""
 
 
-def _milliseconds_text(value: float | None) -> str:
-    return "" if value is None else f"{three_digits(value)} ms"
-
-
 _NON_NUMERIC_COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
     "member": lambda member: member.name,
     "endpoint": lambda member: node_display_name(member.endpoint),
@@ -126,8 +128,8 @@ _COLUMNS: dict[str, Callable[[MemberHealth], str]] = {
     "term": lambda member: "" if member.term is None else str(member.term),
     "lag": lambda member: "" if member.lag_entries is None else f"{member.lag_entries:,}",
     "db size / quota": database_size_text,
-    "fsync p99": lambda member: _milliseconds_text(member.fsync_p99_ms),
-    "latency": lambda member: _milliseconds_text(member.latency_ms),
+    "fsync p99": lambda member: precise_milliseconds(member.fsync_p99_ms),
+    "latency": lambda member: precise_milliseconds(member.latency_ms),
     "alarms": lambda member: "" if member.alarms is None else ",".join(member.alarms) or "none",
 }
 

@@ -7,11 +7,13 @@ import contextlib
 import csv
 import io
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
-from confman_tui.clients.metrics.activity import NodeActivity
+from confman_tui.clients.metrics.activity import Durations, NodeActivity
+from confman_tui.clients.metrics.table import NODE_METRICS, MetricSource
 from confman_tui.cluster.downtime.write_window import WriteWindow
+from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.cluster.states import ClusterView
 from confman_tui.elections.election import Election
@@ -36,35 +38,40 @@ _GENERATOR_COLUMNS = (
 )
 """The load generator's CPU use and lags. A cell is empty if its value is unknown."""
 
-
-_NODE_METRIC_COLUMNS = (
-    *("heartbeat_ms", "heartbeat_max_ms", "flush_ms", "flush_max_ms"),
+_RELEASED_NODE_COLUMNS = (
+    *("cpu", "heartbeat_ms", "heartbeat_max_ms", "flush_ms", "flush_max_ms"),
     *("to_candidate", "to_leader", "to_follower", "pre_votes", "log_cut_bytes"),
-    *("heartbeat_p99_ms", "flush_p99_ms"),
+    *("heartbeat_p99_ms", "flush_p99_ms", "memory_bytes", "disk_bytes"),
 )
-"""Each node's server metrics, filled in only in the second after a scrape (normally every 5 s). ``…_ms`` is the mean
-since the previous scrape, ``…_max_ms`` is an upper bound of the maximum, and ``…_p99_ms`` is the node's own p99."""
+"""The columns of `NODE_METRICS` that have a released position; any others come last."""
+_TIMING_SUFFIXES = ("_ms", "_max_ms", "_p99_ms")
+"""The mean since the previous scrape, an upper bound of the maximum, and the node's own p99. Scraped metrics are
+filled in only in the second after a scrape (normally every 5 s)."""
 
 
 def _columns(nodes: Sequence[str]) -> list[str]:
     causes = [f"failed_{cause}" for cause in Cause if cause not in NOT_THE_CLUSTERS_CAUSES]
-    states, sent, cpu = (
-        [f"{metric} {node_display_name(node)}" for node in nodes] for metric in ("state", "sent", "cpu")
-    )
-    metrics = [f"{metric} {node_display_name(node)}" for metric in _NODE_METRIC_COLUMNS for node in nodes]
+    declared = [
+        metric.column + suffix
+        for metric in NODE_METRICS
+        if metric.column
+        for suffix in (_TIMING_SUFFIXES if metric.source is MetricSource.TIMING else ("",))
+    ]
+
+    def for_each_node(*names: str) -> list[str]:
+        return [f"{name} {node_display_name(node)}" for name in names for node in nodes]
+
     return [
         *_COLUMNS_BEFORE_FAILURE_COUNTS,
         *causes,
         *_COLUMNS_AFTER_FAILURE_COUNTS,
         *_OPEN_LOOP_COLUMNS,
-        *states,
-        *sent,
+        *for_each_node("state", "sent"),
         *_GENERATOR_COLUMNS,
-        *cpu,
-        *metrics,
-        *(f"{metric} {node_display_name(node)}" for metric in ("memory_bytes", "disk_bytes") for node in nodes),
+        *for_each_node(*_RELEASED_NODE_COLUMNS),
         # last, so that the columns before them keep their released positions
         *(f"failed_{cause}" for cause in Cause if cause in NOT_THE_CLUSTERS_CAUSES),
+        *for_each_node(*(name for name in declared if name not in _RELEASED_NODE_COLUMNS)),
     ]
 
 
@@ -124,16 +131,13 @@ class TimelineWriter:
             cells.update(states, leader=view.leader, term=view.term)
         gauges = gauges_of(sample, generator)
         cells.update({name: _format_gauge(name, gauges[name]) for name in _GENERATOR_COLUMNS})
-        if generator is not None:
-            cpu = generator.node_cpu.items()
-            cells.update({f"cpu {node_display_name(node)}": _format_gauge("cpu", share) for node, share in cpu})
-        for node, activity in (metrics or {}).items():
-            cells.update(
-                {f"{metric} {node_display_name(node)}": value for metric, value in _node_cells(activity).items()}
+        for node in self._nodes:
+            readings = NodeReadings(
+                activity=metrics.get(node) if metrics else None,
+                usage=next((used for used in usage if used.node == node), None),
+                cpu=None if generator is None else generator.node_cpu.get(node),
             )
-        for used in usage:
-            name = node_display_name(used.node)
-            cells.update({f"memory_bytes {name}": used.memory_bytes, f"disk_bytes {name}": used.disk_bytes})
+            cells.update({f"{name} {node_display_name(node)}": value for name, value in _node_cells(readings)})
         self._write([cells.get(name) for name in self._columns])
 
     def _write(self, row: Sequence[object]) -> None:
@@ -173,19 +177,15 @@ class TimelineWriter:
         return self.path
 
 
-def _node_cells(activity: NodeActivity) -> dict[str, object]:
-    cells: dict[str, object] = {
-        "to_candidate": activity.to_candidate,
-        "to_leader": activity.to_leader,
-        "to_follower": activity.to_follower,
-        "pre_votes": activity.pre_votes,
-        "log_cut_bytes": activity.deleted_bytes,
-    }
-    for name, durations in (("heartbeat", activity.heartbeats), ("flush", activity.flushes)):
-        if durations.mean_ms is not None:
-            cells[f"{name}_ms"] = f"{durations.mean_ms:.2f}"
-            cells[f"{name}_{'max' if durations.p99_ms is None else 'p99'}_ms"] = f"{durations.peak_ms:.2f}"
-    return cells
+def _node_cells(readings: NodeReadings) -> Iterator[tuple[str, object]]:
+    for metric in NODE_METRICS:
+        value = readings.of(metric) if metric.column else None
+        if isinstance(value, Durations):
+            if value.mean_ms is not None:
+                yield f"{metric.column}_ms", f"{value.mean_ms:.2f}"
+                yield f"{metric.column}_{'max' if value.p99_ms is None else 'p99'}_ms", f"{value.peak_ms:.2f}"
+        elif value is not None:
+            yield metric.column, f"{value:.3f}" if metric.source is MetricSource.CPU else value
 
 
 def _open_loop_cells(sample: SecondSample) -> dict[str, object]:

@@ -1,18 +1,13 @@
-"""The graphs of the nodes' memory and disk space, and the marks of their log lines."""
+"""The marks of the nodes' log lines."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from functools import lru_cache
 
 from confman_tui.cluster.node_logs import NodeLogLine
-from confman_tui.cluster.node_usage import NodeUsage
 from confman_tui.core.text.log_lines import LogLevel, message_of
-from confman_tui.settings.values import MB
-from confman_tui.tui.charts.graphs import Plot, PlotView, Series, TimePlot
-from confman_tui.tui.charts.palette import member_role
-from confman_tui.tui.node_names import name_of
 
 LOG_MARK, LOG_ERROR = "•", "!"
 _TOPICS = (
@@ -50,29 +45,3 @@ def lane_marks(lines: Iterable[NodeLogLine], cell_s: float) -> list[tuple[float,
         shown.setdefault(line.at // (_CELLS_PER_MARK * cell_s), line)
     marks = sorted(shown.values(), key=lambda line: line.rank)
     return [(line.at, mark_glyph(line), "alarm" if line.level >= LogLevel.ERROR else "text") for line in marks]
-
-
-class UsagePlot(TimePlot):
-    """A line per node: its memory or disk space, in MB."""
-
-    def __init__(self, title: str, read: Callable[[NodeUsage], int | None]) -> None:
-        self._title = title
-        self._read = read
-
-    def plot(self, view: PlotView) -> Plot:
-        grid = view.grid
-        nodes = view.history.nodes
-        periods: dict[str, list[tuple[float, float, float | None]]] = {node: [] for node in nodes}
-        for start, end, usage in view.history.inside_nodes.usage(grid.start, grid.end):
-            if usage.node in periods and (size := self._read(usage)) is not None:
-                periods[usage.node].append((start, end, size / MB))
-        lines = [
-            Series(name_of(node, view.names), member_role(place), grid.peaks(periods[node]))
-            for place, node in enumerate(nodes)
-        ]
-        return Plot(self._title, lines=lines)
-
-
-def usage_plots() -> tuple[UsagePlot, UsagePlot]:
-    memory = UsagePlot("node memory · MB", lambda usage: usage.memory_bytes)
-    return memory, UsagePlot("node disk space · MB", lambda usage: usage.disk_bytes)

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from confman_tui.clients.metrics.activity import Durations
+from confman_tui.clients.metrics.table import NODE_METRICS, GridGroup
 from confman_tui.cluster.health.model import MemberHealth, Problem
 from confman_tui.cluster.metrics.history import SLOW_MS
+from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.cluster.states import FAILED_STATES, REFUSAL_STATES, NodeState, NodeView
 from confman_tui.core.text import numbers
-from confman_tui.core.text.numbers import short_milliseconds, three_digits
+from confman_tui.core.text.numbers import short_milliseconds
 from confman_tui.load.run_model.sample import NodeSample
 from confman_tui.settings.values import format_size
 from confman_tui.tui.colours import ThemeStyles
@@ -22,6 +25,7 @@ from confman_tui.tui.widgets.node_load import current_sample
 from confman_tui.tui.widgets.node_selector import node_of
 
 _SPARKLINE_WIDTH = 9
+_PROBLEM_BY_METRIC = {"lag_entries": Problem.LAG, "fsync_p99_ms": Problem.SLOW_FSYNC}
 
 
 class NodeValues:
@@ -37,9 +41,20 @@ class NodeValues:
         members = state.health.members if state.health else ()
         self.member: MemberHealth | None = next((member for member in members if node_of(member) == node), None)
         self.is_silent = self.view is None or self.view.state in FAILED_STATES | REFUSAL_STATES
+        self._readings = self._current_readings()
+
+    def _current_readings(self) -> NodeReadings:
+        state = self._frame.state
+        activity = self._frame.history.metrics.current(self._node, self._frame.now, is_silent=self.is_silent)
+        member = self.member
+        if member is not None and activity.flushes.count:
+            member = replace(member, fsync_p99_ms=None)  # the latest fsyncs are shown instead
+        sample = None if self.is_silent else state.generator_sample
+        cpu = None if sample is None else sample.node_cpu.get(self._node)
+        return NodeReadings(activity=activity, member=member, usage=state.node_usage.get(self._node), cpu=cpu)
 
     def groups(self) -> list[list[NamedValue]]:
-        groups = (self._role(), self._health(), self.requests(), self._metrics(), self._resources())
+        groups = (self._role(), self._health(), self.requests(), self._metrics(GridGroup.RAFT), self._resources())
         return [list(group) for group in groups]
 
     def _cell(self, name: str, value: str, *, is_problem: bool = False) -> NamedValue:
@@ -82,8 +97,7 @@ class NodeValues:
             yield NamedValue("last pings", card_parts.sparkline(polls, _SPARKLINE_WIDTH).lstrip(), self._theme.dim)
         if (member := self.member) is None:
             return
-        if member.lag_entries is not None:
-            yield self._cell("lag", f"{member.lag_entries:,}", is_problem=self._has_problem(Problem.LAG))
+        yield from self._metrics(GridGroup.HEALTH)
         for alarm in member.alarms or ():
             yield self._cell("alarm", clean(alarm, 40), is_problem=True)
         if member.evidence.conflict:
@@ -118,31 +132,17 @@ class NodeValues:
         if requests.is_hanging:
             yield self._cell("waiting", numbers.short_seconds(requests.waiting_s), is_problem=True)
 
-    def _metrics(self) -> Iterator[NamedValue]:
-        history = self._frame.history.metrics
-        now = self._frame.now
-        until = history.last_span_end(self._node)
-        recent = minute = None
-        if until is not None and now - until <= card_parts.MAX_SCRAPE_AGE_S and not self.is_silent:
-            recent = history.activity(self._node, until - card_parts.DURATIONS_WINDOW_S, until)
-            minute = history.activity(self._node, now - card_parts.EVENT_COUNTS_WINDOW_S, now)
-        if recent is not None:
-            yield from self._durations("heartbeat", recent.heartbeats)
-            yield from self._durations("fsync", recent.flushes)
-        has_recent_fsync = recent is not None and recent.flushes.mean_ms is not None
-        if self.member is not None and self.member.fsync_p99_ms is not None and not has_recent_fsync:
-            is_slow = self._has_problem(Problem.SLOW_FSYNC)
-            yield self._cell("fsync p99", f"{three_digits(self.member.fsync_p99_ms)} ms", is_problem=is_slow)
-        if recent is not None and recent.pending:
-            yield self._cell("pending", f"{recent.pending:,}")
-        if minute is not None and minute.to_candidate:
-            yield self._cell("campaigns", f"{minute.to_candidate} in 1 min")
-        if minute is not None and minute.pre_votes:
-            yield self._cell("pre-votes", f"{minute.pre_votes} in 1 min")
-        if minute is not None and minute.deleted_bytes:
-            yield self._cell("compaction", "in 1 min")
-        if slow_applies := history.slow_applies[self._node]:
-            yield self._cell("slow applies", f"{slow_applies:,}", is_problem=True)
+    def _metrics(self, group: GridGroup) -> Iterator[NamedValue]:
+        for metric in NODE_METRICS:
+            value = self._readings.of(metric)
+            if metric.group is not group or not metric.label or value is None:
+                continue
+            if isinstance(value, Durations):
+                yield from self._durations(metric.label, value)
+            elif value or not metric.is_scraped:
+                problem = _PROBLEM_BY_METRIC.get(metric.name)
+                is_problem = metric.is_trouble or (problem is not None and self._has_problem(problem))
+                yield self._cell(metric.label, metric.format(value), is_problem=is_problem)
 
     def _durations(self, name: str, durations: Durations) -> Iterator[NamedValue]:
         if durations.mean_ms is None:
@@ -156,17 +156,9 @@ class NodeValues:
             yield self._cell(f"{name} p99", peak, is_problem=is_slow)
 
     def _resources(self) -> Iterator[NamedValue]:
-        state = self._frame.state
-        cpu = None if state.generator_sample is None else state.generator_sample.node_cpu.get(self._node)
-        if cpu is not None and not self.is_silent:
-            yield self._cell("cpu", numbers.per_cent(cpu))
-        if (usage := state.node_usage.get(self._node)) is not None:
-            sizes = (("memory", usage.memory_bytes), ("disk", usage.disk_bytes))
-            yield from (self._cell(name, format_size(size)) for name, size in sizes if size is not None)
+        yield from self._metrics(GridGroup.RESOURCES)
         if (member := self.member) is None:
             return
-        if member.db_bytes is not None:
-            yield self._cell("database", format_size(member.db_bytes))
         if member.db_bytes is not None and member.quota_bytes:
             share = f"{member.quota_share:.0%} of {format_size(member.quota_bytes)}"
             yield self._cell("quota", share, is_problem=self._has_problem(Problem.QUOTA))

@@ -58,11 +58,11 @@ class NodeStore:
         """Return the first lines of the node's latest messages, without debug messages."""
         return list(self._last_lines.get(node, ()))
 
-    def usage(self, start: float, end: float) -> Iterator[tuple[float, float, NodeUsage]]:
-        """Yield (start, end, reading) for each node and each interval between two readings in this period."""
+    def usage(self, node: str, start: float, end: float) -> Iterator[tuple[float, float, NodeUsage]]:
+        """Yield (start, end, reading) for each interval between two readings of the node in this period."""
         for (before, _), (at, usage) in pairwise(self._readings):
             if at > start and before < end:
-                yield from ((max(before, at - _MAX_READING_GAP_S), at, one) for one in usage)
+                yield from ((max(before, at - _MAX_READING_GAP_S), at, used) for used in usage if used.node == node)
 
     def marks(self, start: float, end: float) -> list[NodeLogLine]:
         return [line for line in self._marks if start <= line.at < end]

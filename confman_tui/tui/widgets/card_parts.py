@@ -26,12 +26,6 @@ _SPARKLINE_GLYPHS = "▁▂▃▄▅▆▇█"
 _SPARKLINE_BOTTOM_S = 0.0005
 _SPARKLINE_MIN_TOP_S = 0.01
 UNDONE_FAULT_DISPLAY_S = 30.0
-DURATIONS_WINDOW_S = 4.0
-"""Heartbeat and fsync times are taken from the metrics scrapes of this many seconds up to the latest one."""
-EVENT_COUNTS_WINDOW_S = 60.0
-"""A card counts the node's campaigns and pre-votes over this many recent seconds."""
-MAX_SCRAPE_AGE_S = 15.0
-"""A card's metrics line is hidden after this long without a successful metrics scrape."""
 
 
 def sparkline(values: Sequence[float | None], width: int) -> str:
@@ -201,27 +195,21 @@ def metrics_line(history: MetricsHistory, node: str, now: float, width: int, the
         return None
     if latest.detail:
         return Content.assemble((fit(f"no metrics: {clean(latest.detail, 80)}", width), theme.dim))
-    until = history.last_span_end(node)
-    if until is None or now - until > MAX_SCRAPE_AGE_S:
+    if not history.is_fresh(node, now):
         return None
-    parts = []
-    recent = history.activity(node, until - DURATIONS_WINDOW_S, until)
-    minute = history.activity(node, now - EVENT_COUNTS_WINDOW_S, now)
-    if recent is not None:
-        parts += [
-            _durations_part("heartbeat", recent.heartbeats, theme, rank=PartRank.ESSENTIAL),
-            _durations_part("fsync", recent.flushes, theme, rank=PartRank.SECONDARY),
-        ]
-        parts.append(Part(f"{recent.pending} pending" if recent.pending else "", theme.dim, rank=PartRank.EXTRA))
-    if minute is not None:
-        campaigns = numbers.counted(minute.to_candidate, "campaign", grouped=False)
-        pre_votes = numbers.counted(minute.pre_votes, "pre-vote", grouped=False)
-        parts.append(Part(campaigns if minute.to_candidate else "", theme.text, rank=PartRank.PRIMARY))
-        parts.append(Part(pre_votes if minute.pre_votes else "", theme.dim, rank=PartRank.CONTEXT))
-        parts.append(Part("log compaction" if minute.deleted_bytes else "", theme.dim, rank=PartRank.SUPPORTING))
-    if slow := history.slow_applies[node]:
-        applies = numbers.counted(slow, "slow apply", plural="slow applies", grouped=False)
-        parts.append(Part(applies, theme.text, rank=PartRank.SECONDARY))
+    current = history.current(node, now)
+    campaigns = numbers.counted(current.to_candidate, "campaign", grouped=False)
+    pre_votes = numbers.counted(current.pre_votes, "pre-vote", grouped=False)
+    slow_applies = numbers.counted(current.slow_applies, "slow apply", plural="slow applies", grouped=False)
+    parts = [
+        _durations_part("heartbeat", current.heartbeats, theme, rank=PartRank.ESSENTIAL),
+        _durations_part("fsync", current.flushes, theme, rank=PartRank.SECONDARY),
+        Part(f"{current.pending} pending" if current.pending else "", theme.dim, rank=PartRank.EXTRA),
+        Part(campaigns if current.to_candidate else "", theme.text, rank=PartRank.PRIMARY),
+        Part(pre_votes if current.pre_votes else "", theme.dim, rank=PartRank.CONTEXT),
+        Part("log compaction" if current.deleted_bytes else "", theme.dim, rank=PartRank.SUPPORTING),
+        Part(slow_applies if current.slow_applies else "", theme.text, rank=PartRank.SECONDARY),
+    ]
     return fit_line(width, parts, gap=" · ") if any(part.text for part in parts) else None
 
 

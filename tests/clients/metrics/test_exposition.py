@@ -7,6 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from confman_tui.clients.metrics.activity import NodeActivity
 from confman_tui.clients.metrics.exposition import ExpositionError, parse
 from confman_tui.clients.metrics.totals import NodeTotals
 from confman_tui.systems import CONFMAN, SYSTEMS
@@ -15,21 +16,29 @@ from tests.support.node_metrics import recorded, totals
 
 def test_recorded_metrics_of_real_nodes_are_parsed():
     paused = totals("after_four_pauses_2")
-    assert (paused.to_candidate, paused.to_leader, paused.to_follower) == (1, 1, 5)
-    assert paused.pre_votes == 4, "both others were asked four times each"
-    assert paused.heartbeats.count == 48
-    assert paused.heartbeats.total_ms == pytest.approx(1872.49, abs=0.01)
-    assert paused.appends.count == 49 + 2, "answers of both others"
-    assert (paused.applies.count, paused.flushes.count, paused.deleted_bytes) == (2887, 2932, 53248)
-    assert paused.appends.buckets[float("inf")] == 51
+    assert (paused.counts["to_candidate"], paused.counts["to_leader"], paused.counts["to_follower"]) == (1, 1, 5)
+    assert paused.counts["pre_votes"] == 4, "both others were asked four times each"
+    assert paused.timings["heartbeats"].count == 48
+    assert paused.timings["heartbeats"].total_ms == pytest.approx(1872.49, abs=0.01)
+    assert paused.timings["appends"].count == 49 + 2, "answers of both others"
+    assert (paused.timings["applies"].count, paused.timings["flushes"].count, paused.counts["deleted_bytes"]) == (
+        2887,
+        2932,
+        53248,
+    )
+    assert paused.timings["appends"].buckets[float("inf")] == 51
 
 
 def test_a_missing_series_is_zero():
     follower = totals("follower_fresh")
-    assert (follower.to_leader, follower.to_candidate, follower.deleted_bytes) == (0, 0, 0)
-    assert follower.heartbeats.count == 0
-    assert follower.to_follower == 2
-    assert parse(b"# TYPE target_info gauge\ntarget_info 1\n", WANTED) == NodeTotals()
+    assert (follower.counts["to_leader"], follower.counts["to_candidate"], follower.counts["deleted_bytes"]) == (
+        0,
+        0,
+        0,
+    )
+    assert follower.timings["heartbeats"].count == 0
+    assert follower.counts["to_follower"] == 2
+    assert parse(b"# TYPE target_info gauge\ntarget_info 1\n", WANTED).since(NodeTotals(), 0, 1) == NodeActivity(0, 1)
 
 
 WANTED = CONFMAN.metrics.series
@@ -75,6 +84,10 @@ def test_a_damaged_answer_is_read_or_refused(data):
 )
 def test_each_system_has_names_of_its_own(system, heartbeats, applies, flushes, others):
     read = parse(recorded(f"{system}_leader"), SYSTEMS[system].metrics.series)
-    assert (read.heartbeats.count, read.applies.count, read.flushes.count) == (heartbeats, applies, flushes)
-    assert {name: getattr(read, name) for name in others} == others
-    assert 0.1 < (read.flushes.total_ms / read.flushes.count) < 20, "in ms"
+    assert (read.timings["heartbeats"].count, read.timings["applies"].count, read.timings["flushes"].count) == (
+        heartbeats,
+        applies,
+        flushes,
+    )
+    assert {name: read.counts[name] for name in others} == others
+    assert 0.1 < (read.timings["flushes"].total_ms / read.timings["flushes"].count) < 20, "in ms"

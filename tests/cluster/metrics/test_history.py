@@ -43,7 +43,7 @@ def test_the_slowest_lies_within_its_bounds(before, after):
 
 
 def span(since, until, *heartbeats_ms, deleted_bytes=0):
-    now = NodeTotals(heartbeats=histogram(*heartbeats_ms), deleted_bytes=deleted_bytes)
+    now = NodeTotals({"deleted_bytes": deleted_bytes}, {"heartbeats": histogram(*heartbeats_ms)})
     return NodeScrape("a", until, activity=now.since(NodeTotals(), since, until))
 
 

@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
+from confman_tui.clients.metrics.table import NODE_METRICS, MetricSource
 from confman_tui.load.metrics.generator_use import GAUGES
 from confman_tui.load.run_model.causes import Cause
 from confman_tui.settings.options import SETTINGS
@@ -61,7 +62,7 @@ OBJECTS = {
         "troubles": "reason",
     },
     "generator": dict.fromkeys((*GAUGES, "worker_cpu.*", "node_cpu.*"), "gauge"),
-    "node metrics": dict.fromkeys(("heartbeats", "appends", "applies", "flushes"), "timing"),
+    "node metrics": {metric.name: "timing" for metric in NODE_METRICS if metric.source is MetricSource.TIMING},
     "compare": {"comparisons": "comparison"},
     "comparison": {"old": "side", "new": "side", "metrics": "compared metric"},
     "health": {"findings": "health finding"},

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from confman_tui.clients.metrics.table import NODE_METRICS, MetricSource
+from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot, stream_plots
-from confman_tui.tui.charts.health import HEALTH_METRICS, HealthMetricPlot, HealthPlot, HeartbeatPlot
-from confman_tui.tui.charts.inside_nodes import usage_plots
+from confman_tui.tui.charts.health import HealthPlot, HeartbeatPlot
+from confman_tui.tui.charts.node_metrics import CommitsPlot, NodeMetricPlot
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.rows import Row
 from confman_tui.tui.widgets.row_fields import row_fields
@@ -21,10 +23,10 @@ class GraphPages:
         self.latency = LatencyPlot(self._ping)
         self.heartbeats = HeartbeatPlot()
         self._stream_plots = stream_plots()
-        self._memory_plot, self._disk_plot = usage_plots()
-        self._usage_plots: tuple[TimePlot, ...] = ()
-        self._health_plots = tuple(map(HealthMetricPlot, HEALTH_METRICS))
-        self._reported_health_plots: tuple[HealthMetricPlot, ...] = ()
+        self._commits = CommitsPlot()
+        self._metric_plots = [NodeMetricPlot(metric, metric.graph) for metric in NODE_METRICS if metric.graph]
+        self._reported: set[TimePlot] = set()
+        """The graphs of commits and metrics that have had a value."""
         self._has_node_metrics = False
         self._active_stream_plots: tuple[TimePlot, ...] = ()
         self.graphs_per_page = 1
@@ -43,30 +45,35 @@ class GraphPages:
 
     def find_data(self, frame: Frame, live: Frame) -> None:
         """Find out which graphs have something to show."""
+        usage = live.history.inside_nodes.latest_usage
+        latest = [NodeReadings(usage=used) for used in usage]
+        latest += [NodeReadings(activity=activity) for activity in live.history.metrics.totals.values()]
         if self._read_only and (health := frame.state.health) is not None:
-            known = self._reported_health_plots
-            self._reported_health_plots = tuple(
-                plot for plot in self._health_plots if plot in known or plot.metric.is_reported(health)
-            )
+            latest += [NodeReadings(member=member) for member in health.members]
+            if health.commits_per_s is not None or any(member.lag_entries is not None for member in health.members):
+                self._reported.add(self._commits)
+        for plot in self._metric_plots:
+            if plot.metric.source is MetricSource.PROCESS and not usage:
+                self._reported.discard(plot)
+            elif plot.has_value(latest) or plot.metric.name == "memory_bytes":  # also while all nodes are down
+                self._reported.add(plot)
         streams = tuple(self._stream_plots[graph] for graph in frame.history.stream_graphs)
         if streams != self._active_stream_plots:
             self._active_stream_plots = streams
             self.chosen = None  # show their graph without a key press
-        if usage := live.history.inside_nodes.latest_usage:
-            has_disk = self._disk_plot in self._usage_plots or any(node.disk_bytes is not None for node in usage)
-            self._usage_plots = (self._memory_plot, self._disk_plot) if has_disk else (self._memory_plot,)
-        else:
-            self._usage_plots = ()
         self._has_node_metrics = live.history.metrics.has_metrics
 
     @property
     def plots(self) -> tuple[TimePlot, ...]:
         """All graphs that have something to show, the most important first."""
-        others = (*([self.heartbeats] if self._has_node_metrics else []), *self._usage_plots)
+        reported = [plot for plot in self._metric_plots if plot in self._reported]
+        of_health = [plot for plot in reported if plot.metric.source is MetricSource.HEALTH]
+        others: list[TimePlot] = [self.heartbeats] if self._has_node_metrics else []
+        others += [plot for plot in reported if plot not in of_health]
         if self._read_only:
-            reported = self._reported_health_plots
-            first = [plot for plot in reported if plot.metric.precedes_ping]
-            return (*first, self._ping, *(plot for plot in reported if plot not in first), *others)
+            first: list[TimePlot] = [self._commits] if self._commits in self._reported else []
+            first += [plot for plot in of_health if plot.graph.precedes_ping]
+            return (*first, self._ping, *(plot for plot in of_health if plot not in first), *others)
         if self.has_menu_page:
             return (self._ping, *others)
         return (self.throughput, *self._active_stream_plots, self.latency, *others)
