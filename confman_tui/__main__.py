@@ -13,7 +13,7 @@ if sys.platform == "win32":  # before the imports that fail there
 
 from confman_tui.core import signals
 from confman_tui.core.environment import COMPLETION_VARIABLE, clean_environment
-from confman_tui.core.importing import faster_imports
+from confman_tui.core.importing import collector_paused
 
 
 def main() -> NoReturn:
@@ -21,11 +21,11 @@ def main() -> NoReturn:
     signals.install_exit_handlers()
     clean_environment()
     if instruction := os.environ.get(COMPLETION_VARIABLE):
-        with faster_imports():
+        with collector_paused():
             from confman_tui.completion.shells import run_completion
 
         signals.exit_program(run_completion(instruction))
-    with faster_imports():
+    with collector_paused():
         from confman_tui.cli import main as run
 
     try:

@@ -10,7 +10,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Literal
 
 from confman_tui.core import errors
-from confman_tui.core.importing import faster_imports
+from confman_tui.core.importing import collector_paused
 from confman_tui.core.machine.local_limits import check_can_start_threads, exit_reason_of
 from confman_tui.core.paths import config_file, ensure_home
 from confman_tui.core.secret import hide_in_message, remember
@@ -119,7 +119,8 @@ def _new_local_cluster(settings: Settings) -> DemoCluster | LaunchedCluster:
     spec = settings.launch_spec
     relay = settings.demo_relay
     cluster: LaunchedCluster | None = None
-    if settings.system == "etcd" if spec is None else spec.kind is LaunchKind.ETCD:
+    is_etcd = settings.system == "etcd" if spec is None else spec.kind is LaunchKind.ETCD
+    if is_etcd:
         from confman_tui.launch.etcd import EtcdCluster
 
         cluster = EtcdCluster(
@@ -191,26 +192,28 @@ def _run(resolved: ResolvedSettings, flags: Flags) -> int:
     if _shows_live_view(settings):
         from confman_tui.tui.live_command import run_live_command
 
+        _check_key_bindings(resolved)
         return run_live_command(resolved, make_demo)
     if settings.command == STATUS:
-        with faster_imports():
+        with collector_paused():
             from confman_tui.headless_status import run_status
 
         return run_status(settings, make_demo)
     if settings.headless or traits.front_end is not FrontEnd.DASHBOARD or (traits.streams_events and settings.json):
-        with faster_imports():
+        with collector_paused():
             from confman_tui import headless
 
         return headless.run_command(settings, make_demo)
     if not all(stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr)):
         raise errors.UsageError("the dashboard needs a terminal, and this is not one: use --headless")
     check_terminal_supports_tui(os.environ)
+    _check_key_bindings(resolved)
     if settings.command == REPLAY:
         from confman_tui.tui.replay.run import run_replay
 
         return run_replay(resolved)
-    with faster_imports():
-        from confman_tui.tui.interactive import run_interactive
+    with collector_paused():
+        from confman_tui.tui.startup import run_interactive
 
     return run_interactive(
         resolved, make_demo, partial(_plan_experiment_of_form, flags), partial(_plan_hunt_of_form, flags)

@@ -39,7 +39,12 @@ def test_each_dependency_has_an_allowed_constraint():
 
 
 @pytest.mark.parametrize(
-    ("name", "module"), [("locust", "load/locust_support/locust_hacks.py"), ("textual", "tui/textual_hacks.py")]
+    ("name", "module"),
+    [
+        ("locust", "load/locust_support/locust_hacks.py"),
+        ("geventhttpclient", "load/transport/node_socket.py"),
+        ("textual", "tui/textual_hacks.py"),
+    ],
 )
 def test_only_tested_versions_of_a_library_with_private_names_are_allowed(name, module):
     (tested,) = pinned_versions(name)

@@ -8,6 +8,7 @@ from collections import defaultdict
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import aclosing, asynccontextmanager, nullcontext
 from dataclasses import dataclass, replace
+from functools import cached_property
 from typing import Final, cast
 
 import httpx
@@ -97,9 +98,15 @@ class RequestSender:
         self._concurrency_limit = asyncio.Semaphore(concurrency)
         self._grpc = access.protocol == GRPC
         self._light_transport = transport_for(access.protocol, tls)
-        self._http = httpx.AsyncClient(
-            timeout=httpx.Timeout(timeout_s, connect=connect_s, pool=None),
-            transport=self._light_transport if light or self._grpc else _pooled_transport(tls, concurrency),
+        self._needs_pool = not (light or self._grpc)
+        self._concurrency = concurrency
+
+    @cached_property
+    def _http(self) -> httpx.AsyncClient:
+        """Created for the first request, so that polling can begin before the pool's libraries are imported."""
+        return httpx.AsyncClient(
+            timeout=httpx.Timeout(self._timeout_s, connect=self._connect_s, pool=None),
+            transport=_pooled_transport(self._tls, self._concurrency) if self._needs_pool else self._light_transport,
             follow_redirects=False,
             trust_env=False,
         )

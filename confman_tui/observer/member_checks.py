@@ -20,7 +20,7 @@ from confman_tui.cluster.states import ClusterView, MemberCheck, Poll, PollKind
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait
-from confman_tui.core.silence import DEFAULT_POLL_TIMEOUT_S
+from confman_tui.core.silence import DEFAULT_POLL_S, DEFAULT_POLL_TIMEOUT_S
 from confman_tui.systems.interface import UNKNOWN_CLIENT, Refusal
 from confman_tui.systems.members import NamesResponder
 from confman_tui.systems.refusals import refusal_of
@@ -61,6 +61,10 @@ class _EndpointChecks:
     task: asyncio.Task[None] | None = None
     started_count: int = 0
 
+    @property
+    def is_reported(self) -> bool:
+        return self.task is None and self.reported is self.latest
+
 
 class MemberChecker:
     """Checks members with a read when due, and attaches each result to the node's following polls."""
@@ -91,6 +95,13 @@ class MemberChecker:
             checks.reported = checks.latest
         requests, checks.requests = checks.requests, 0
         return replace(poll, check=checks.reported, requests=poll.requests + requests)
+
+    def expects_first_result(self, at: float) -> bool:
+        """Return whether some node's first check has just begun, and no poll has carried its result yet."""
+        return any(
+            checks.started_count == 1 and not checks.is_reported and at - checks.started_at < DEFAULT_POLL_S
+            for checks in self._checks.values()
+        )
 
     def start_if_due(self, poll: Poll, view: ClusterView, *, fast: bool) -> None:
         """Start a check of the polled node if due, unless the node has reported that it can't serve."""

@@ -313,7 +313,9 @@ class ObserverService:
             self._probe_write_reporter.last_acknowledged_start(),
         )
         changed = self._polling_mode.record_poll(poll, bool(facts) if was_refusing else self._view_machine.changed)
-        if changed or (not self._recovering_nodes and self._polling_mode.tick(now, view, started, acknowledged)):
+        # At the start, the health waits for each node's first check, whose result comes with a later poll.
+        needs_fast_polls = bool(self._recovering_nodes) or self._checker.expects_first_result(now)
+        if changed or (not needs_fast_polls and self._polling_mode.tick(now, view, started, acknowledged)):
             self._on_polling_mode_changed()
         for fact in facts:
             if fact.kind is FactKind.LEADER_SERVING and view.write_endpoint is not None:

@@ -51,9 +51,9 @@ async def _open_for_watch(session: WatchSession, *, demo: bool) -> None:
         return
     session.stops.begin_activity()
     check_writable(session.settings.output_dir)
-    await session.saver.collect_environment()
     await connect(session, demo=demo or session.settings.demo)
     session.announce_configuration()
+    await session.saver.collect_environment()
     session.begin_watch()
     session.is_open = True
     session.report_idle()
@@ -70,7 +70,6 @@ async def _open_for_runs(session: Session, *, demo: bool) -> None:
     if not session.interactive:
         check_volume(session)
     check_writable(session.settings.output_dir)
-    await session.saver.collect_environment()
     try:
         cluster = await connect(session, demo=demo or session.settings.demo)
     except StoppedError:
@@ -104,6 +103,7 @@ async def _open_for_runs(session: Session, *, demo: bool) -> None:
             raise
     elif session.interactive and not (seeds_now or session.settings.read_only):
         session.notice("nothing is written to this cluster until you start a scenario")
+    await session.saver.collect_environment()
     session.is_open = True
     session.report_idle()
 

@@ -81,6 +81,8 @@ class Session:
         self.clock = clock
         self.interactive = interactive
         self.engine = engine or Engine()
+        self.starts_engine = True
+        """False if the front end starts it later, since only the main thread can import Locust."""
         self.connection: ClusterConnection | None = None
         """None until a cluster is found."""
         self.chosen_names = NO_NAMES
@@ -219,7 +221,8 @@ class Session:
 
     def start_engine(self) -> None:
         self.engine.on_trouble = threadsafe(lambda message: self.notice(message, Level.WARNING))
-        self.engine.start()
+        if self.starts_engine:
+            self.engine.start()
 
     async def wait_for_workers(self) -> None:
         """Wait for the workers, or until a stop. Raises WorkerError if one can't be started or too few join."""

@@ -20,6 +20,7 @@ from confman_tui.faults.injector import FaultInjector, FaultPlan
 from confman_tui.faults.power_cut import preview_power_cut
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import StopCause
+from confman_tui.load.locust_support.locust_setup import prepare_locust
 from confman_tui.presentation.page import ResultPage
 from confman_tui.results.command import CommandResult
 from confman_tui.session.cleanup import leftover_data_text
@@ -36,6 +37,7 @@ from confman_tui.session.running.drill import run_drill
 from confman_tui.session.running.series import run_sweep
 from confman_tui.session.session import STOP_WITHIN_S, Session
 from confman_tui.session.watch.watching import WatchSession, session_for
+from confman_tui.session.workers import worker_plan
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.faults.schedule import ALL
@@ -45,6 +47,8 @@ from confman_tui.storage.runs.command_findings import save_command_findings
 
 CLOSE_WITHIN_S = 4.5
 """Time limit of the cleanup after the user quits the TUI. Keys left on the cluster are reported at the next start."""
+JOIN_TIMEOUT_S = 8.0
+"""Longest wait for the thread after `quit`; more than the session's own shutdown timeouts."""
 
 _Arguments = TypeVarTuple("_Arguments")
 _FIND_CLUSTER_ACTIVITY = Activity(
@@ -82,7 +86,10 @@ class SessionThread:
         self._quit_event_on_loop: asyncio.Event | None = None
         self._quit_requested = threading.Event()
         self._is_interrupted = False
-        self._sink: Sink = lambda event: None
+        self._events_before_start: list[Event] = []
+        self._sink: Sink = self._events_before_start.append
+        self._sink_lock = threading.Lock()
+        self._defers_engine = False
         self._crash: BaseException | None = None
         self._first_activity = _FIND_CLUSTER_ACTIVITY
         self._confirmed_bytes = 0
@@ -135,12 +142,34 @@ class SessionThread:
     # -- the life of the thread
 
     def start(self, sink: Sink) -> None:
-        def to_both(event: Event) -> None:
-            if self._command is not None:
-                self._command.sink(event)
-            sink(event)
+        with self._sink_lock:
+            self._sink = sink
+            while self._events_before_start:
+                sink(self._events_before_start.pop(0))
+        if self._thread is None:
+            self._start_thread()
 
-        self._sink = to_both
+    def start_before_locust(self) -> None:
+        """Begin to find and poll the cluster, and keep the events for `start`. No run may be requested before
+        `start_engine`. Workers are started with the session, so with them, this imports Locust. Main thread only."""
+        if worker_plan(self._settings).size:
+            prepare_locust()
+        else:
+            self._defers_engine = True
+        self._start_thread()
+
+    def start_engine(self) -> None:
+        """Import Locust, and start its thread. Main thread only; raises UsageError for an unusable Locust."""
+        assert self._session is not None
+        self._session.engine.start()
+
+    def _emit(self, event: Event) -> None:
+        if self._command is not None:
+            self._command.sink(event)
+        with self._sink_lock:
+            self._sink(event)
+
+    def _start_thread(self) -> None:
         taking_commands = threading.Event()
 
         def live() -> None:
@@ -148,7 +177,7 @@ class SessionThread:
                 event_loop.run(self._main(taking_commands))
             except BaseException as error:
                 self._crash = self._crash or error
-                self._sink(PhaseChanged(Phase.CLOSED, now()))
+                self._emit(PhaseChanged(Phase.CLOSED, now()))
             finally:
                 taking_commands.set()
 
@@ -161,8 +190,10 @@ class SessionThread:
         self._quit_event_on_loop = asyncio.Event()
         command = self._command
         first = self._first_activity
-        session = self._session = session_for(self._settings, self._sink, self._make_demo, interactive=command is None)
+        session = self._session = session_for(self._settings, self._emit, self._make_demo, interactive=command is None)
         session.confirmed_bytes = self._confirmed_bytes
+        if self._defers_engine:
+            session.starts_engine = False
         if command is not None:
             first = Activity(self._settings.command, partial(self._run_command, command))
         activities = self._activities = ActivityRunner(session, session.emit, first)
@@ -180,7 +211,7 @@ class SessionThread:
         finally:
             following.cancel()
             session.abandon()
-            self._sink(PhaseChanged(Phase.CLOSED, now()))
+            self._emit(PhaseChanged(Phase.CLOSED, now()))
 
     async def _run_command(self, command: SessionCommand, session: Session) -> None:
         try:

@@ -106,7 +106,6 @@ class ConfmanApp(
 
     COMMANDS: ClassVar[set[type[Provider] | Callable[[], type[Provider]]]] = {CommandPaletteProvider}
     BINDINGS: ClassVar[list[BindingType]] = bindings(DASHBOARD_KEYS)
-    STARTS_SESSION_ON_MOUNT: ClassVar[bool] = True
 
     def __init__(self, session: SessionCommands, options: UiOptions, *, lag: LagMeter | None = None) -> None:
         super().__init__(session, options, lag=lag)
@@ -128,8 +127,7 @@ class ConfmanApp(
     def on_mount(self) -> None:
         self.theme_changed_signal.subscribe(self, lambda theme: self._save_theme(theme.name))
         self.renderer.start()
-        if self.STARTS_SESSION_ON_MOUNT:
-            self.start_session()
+        self._start_session()
         for action in self.KEY_TABLE.actions:
             if self.options.keymap.get(action.id) == "":
                 key = format_key(action.key)
@@ -140,7 +138,7 @@ class ConfmanApp(
             self.post_message(self._early_quit)
         self.draw()
 
-    def start_session(self) -> None:
+    def _start_session(self) -> None:
         self._lag.start()
         self.set_interval(TICK_S, self._tick)
         if self.options.ends_after_s is not None:

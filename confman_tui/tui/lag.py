@@ -28,6 +28,12 @@ class LagMeter:
         if self._handle is not None:
             self._handle.cancel()
 
+    def restart(self) -> None:
+        """Forget the lag so far."""
+        self.stop()
+        self._lags_s.clear()
+        self.start()
+
     def worst(self) -> float:
         """Return the greatest lag of the last second, in seconds."""
         return max(self._lags_s, default=0.0)

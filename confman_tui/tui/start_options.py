@@ -10,16 +10,19 @@ from typing import TYPE_CHECKING
 
 from confman_tui.core import clock
 from confman_tui.session.events import Phase
-from confman_tui.settings import Settings
-from confman_tui.settings.command_table import CAPACITY_TRIAL_S
+from confman_tui.settings import ResolvedSettings, Settings, themes
+from confman_tui.settings.command_table import CAPACITY_TRIAL_S, FrontEnd
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.settings.scenarios import Scenario
+from confman_tui.settings.sources.origins import Rank
 
 if TYPE_CHECKING:
     from confman_tui.session.experiment.plan import ExperimentPlan
     from confman_tui.session.hunt.plan import HuntPlan
 
 QUIT_TIMEOUT_S = 5.0
+COMMAND_QUIT_TIMEOUT_S = 30.0
+"""Longest wait for a stopped drill or capacity search, which checks and saves what it has."""
 PlanExperiment = Callable[[Mapping[str, str]], "ExperimentPlan"]
 """Takes the experiment form's texts by field name. Raises UsageError."""
 PlanHunt = Callable[[Mapping[str, str]], "HuntPlan"]
@@ -65,6 +68,8 @@ class UiOptions:
     """Whether the TUI only monitors the cluster, as in ``confman-tui watch``."""
     cluster_settings: Settings | None = None
     """The session's settings, if the user may replace their endpoints."""
+    needs_cluster: bool = True
+    """False after a hunt or an experiment, which starts its own: finding no cluster is then no failure."""
     launches: bool = False
     """Whether the cluster is that of ``--launch``, so that the demo cluster is not offered in its place."""
     launch: str = ""
@@ -79,3 +84,34 @@ class UiOptions:
     """The command, such as ``drill``, with whose end the TUI closes; empty if the user starts the runs."""
     quit_timeout_s: float = QUIT_TIMEOUT_S
     """This long after quitting began, the TUI closes without waiting for the session."""
+
+
+def dashboard_options(resolved: ResolvedSettings) -> UiOptions:
+    settings = resolved.settings
+    command = settings.command if settings.traits.front_end is FrontEnd.LIVE_VIEW else ""
+    return UiOptions(
+        output_dir=settings.output_dir,
+        theme=settings.theme,
+        keymap=settings.keys,
+        remember_theme=themes.save_chosen_theme,
+        drill_fault=settings.fault,
+        drill_rounds=settings.rounds,
+        workload=settings.workload_scenario,
+        locustfiles=settings.locustfile_scenarios,
+        first_scenarios=settings.scenario_names if resolved.origins["scenario"].rank is Rank.FLAG else (),
+        thresholds=settings.thresholds,
+        max_rate=settings.max_rate,
+        cluster_settings=None if settings.demo or command else settings,
+        launches=settings.launch_spec is not None,
+        launch=settings.launch or "",
+        trial_s=settings.step_s if resolved.origins["step"].rank else CAPACITY_TRIAL_S,
+        sweep_sizes=settings.entries,
+        checks_reads=runs_check_reads(settings),
+        verbose=settings.verbose,
+        max_unavailable_s=settings.max_unavailable_s,
+        read_only=settings.traits.only_monitors,
+        first_phase=Phase.STARTING if settings.demo else Phase.FINDING,
+        ends_after_s=settings.watch_s,
+        command=command,
+        quit_timeout_s=COMMAND_QUIT_TIMEOUT_S if command else QUIT_TIMEOUT_S,
+    )

@@ -44,11 +44,14 @@ PRIVATE_NAMES = (
     *(f"textual._xterm_parser:XTermParser.{name}" for name in ("feed", "tick")),
     *(f"textual.app:App.{name}" for name in ("_exit", "_handle_exception", "_return_code", "_exception")),
     *(f"textual.app:App.{name}" for name in ("_exception_event", "_notifications", "_display", "_batch_count")),
+    "textual.app:App._bindings",
+    "textual.binding:BindingsMap.key_to_bindings",
     *(
         f"textual.message_pump:MessagePump.{name}"
         for name in ("_close_messages_no_wait", "_dispatch_message", "_is_mounted", "_message_queue")
     ),
     "textual._queue:Queue.ready_event",
+    "asyncio:Event._waiters",
     *(f"textual.screen:Screen.{name}" for name in ("_compositor", "_layout_required", "_callbacks")),
     *(f"textual.drivers.linux_driver:{name}" for name in ("XTermParser", "getincrementaldecoder")),
     *(

@@ -42,10 +42,7 @@ if os.environ.get("CRASH") == ("restart" if restarted else "start"):
     print({CRASH_LOG!r}, end="")
     sys.exit(0)
 
-from confman_tui.demo.node import block_unused_imports
 from confman_tui.demo.node_contract import NodeOptions
-
-block_unused_imports()
 from confman_tui.demo.server.runner import run
 
 members = sorted(name for name in os.environ if name.startswith("members__"))

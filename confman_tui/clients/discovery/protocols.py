@@ -14,7 +14,6 @@ import httpx
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.discovery.detection import PROBE_TIMEOUT_S, shows_life
 from confman_tui.clients.errors import UnreachableError
-from confman_tui.clients.grpc.transport import GrpcTransport
 from confman_tui.clients.poll_kind import PollKind
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import cancel_and_wait
@@ -96,6 +95,8 @@ async def _request_etcd_version(client: ClusterClient, node: str) -> str:
 async def gateway_stream_limit(node: str, tls: ssl.SSLContext | None) -> int | None:
     """Return how many requests at once a member's JSON gateway serves for all its clients together; None if unknown.
     The gateway passes them over a single gRPC connection, so this is the limit that the member tells gRPC clients."""
+    from confman_tui.clients.grpc.transport import GrpcTransport  # only etcd needs protobuf
+
     method, path, body, headers = ETCD.status_request
     transport = GrpcTransport(tls or ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
     try:

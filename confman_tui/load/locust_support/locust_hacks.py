@@ -1,5 +1,5 @@
-"""All uses of Locust's private names, which are checked at start-up. Each function says what would make it
-unnecessary."""
+"""All patches of Locust and all uses of its private names, which are checked at start-up. Each function says what would
+make it unnecessary."""
 
 from __future__ import annotations
 
@@ -9,38 +9,59 @@ from collections.abc import Callable, Iterable, Iterator
 from types import SimpleNamespace
 from typing import Any
 
+import gevent
 from locust import runners
+from locust.stats import RequestStats, StatsEntry
 
 from confman_tui.core.private_names import require_private_names
 
 PRIVATE_NAMES = (
-    "locust.user.users:User._state",
-    "locust.user.task:LOCUST_STATE_STOPPING",
-    "locust.stats:StatsCSVFileWriter._stats_history_data_rows",
-    "locust.runners:WorkerRunner._send_stats",
-    "locust.runners:MasterRunner._users_dispatcher",
-    "locust.runners:rpc",
-)
-"""What the built-in users, their workers and the CSV files need."""
-MAIN_NAMES = (
-    "locust.user.task:LOCUST_STATE_WAITING",
-    "locust.runners:Runner.stop_users",
+    "gevent.hub:Hub.print_exception",
+    "locust.argument_parser:LocustArgumentParser.error",
+    "locust.argument_parser:LocustArgumentParser.parse_args",
+    "locust.argument_parser:LocustArgumentParser.secret_args_included_in_web_ui",
+    "locust.clients:HttpSession.request",
+    "locust.event:EventHook._handlers",
+    "locust.event:EventHook.fire",
     "locust.main:get_locustfiles_locally",
-    "locust.runners:Runner.spawn_users",
-    "locust.runners:Runner.shape_greenlet",
-    "locust.runners:rpc",
     "locust.runners:HEARTBEAT_LIVENESS",
     "locust.runners:MASTER_HEARTBEAT_TIMEOUT",
+    "locust.runners:MasterRunner._users_dispatcher",
     "locust.runners:MasterRunner.handle_message",
-    "locust.argument_parser:LocustArgumentParser.secret_args_included_in_web_ui",
+    "locust.runners:MasterRunner.reset_connection",
+    "locust.runners:Runner.shape_greenlet",
+    "locust.runners:Runner.spawn_users",
+    "locust.runners:Runner.stop_users",
+    "locust.runners:WORKER_LOG_REPORT_INTERVAL",
+    "locust.runners:WORKER_REPORT_INTERVAL",
+    "locust.runners:WorkerRunner._send_stats",
+    "locust.runners:WorkerRunner.connect_to_master",
+    "locust.runners:WorkerRunner.handle_message",
+    "locust.runners:WorkerRunner.heartbeat_timeout_checker",
+    "locust.runners:WorkerRunner.reset_connection",
+    "locust.runners:rpc",
+    "locust.stats:RequestStats.clear_all",
+    "locust.stats:StatsCSVFileWriter._stats_history_data_rows",
+    "locust.stats:StatsEntry.get_stripped_report",
+    "locust.stats:StatsEntry.reset",
+    "locust.user.task:LOCUST_STATE_STOPPING",
+    "locust.user.task:LOCUST_STATE_WAITING",
+    "locust.user.users:User._state",
+    "locust.user.users:User.on_stop",
 )
-"""The undocumented names that a locustfile's worker needs."""
+"""What is private or undocumented, replaced here, or overridden by our runners in `load/workers/`."""
 _tasks = importlib.import_module("locust.user.task")  # the package's attribute of this name is the decorator
 
 
-def check_private_names(names: Iterable[str] = PRIVATE_NAMES) -> None:
-    """Raise UsageError if the installed Locust lacks one of the names."""
+def check_private_names(names: Iterable[str] | None = None) -> None:
+    """Raise UsageError if the installed Locust lacks one of the names. By default, those of ``locust.main`` are left
+    out, since its import also imports the installed plug-ins."""
+    if names is None:
+        names = [name for name in PRIVATE_NAMES if not name.startswith("locust.main:")]
     require_private_names("Locust", names, oldest="2.47", newest="2.48")
+
+
+# -- users
 
 
 def has_begun(user: Any) -> bool:
@@ -63,19 +84,146 @@ def is_stopping(user: Any) -> bool:
     return bool(user._state == _tasks.LOCUST_STATE_STOPPING)
 
 
+def before_on_stop(user: Any, callback: Callable[[], object]) -> None:
+    """Call ``callback`` just before this user's ``on_stop``. Unnecessary once Locust has an event for it."""
+    on_stop = user.on_stop
+
+    def call_both() -> None:
+        callback()
+        on_stop()
+
+    user.on_stop = call_both
+
+
+def watch_fixtures(user_class: Any, on_set: Callable[[Any], None]) -> None:
+    """Call ``on_set`` with each `PytestUser` of the class once it has its fixtures, which it creates only when it runs.
+    Unnecessary once Locust has an event for new sessions."""
+
+    def set_fixtures(user: Any, fixtures: list[object]) -> None:
+        vars(user)["fixtures"] = fixtures
+        on_set(user)
+
+    user_class.fixtures = property(lambda user: vars(user).get("fixtures", ()), set_fixtures)
+
+
+def replace_request(session: Any, request: Callable[..., Any]) -> None:
+    """Replace the ``request`` of a user's HTTP client. Unnecessary once Locust has an event for a request's start."""
+    session.request = request
+
+
+# -- statistics
+
+
+def watch_stats_resets(stats: RequestStats, on_reset: Callable[[], None], on_clear: Callable[[], None]) -> None:
+    """Call ``on_reset`` before ``stats`` or one of their entries are reset, and ``on_clear`` before ``clear_all``.
+    Locust also resets each new entry, and a worker's entries with each report: these don't count. Unnecessary once
+    Locust fires ``reset_stats`` for every reset, and not only for the web UI's."""
+    entry_class: Any = StatsEntry
+    watched_stats: Any = stats
+    reset_entry = entry_class.reset
+    clear_all = stats.clear_all
+
+    def tell_and_reset(entry: StatsEntry) -> None:
+        if entry is stats.total or entry is stats.entries.get((entry.name, entry.method)):
+            on_reset()
+        reset_entry(entry)
+
+    def report_and_reset(entry: StatsEntry) -> object:
+        report = entry.serialize()
+        reset_entry(entry)
+        return report
+
+    def tell_and_clear() -> None:
+        on_clear()
+        clear_all()
+
+    entry_class.reset = tell_and_reset
+    entry_class.get_stripped_report = report_and_reset
+    watched_stats.clear_all = tell_and_clear
+
+
 def write_history_rows(writer: Any, at: float, csv_writer: Any = None) -> None:
     """Write the ``_stats_history.csv`` rows for ``at`` (seconds since the epoch) to the file, or to ``csv_writer``.
     Unnecessary once `StatsCSVFileWriter` has a public way to get them."""
     writer._stats_history_data_rows(csv_writer or writer.stats_history_csv_writer, at)
 
 
+# -- events and errors
+
+
+def before_firing(event: Any, callback: Callable[[], object]) -> None:
+    """Call ``callback`` each time before the event takes the list of its listeners. A listener that waited would miss
+    those that are added meanwhile. Unnecessary once a runner starts its periodic events after ``init``."""
+    fire = event.fire
+
+    def call_and_fire(**arguments: Any) -> None:
+        callback()
+        fire(**arguments)
+
+    event.fire = call_and_fire
+
+
+def raise_listener_errors(event: Any) -> None:
+    """Make an event raise the exceptions of its listeners. Unnecessary once Locust can do more than log them."""
+
+    def fire(**arguments: Any) -> None:
+        for listener in tuple(event._handlers):
+            listener(**arguments)
+
+    event.fire = fire
+
+
+def filter_printed_errors(should_print: Callable[[BaseException], bool]) -> None:
+    """Pass each exception that ends a greenlet to ``should_print``. Unnecessary once Locust has an event for them."""
+    hub = gevent.get_hub()
+    print_exception = hub.print_exception
+
+    def print_if_wanted(context: object, kind: type, error: BaseException, trace: object) -> None:
+        if should_print(error):
+            print_exception(context, kind, error, trace)
+
+    hub.print_exception = print_if_wanted
+
+
+# -- Locust's command line
+
+
+def intercept_parsing(parser: Any, change: Callable[[Any], Any], refuse: Callable[[str], None]) -> None:
+    """Pass the parsed options through ``change``, and an error to ``refuse``, which must raise. Unnecessary once
+    ``main`` takes its options as an argument."""
+    parse = parser.parse_args
+    parser.parse_args = lambda *arguments, **keywords: change(parse(*arguments, **keywords))
+    parser.error = refuse
+
+
 def run_main(locustfile: str) -> None:
     """Run Locust's ``main`` with ``sys.argv`` and exactly this file, whose path Locust would split at commas; raises
     SystemExit. Unnecessary once ``main`` takes the files as an argument."""
     main: Any = importlib.import_module("locust.main")  # imports installed plug-ins, which read the environment
-    check_private_names(MAIN_NAMES)
+    check_private_names(PRIVATE_NAMES)
     main.get_locustfiles_locally = lambda options: [locustfile]
     main.main()
+
+
+# -- runners
+
+
+def replace_spawn_users(runner: Any, spawn_users: Callable[..., list[Any]]) -> None:
+    """Unnecessary once each user can be given a host of its own."""
+    runner.spawn_users = spawn_users
+
+
+def replace_stop_users(runner: Any, stop_users: Callable[[dict[str, int]], None]) -> None:
+    """Unnecessary once Locust lets a removed user finish its request."""
+    runner.stop_users = stop_users
+
+
+def report_to_master_every(seconds: float) -> None:
+    """Set how often this process's workers report their statistics; they send no log. Unnecessary once a runner takes
+    its intervals as arguments."""
+    module: Any = runners
+    module.WORKER_REPORT_INTERVAL = seconds
+    module.WORKER_LOG_REPORT_INTERVAL = -1
 
 
 def ignore_missed_heartbeats() -> None:

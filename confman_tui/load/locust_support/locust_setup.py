@@ -4,17 +4,16 @@ where it would corrupt the TUI."""
 
 from __future__ import annotations
 
-import contextlib
 import importlib
 import logging
 import os
+import shutil
 import signal
-import sys
 import threading
-from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
-from types import ModuleType
+
+from confman_tui.core.importing import collector_paused
 
 _prepared = False
 
@@ -30,9 +29,10 @@ def prepare_locust() -> None:
     variable = "LOCUST_SKIP_MONKEY_PATCH"
     variable_before = os.environ.get(variable)
     handler_before = signal.getsignal(signal.SIGWINCH)
+    size_before = shutil.get_terminal_size()
     os.environ[variable] = "1"
     try:
-        with _skip_web_ui_and_ca_certificates():
+        with collector_paused():
             importlib.import_module("confman_tui.load.locust_support.locust_hacks").check_private_names()
             importlib.import_module("confman_tui.load.run")
     finally:
@@ -42,34 +42,9 @@ def prepare_locust() -> None:
         else:
             os.environ[variable] = variable_before
         signal.signal(signal.SIGWINCH, handler_before)
+    if shutil.get_terminal_size() != size_before:  # Locust's own handler may have taken the signal
+        signal.raise_signal(signal.SIGWINCH)
     _prepared = True
-
-
-class _StubTlsContext:
-    """A stand-in for a TLS context that is never used, and so loads no certificates."""
-
-    def load_verify_locations(self, cafile: str) -> None:
-        """Do nothing: the context is never used."""
-
-
-@contextlib.contextmanager
-def _skip_web_ui_and_ca_certificates() -> Iterator[None]:
-    """Keep Locust from importing Flask and from loading the CA certificates for `HttpUser`: both are unused here, and
-    they double its import time. Unnecessary once Locust loads them on demand."""
-    if "locust" in sys.modules:
-        yield
-        return
-    import urllib3.util
-
-    pages = sys.modules["locust.web"] = ModuleType("locust.web")
-    pages.WebUI = None  # type: ignore[attr-defined]
-    make_context = urllib3.util.create_urllib3_context
-    urllib3.util.create_urllib3_context = lambda: _StubTlsContext()  # type: ignore[assignment, misc]
-    try:
-        yield
-    finally:
-        urllib3.util.create_urllib3_context = make_context
-        del sys.modules["locust.web"]
 
 
 class LogCapture:

@@ -2,77 +2,61 @@
 
 from __future__ import annotations
 
-import inspect
-import logging
-import sys
 from collections.abc import Callable
-from functools import wraps
 from typing import Any
 
 import gevent
 from gevent.event import Event
-from locust.stats import RequestStats, StatsEntry
+from locust.runners import STATE_INIT, STATE_RUNNING, STATE_SPAWNING
+
+from confman_tui.load.locust_support import locust_hacks
 
 _PERIODIC_EVENTS = ("report_to_master", "usage_monitor", "cpu_warning")
 """A runner fires these from greenlets of their own, which start before ``init``."""
-_RESETS = ((RequestStats, "reset_all"), (RequestStats, "clear_all"), (StatsEntry, "reset"))
 
 
 def hold_periodic_events(events: Any, initialized: Event) -> None:
     """Delay a runner's periodic events until ``initialized`` is set. Call this on the greenlet that fires ``init``."""
     init_greenlet = gevent.getcurrent()
 
-    def held(fire: Callable[..., None]) -> Callable[..., None]:
-        def fire_after_init(**arguments: Any) -> None:
-            if gevent.getcurrent() is not init_greenlet:
-                initialized.wait()
-            fire(**arguments)
-
-        return fire_after_init
+    def wait_for_init() -> None:
+        if gevent.getcurrent() is not init_greenlet:
+            initialized.wait()
 
     for name in _PERIODIC_EVENTS:
-        event = getattr(events, name)
-        event.fire = held(event.fire)  # a listener that waits would miss those that ``init`` adds
+        locust_hacks.before_firing(getattr(events, name), wait_for_init)
 
 
-def raise_listener_errors(event: Any) -> None:
-    """Make an event raise the first exception of its listeners, which Locust only logs."""
-    fire = event.fire
+class ResetWatcher:
+    """Notices when the locustfile resets statistics that have requests, or may have: our results keep those.
 
-    def fire_and_raise(**arguments: Any) -> None:
-        errors: list[BaseException] = []
+    Locust itself clears them whenever a runner starts, and fires ``test_start`` right afterwards. So a ``clear_all``
+    outside a run is the file's only if no start follows."""
 
-        def take_error(record: logging.LogRecord) -> bool:
-            if record.funcName == "fire" and (error := sys.exception()) is not None:
-                errors.append(error)
-                return False
-            return True
+    def __init__(self, environment: Any, on_reset: Callable[[], None]) -> None:
+        self._environment = environment
+        self._on_reset = on_reset
+        self._is_cleared_outside_run = False
+        locust_hacks.watch_stats_resets(environment.stats, self._note_reset, self._note_clear)
+        environment.events.test_start.add_listener(self._on_test_start)
 
-        logging.root.addFilter(take_error)
-        try:
-            fire(**arguments)
-        finally:
-            logging.root.removeFilter(take_error)
-        if errors:
-            raise errors[0]
+    def finish(self) -> None:
+        """Call this when Locust has ended."""
+        if self._is_cleared_outside_run:
+            self._on_reset()
 
-    event.fire = fire_and_raise
+    def _may_have_requests(self) -> bool:
+        return bool(self._environment.runner.state != STATE_INIT or self._environment.stats.total.num_requests)
 
+    def _note_reset(self) -> None:
+        if self._may_have_requests():
+            self._on_reset()
 
-def watch_stats_resets(stats: RequestStats, on_reset: Callable[[], None]) -> None:
-    """Call ``on_reset`` before code other than Locust's resets ``stats``, or one of their entries."""
+    def _note_clear(self) -> None:
+        if self._environment.runner.state in (STATE_SPAWNING, STATE_RUNNING):
+            self._on_reset()
+        elif self._may_have_requests():
+            self._is_cleared_outside_run = True
 
-    def watched(reset: Callable[[Any], None]) -> Callable[[Any], None]:
-        @wraps(reset)
-        def reset_and_tell(target: Any) -> None:
-            if getattr(target, "stats", target) is stats:
-                frame = inspect.currentframe()
-                caller = frame.f_back if frame else None  # None if the reset is all that a greenlet runs
-                if caller is None or not caller.f_globals.get("__name__", "").startswith("locust."):
-                    on_reset()
-            reset(target)
-
-        return reset_and_tell
-
-    for owner, name in _RESETS:
-        setattr(owner, name, watched(getattr(owner, name)))
+    def _on_test_start(self, **_: Any) -> None:
+        self._is_cleared_outside_run = False

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import partial
 from typing import Any, Literal
 
 from confman_tui.core.errors import UsageError
+from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.run_model.plan import RunPlan
 
 _OVERRIDDEN_FLAGS = {
@@ -63,13 +65,11 @@ class LocustOptions:
 
     def watch(self, parser: Any) -> None:
         """Make Locust's ``parser`` return options with this program's values. Parsing then raises UsageError."""
-        parse = parser.parse_args
 
         def refuse(message: str) -> None:
             raise UsageError(f"Locust's options for {self._plan.workload.locustfile}: {_without_values(message)}")
 
-        parser.parse_args = lambda *arguments, **keywords: self._apply(parser, parse(*arguments, **keywords))
-        parser.error = refuse
+        locust_hacks.intercept_parsing(parser, partial(self._apply, parser), refuse)
 
     def _apply(self, parser: Any, options: Any) -> Any:
         given = {name: value for name, value in vars(options).items() if value != parser.get_default(name)}

@@ -14,6 +14,7 @@ from locust.runners import STATE_SPAWNING
 from locust.user.users import PytestUser
 
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions, make_context
+from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.locustfiles.hosts import on_node, other_services
 from confman_tui.load.locustfiles.meter import Meter
 from confman_tui.load.locustfiles.protocol import LoadLocustfile
@@ -54,7 +55,8 @@ class UserPlacement:
         self._initial_host = on_node(self._given_host, targets.for_leader(0) or "")
         environment.host = environment.parsed_options.host = self._initial_host
         if not self._job.is_master:
-            runner.worker_count, runner.spawn_users = self._job.plan.workers, self._spawn_users
+            runner.worker_count = self._job.plan.workers
+            locust_hacks.replace_spawn_users(runner, self._spawn_users)
 
     def record_class_hosts(self) -> list[str]:
         """Note the host of each class, before Locust overwrites it with the environment's at the start. Return remarks
@@ -129,17 +131,15 @@ class UserPlacement:
             context = make_context(tls)
             user_class.ssl_context_factory, user_class.insecure = staticmethod(lambda *_, **__: context), tls.insecure
         if issubclass(user_class, PytestUser):
-            # such a user creates its sessions only when it runs
-            user_class.fixtures = property(lambda user: vars(user).get("fixtures", ()), self._set_fixtures)
+            locust_hacks.watch_fixtures(user_class, self._prepare_fixtures)
 
-    def _set_fixtures(self, user: Any, fixtures: list[object]) -> None:
-        vars(user)["fixtures"] = fixtures
+    def _prepare_fixtures(self, user: Any) -> None:
         for session in _sessions_of(user):
             self._prepare_session(session, type(user), self._meter.user_numbers[user.greenlet])
 
     def _prepare_session(self, session: Any, user_class: type, number: int) -> None:
         tls = self._tls_of(user_class)
-        session.request = self._meter.track_in_flight(session, number)
+        locust_hacks.replace_request(session, self._meter.track_in_flight(session, number))
         if tls != DEFAULT_TLS_OPTIONS and isinstance(session, HttpSession):
             session.verify = False if tls.insecure else tls.ca_file or True
             session.cert = (tls.cert_file, tls.key_file) if tls.key_file else tls.cert_file  # type: ignore[assignment]

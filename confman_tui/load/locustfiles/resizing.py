@@ -37,7 +37,7 @@ class UserResizer:
         self._leaving = Group()
         self._task_deadlines: dict[Any, float] = {}
         self._stop_as_locust_does = self._runner.stop_users
-        self._runner.stop_users = self._stop_users
+        locust_hacks.replace_stop_users(self._runner, self._stop_users)
         environment.reset_stats = False  # it applies whenever users have been spawned
         environment.events.request.add_listener(self._end_overdue_task)
 
@@ -69,13 +69,7 @@ class UserResizer:
 
     def _remove(self, greenlet: Any) -> None:
         user = greenlet.args[0]
-        own_on_stop = user.on_stop
-
-        def on_stop() -> None:
-            self._task_deadlines.pop(greenlet, None)
-            own_on_stop()
-
-        user.on_stop = on_stop
+        locust_hacks.before_on_stop(user, lambda: self._task_deadlines.pop(greenlet, None))
         self._runner.user_greenlets.discard(greenlet)
         self._leaving.add(greenlet)
         self._task_deadlines[greenlet] = now() + (self._environment.stop_timeout or TASK_TIMEOUT_S)

@@ -10,10 +10,10 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
-import gevent
 import locust
 from locust.exception import StopTest, StopUser
 
+from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.locustfiles.loader import is_library_file
 from confman_tui.load.run_model.outcome import TaskError
 from confman_tui.load.workers.protocol.messages import sanitize_own_text
@@ -40,14 +40,7 @@ class TaskErrorCounter:
         # Exceptions of listeners and of on_stop are only logged, and those that end a greenlet only printed.
         for name in ("root", "locust.user.task", "locust.user.users"):
             logging.getLogger(name).addFilter(self._count_logged)
-        hub = gevent.get_hub()
-        print_exception = hub.print_exception
-
-        def count_printed(context: object, kind: type, error: BaseException, trace: object) -> None:
-            if self._count(error):
-                print_exception(context, kind, error, trace)
-
-        hub.print_exception = count_printed
+        locust_hacks.filter_printed_errors(self._count)
 
     def _count_logged(self, record: logging.LogRecord) -> bool:
         from_locust = record.levelno >= logging.ERROR and record.pathname.startswith(_LOCUST_FOLDER)

@@ -18,7 +18,7 @@ import gevent
 import gevent.socket
 from gevent.event import Event
 from gevent.lock import Semaphore
-from locust.runners import STATE_CLEANUP, STATE_INIT
+from locust.runners import STATE_CLEANUP
 
 from confman_tui.core.child_process.inside import EXIT_ORPHANED
 from confman_tui.core.clock import now
@@ -57,6 +57,7 @@ class LocustfileWorker:
     _environment: Any
     _placement: UserPlacement
     _reporter: Reporter
+    _resets: listeners.ResetWatcher
 
     def __init__(self, connection: Any) -> None:
         self._connection = connection
@@ -92,7 +93,7 @@ class LocustfileWorker:
         loader.prepare_import(self._job)
         events: Any = locust.events
         events.init_command_line_parser.add_listener(self._on_parser)
-        listeners.raise_listener_errors(events.init_command_line_parser)
+        locust_hacks.raise_listener_errors(events.init_command_line_parser)
         events.init.add_listener(self._before_init)
         listeners.hold_periodic_events(events, self._initialized)
         # Locust's closing table has a line for each name, and would push the file's own output out of the log.
@@ -155,7 +156,7 @@ class LocustfileWorker:
         errors.listen(environment.events)
         environment.events.request.add_listener(meter.on_request)
         environment.events.spawning_complete.add_listener(self._on_spawning_complete)
-        listeners.watch_stats_resets(environment.stats, self._on_stats_reset)
+        self._resets = listeners.ResetWatcher(environment, self._on_stats_reset)
         if self._to_master is not None:
             self._to_master.init_began.set()
 
@@ -197,13 +198,12 @@ class LocustfileWorker:
         self._ticker = gevent.spawn(self._tick_to_end, start.ends - offset_s)
 
     def _on_spawning_complete(self, **_: Any) -> None:
-        if self._environment.reset_stats:
+        if self._environment.reset_stats:  # Locust has just reset its statistics, and we follow
             self._reporter.drop_unreported()
+            self._reporter.has_ignored_reset = False
 
     def _on_stats_reset(self) -> None:
-        """Report a reset that would drop requests under Locust; one before the first request changes nothing."""
-        environment = self._environment
-        if self._began and (environment.runner.state != STATE_INIT or environment.stats.total.num_requests):
+        if self._began:
             self._reporter.has_ignored_reset = True
 
     def _handle_messages(self) -> None:
@@ -255,6 +255,7 @@ class LocustfileWorker:
         with self._send_lock:  # not in the middle of a message
             self._ticker.kill()
         self._reporter.stop()
+        self._resets.finish()
         self._reporter.report_since_stop()
         environment = self._environment
         if self._to_master is not None and self._locust_shut_down:

@@ -1,4 +1,4 @@
-"""A user's persistent socket to a node, for HTTP/1.1 and gRPC. Overrides private methods of geventhttpclient 2.6."""
+"""A user's persistent socket to a node, for HTTP/1.1 and gRPC. The one module with geventhttpclient's private names."""
 
 from __future__ import annotations
 
@@ -17,6 +17,14 @@ import gevent.resolver.thread
 import gevent.threadpool  # both now: gevent would import them within the first request to a name
 from gevent.monkey import get_original
 from geventhttpclient.connectionpool import ConnectionPool
+
+from confman_tui.core.private_names import require_private_names
+
+PRIVATE_NAMES = tuple(
+    f"geventhttpclient.connectionpool:ConnectionPool.{name}"
+    for name in ("_resolve", "_connect_socket", "_setup_proxy", "_connection_host", "_connection_port", "_request_host")
+)
+require_private_names("geventhttpclient", PRIVATE_NAMES, oldest="2.6.1", newest="2.6")
 
 CONNECTION_TIMEOUT_S = 1.0
 _RECEIVE_BYTES = 64 * 1024

@@ -11,12 +11,12 @@ from typing import Any
 
 import gevent
 from gevent.event import Event
-from locust import runners
 from locust.exception import RPCError
 from locust.stats import RequestStats
 
 from confman_tui.core.clock import now
 from confman_tui.core.signals import is_new_request, schedule_forced_exit, unignored_exit_signals
+from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.locust_support.batched_stats import BatchedStats
 from confman_tui.load.run import LONGEST_REQUEST_S, STOP_GRACE_S, USER_CLASSES, new_environment
 from confman_tui.load.workers.locust_worker import LocustWorker
@@ -29,8 +29,7 @@ _EXIT_TIMEOUT_S = LONGEST_REQUEST_S + STOP_GRACE_S + 1.0
 
 
 def _make_locust_environment() -> Any:
-    runners.WORKER_REPORT_INTERVAL = STATS_REPORT_EVERY_S
-    runners.WORKER_LOG_REPORT_INTERVAL = -1
+    locust_hacks.report_to_master_every(STATS_REPORT_EVERY_S)
     environment = new_environment(USER_CLASSES)
     environment.stats = BatchedStats(use_response_times_cache=False)
     # otherwise Locust would read them from its own settings files

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from confman_tui.core.errors import EXIT_NO_CLUSTER, Reason
@@ -35,6 +36,13 @@ if TYPE_CHECKING:
     from confman_tui.session.hunt.plan import HuntPlan
 
 
+@dataclass(frozen=True, slots=True)
+class OtherEndpoints:
+    """The user's request for a new session, with these settings."""
+
+    settings: Settings
+
+
 class QuitActions(BaseApp):
     """Actions for quitting. The TUI closes once the session has ended, or after a timeout."""
 
@@ -43,12 +51,8 @@ class QuitActions(BaseApp):
     skipped_cleanup = ""
     """Describes the cleanup that `quit_now` left undone; empty if there is none."""
     signal_exit_code: int | None = None
-    next_plan: ExperimentPlan | HuntPlan | None = None
-    """What runs once this session has ended."""
-    next_settings: Settings | None = None
-    """The settings of the session that replaces this one, because the user has given other endpoints."""
-    needs_cluster = True
-    """False before and after a hunt or an experiment, which starts its own: finding no cluster is then no failure."""
+    requested_stage: OtherEndpoints | ExperimentPlan | HuntPlan | None = None
+    """What the user has quit this session for; None if the program is to end."""
     _last_progress_event: ProgressMade | None = None
     _last_progress_at = float("-inf")
 
@@ -118,8 +122,7 @@ class QuitActions(BaseApp):
     def _make_way_for(self, plan: ExperimentPlan | HuntPlan | None) -> None:
         """End the session, so that no other cluster or poll disturbs the plan's runs."""
         if plan is not None:
-            self.next_plan = plan
-            self.needs_cluster = False
+            self.requested_stage = plan
             self.state.ends_only_session = True
             self.begin_quit()
 
@@ -129,7 +132,7 @@ class QuitActions(BaseApp):
 
         def on_chosen(settings: Settings | None) -> None:
             if settings is not None:
-                self.next_settings = settings
+                self.requested_stage = OtherEndpoints(settings)
                 self.begin_quit()
 
         if self.options.cluster_settings is not None:
@@ -164,7 +167,6 @@ class QuitActions(BaseApp):
     def quit_now(self) -> None:
         """Close the TUI without waiting for the session's cleanup."""
         self.quit_without_waiting = True
-        self.next_settings = None
         self.skipped_cleanup = self.session.leftover_data_text()
         self.close_app()
 
@@ -177,6 +179,11 @@ class QuitActions(BaseApp):
         findings = self.bug_findings()
         if self.signal_exit_code is not None:
             findings.append(INTERRUPTION)
-        if self.state.misses_cluster and self.needs_cluster and self.next_settings is None:
+        if self.state.misses_cluster and self.options.needs_cluster and not self._leaves_for_another_cluster():
             findings.append(Finding.of_reason(EXIT_NO_CLUSTER, Reason.ABORTED, "no cluster was found"))
         return findings
+
+    def _leaves_for_another_cluster(self) -> bool:
+        if isinstance(self.requested_stage, OtherEndpoints):
+            return self.signal_exit_code is None and not self.quit_without_waiting
+        return self.requested_stage is not None  # a hunt or an experiment starts its own

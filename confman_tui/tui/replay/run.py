@@ -9,10 +9,9 @@ from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK, Usage
 from confman_tui.results.related_runs import EXPERIMENT, HUNT
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.event_log.replay import RecordedEvents
-from confman_tui.settings import ResolvedSettings, Settings, check_key_bindings, themes
+from confman_tui.settings import ResolvedSettings, Settings, themes
 from confman_tui.settings.command_table import WATCH
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
-from confman_tui.tui.keys.table import binding_ids
 from confman_tui.tui.replay.app import ReplayApp
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
@@ -49,7 +48,6 @@ def replay_options(settings: Settings, run: StoredRun) -> UiOptions:
 
 def run_replay(resolved: ResolvedSettings) -> int:
     """Replay the run until the user quits; return the exit code. May raise `UsageError` or `ResultsError`."""
-    check_key_bindings(resolved, binding_ids())
     run = requested_run(resolved.settings)
     app = ReplayApp(recording_of(run), replay_options(resolved.settings, run))
 

@@ -29,7 +29,7 @@ async def test_typing_replaces_the_old_endpoints(tmp_path, phase):
         await screen.press("enter")
         assert "http://127.0.0.1:1" in screen.text()
         await screen.press(*"qrd:2", "enter")
-        assert screen.app.next_settings.nodes == "http://qrd:2"
+        assert screen.app.requested_stage.settings.nodes == "http://qrd:2"
         assert screen.asked("quit")
         assert screen.app.findings() == []
 
@@ -43,7 +43,7 @@ async def test_the_mouse_presses_the_panels_keys_and_submits_the_form(tmp_path):
         await screen.click_on(f"enter  {OFFER}")
         await screen.press(*"a:2")
         await screen.click_on("enter  connect")
-        assert screen.app.next_settings.nodes == "http://a:2"
+        assert screen.app.requested_stage.settings.nodes == "http://a:2"
 
 
 async def test_bad_input_is_kept_and_escape_changes_nothing(tmp_path):
@@ -53,7 +53,7 @@ async def test_bad_input_is_kept_and_escape_changes_nothing(tmp_path):
         assert "has a port that is not a number" in screen.text()
         assert screen.app.screen.query_one(Input).value == "a:0"
         await screen.press("escape", "d")
-        assert screen.app.next_settings is None
+        assert screen.app.requested_stage is None
         assert screen.asked("start_demo")
 
 
@@ -65,7 +65,7 @@ async def test_a_password_in_an_address_is_hidden_and_refused(tmp_path):
         await screen.press("enter")
         assert "must not hold a user or a password" in screen.text()
         assert screen.app.screen.query_one(Input).value == "a:2"
-        assert screen.app.next_settings is None
+        assert screen.app.requested_stage is None
 
 
 async def test_the_form_says_what_carries_over(tmp_path):

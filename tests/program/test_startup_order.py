@@ -1,6 +1,8 @@
-"""The dashboard is shown before the session is imported, and nothing that the user does meanwhile is lost."""
+"""The session starts before the dashboard is imported, and Locust comes last. Nothing that the user does meanwhile is
+lost."""
 
 import fcntl
+import re
 import signal
 import struct
 import sys
@@ -8,6 +10,7 @@ import termios
 
 import pytest
 
+from confman_tui.observer.client import OBSERVER_MODULE
 from tests.support.terminal import SCREEN_DEMO, TerminalProgram
 from tests.support.waiting import wait_for
 
@@ -18,7 +21,6 @@ import pathlib, sys, time
 
 def hold_import(event, arguments):
     if event == "import" and arguments[0] == {module!r}:
-        pathlib.Path("../modules").write_text(" ".join(sys.modules))
         pathlib.Path("../held").touch()
         while pathlib.Path("../held").exists():
             time.sleep(0.02)
@@ -28,10 +30,7 @@ sys.addaudithook(hold_import)
 from confman_tui.__main__ import main
 main()
 """
-SESSION = "confman_tui.session.session_thread"
 AFTER_LOCUSTS_SIGNAL_HANDLER = "confman_tui.load.users"
-HEAVY_PACKAGES = {"locust", "gevent", "httpx", "jinja2", "google.protobuf", "prometheus_client", "psutil", "plotext"}
-OUR_HEAVY_PARTS = ("storage", "observer", "demo", "launch", "faults.injector", "session.running", "session.hunt")
 
 
 @pytest.fixture
@@ -58,16 +57,32 @@ def release(screen):
     (screen.home.parent / "held").unlink()
 
 
-def test_the_first_frame_needs_no_heavy_package_and_two_signals_end_it(held_at):
-    screen = held_at(SESSION, ["--nodes", "127.0.0.1:1"])
-    screen.wait_shows("Looking for the cluster and its leader · 00:")
-    screen.wait_shows("help")
-    assert not screen.shows("Starting the nodes")
-    modules = set((screen.home.parent / "modules").read_text().split())
-    assert modules & {*HEAVY_PACKAGES, *(f"confman_tui.{name}" for name in OUR_HEAVY_PARTS)} == set()
+def test_the_nodes_are_polled_while_the_dashboard_is_imported_and_two_signals_end_it(held_at):
+    screen = held_at("textual")
+    wait_for(lambda: screen.of_module(OBSERVER_MODULE), screen.said)
     wait_for(lambda: screen.process.terminate() or screen.process.poll() is not None, screen.said)
     assert screen.wait_end() == 130
-    screen.wait_restored()
+
+
+def test_the_leader_is_shown_before_locust_is_imported(held_at):
+    screen = held_at("locust")
+    screen.wait_shows("LEADER")
+    release(screen)
+    screen.wait_shows("idle")
+    assert screen.leave() == 0, screen.said()
+
+
+def test_a_watch_never_imports_locust(tmp_path):
+    code = HELD_PROGRAM.format(module="locust", afterwards="")
+    home = tmp_path / "home"
+    home.mkdir()
+    screen = TerminalProgram(["watch", *SCREEN_DEMO], home, program=[sys.executable, "-c", code])
+    try:
+        screen.wait_shows("healthy")
+        screen.leave()
+    finally:
+        screen.end()
+    assert not (tmp_path / "held").exists()
 
 
 def test_a_key_before_the_first_frame_runs_its_scenario(held_at):
@@ -83,13 +98,14 @@ def test_a_key_and_a_new_size_during_the_import_of_locust_take_effect(held_at):
     fcntl.ioctl(screen.main, termios.TIOCSWINSZ, struct.pack("HHHH", 40, 200, 0, 0))
     screen.press("1")
     release(screen)
-    screen.wait_shows("─" * 130)
+    wait_for(lambda: re.search(rb"\x1b\[\d+;1[3-9]\dH", screen.written), screen.said)  # a move to a far column
     assert screen.summary("write-1u")["requests"] > 0
     assert screen.leave() == 0, screen.said()
 
 
-def test_a_signal_during_the_import_ends_the_program_in_order(held_at):
-    screen = held_at(SESSION)
+@pytest.mark.parametrize("module", ["textual", "locust"])
+def test_a_signal_during_an_import_ends_the_program_in_order(held_at, module):
+    screen = held_at(module)
     screen.process.send_signal(signal.SIGTERM)
     release(screen)
     assert screen.wait_end() == 130, screen.said()
