@@ -1,22 +1,29 @@
 """The benchmarks reach into the program, and are run rarely: each must still come to its figures, whatever they are."""
 
+import math
 import subprocess
 import sys
+from argparse import Namespace
+from collections import Counter
+from itertools import count
 from pathlib import Path
+from random import Random
 
 import pytest
 
+from tests.benchmarks import paired
+from tests.benchmarks.paired import Verdict
 from tests.support.stock_command import stock_command
 
 ROOT = Path(__file__).resolve().parents[1]
 SHORTEST = {
     "ab_error_rates --quick --cases equal-demo": "of 1 experiments",
-    "booking --writes 2000 --pairs 1 --engine-pairs 1 --seconds 0.3": "limit 600 MB",
+    "booking --writes 2000 --cpu-pairs 1 --repeat 1 --seconds 0.3": "limit 600 MB",
     "downtime_accuracy --quick --faults isolate": "± min",
     "graph_cost": "worst median",
-    "locustfile --repeat 1 --seconds 1": "median ratio",
+    "locustfile --repeat 1 --seconds 1": "HttpUser: ratio",
     "memory --seconds 3 --verify 100 mixed": "checked): bound",
-    "observer_effect --repeat 1 --seconds 1 --delays 0 --sides stock,engine,unkept": "unkept    rps",
+    "observer_effect --repeat 1 --seconds 1 --delays 0 --sides stock,engine,unkept": "unkept to stock, requests/s",
     "replay --seconds 60 --seeks 1": "seek, graphs included",
     "return_accuracy --quick --faults pause": "steps agree",
     "run_store --runs 5 --seconds 1": "opens in",
@@ -34,6 +41,41 @@ def test_a_benchmark_comes_to_its_metrics(command):
     done = subprocess.run(arguments, cwd=ROOT, capture_output=True, text=True, check=False)
     assert "Traceback" not in done.stderr, done.stderr
     assert SHORTEST[command] in done.stdout, done.stderr
+
+
+def measured(true_ratio, random, *, pairs=None, **bound):
+    """Return the ratio of a benchmark with 5 % noise, whose time limit allows 50 pairs."""
+    ratio = paired.Ratio("speed", **bound)
+    for _ in paired.until_decided([ratio], Namespace(pairs=pairs, time_limit=50), count().__next__):
+        ratio.add(true_ratio * math.exp(random.gauss(0, 0.05)))
+    return ratio
+
+
+@pytest.mark.parametrize(
+    ("true_ratio", "bound", "verdict", "code"),
+    [
+        (1.0, {"at_least": 0.95}, Verdict.MET, 0),
+        (0.9, {"at_least": 0.95}, Verdict.MISSED, 1),
+        (1.0, {"at_most": 1.05}, Verdict.MET, 0),
+        (1.1, {"at_most": 1.05}, Verdict.MISSED, 1),
+    ],
+)
+def test_pairs_are_added_until_the_interval_is_on_one_side_of_the_bound(true_ratio, bound, verdict, code):
+    ratio = measured(true_ratio, Random(1), **bound)
+    assert (ratio.verdict, paired.exit_code([ratio])) == (verdict, code)
+    assert paired.MIN_PAIRS <= len(ratio.values) < 50
+
+
+def test_too_few_pairs_decide_nothing_however_clear_they_look():
+    ratio = measured(2.0, Random(1), pairs=paired.MIN_PAIRS - 1, at_least=0.95)
+    assert (ratio.verdict, paired.exit_code([ratio])) == (Verdict.UNDECIDED, 3)
+
+
+@pytest.mark.heavy
+def test_a_ratio_at_its_bound_mostly_ends_at_the_time_limit_as_undecided():
+    random = Random(1)
+    verdicts = Counter(measured(0.95, random, at_least=0.95).verdict for _ in range(200))
+    assert max(verdicts[Verdict.MET], verdicts[Verdict.MISSED]) < 0.05 * 200, verdicts
 
 
 SLOW_TO_IMPORT = """

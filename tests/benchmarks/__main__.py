@@ -3,8 +3,8 @@
     python -m tests.benchmarks [--quick] [--only observer_effect,booking,…]
 
 Each is a module of this folder and can be run alone; ``python -m tests.benchmarks.NAME --help`` says how. The whole
-takes most of an hour, ``--quick`` some ten minutes with single repetitions (and then the figures are not to be
-quoted). Nothing else should run on the machine meanwhile.
+takes one to two hours, ``--quick`` some ten minutes with single repetitions (and then the figures are not to be
+quoted). Nothing else should run on the machine meanwhile. The exit code is 1 if a bound is missed.
 """
 
 from __future__ import annotations
@@ -16,6 +16,8 @@ import sys
 import time
 from pathlib import Path
 
+from tests.benchmarks.paired import EXIT_UNDECIDED, Verdict
+
 ROOT = Path(__file__).resolve().parents[2]
 ALL: dict[str, tuple[list[str], list[str]]] = {
     "observer_effect": ([], ["--repeat", "1", "--seconds", "6"]),
@@ -25,7 +27,7 @@ ALL: dict[str, tuple[list[str], list[str]]] = {
     "saving_cost": ([], ["--repeat", "1", "--seconds", "2"]),
     "log_cost": ([], ["--repeat", "1", "--seconds", "2"]),
     "read_check_cost": ([], ["--rounds", "2"]),
-    "booking": ([], ["--writes", "1000000", "--pairs", "3", "--engine-pairs", "2", "--seconds", "2"]),
+    "booking": ([], ["--writes", "1000000", "--cpu-pairs", "3", "--repeat", "2"]),
     "instructions": ([], ["--quick"]),
     "memory": (["reads", "mixed", "writes"], ["--quick"]),
     "watch_week": ([], ["--days", "0.3"]),
@@ -63,11 +65,12 @@ def main() -> int:
         code = subprocess.run(
             [sys.executable, "-m", f"tests.benchmarks.{name}", *given], cwd=ROOT, check=False
         ).returncode
-        verdicts[name] = (code, time.monotonic() - began)
+        verdict = {0: Verdict.MET, EXIT_UNDECIDED: Verdict.UNDECIDED}.get(code, Verdict.MISSED)
+        verdicts[name] = (verdict, time.monotonic() - began)
     print()
-    for name, (code, seconds) in verdicts.items():
-        print(f"{name:16s} {'reached' if code == 0 else 'NOT all reached'} ({seconds:.0f} s)")
-    return 1 if any(code for code, _ in verdicts.values()) else 0
+    for name, (verdict, seconds) in verdicts.items():
+        print(f"{name:16s} {verdict} ({seconds:.0f} s)")
+    return 1 if any(verdict is Verdict.MISSED for verdict, _ in verdicts.values()) else 0
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """What booking every write costs: memory for ten million writes, CPU time per write, and speed of the load engine.
 
-    python -m tests.benchmarks.booking [--writes 10000000] [--pairs 7] [--engine-pairs 8] [--seconds 4]
+    python -m tests.benchmarks.booking [--writes 10000000] [--cpu-pairs 7] [--seconds 4]
 
 The limits of the design: 600 MB for ten million writes, and a run that is no more than 3 % slower. The second is shown
 twice: as CPU time per write against an observer that does nothing, and as the number of writes that ten users without
@@ -23,11 +23,13 @@ from confman_tui.history.log import RECORD
 from confman_tui.history.operation import Kind, Operation, OperationSink
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.workload import Workload
+from tests.benchmarks import paired
 from tests.support.keys import ADMIN
 
 NODES = tuple(f"http://127.0.0.1:{port}" for port in (6100, 6200, 6300))
 NAMESPACES = tuple(f"bench-xlarge-{n:03d}" for n in range(20))
 DRAIN_EVERY = 1000
+BOUND = 0.97
 
 
 class NoObserver:
@@ -102,8 +104,8 @@ def cost(pairs: int, writes: int = 200_000) -> None:
         print(f"  at {rate:>5,} writes/s: {share:.2%} of one core {'(limit 3 %)' if share <= 0.03 else '(over 3 %)'}")
 
 
-def engine_runs(pairs: int, seconds: float) -> bool:
-    """Writes per second of the load engine with the book and without; whether the limit is kept."""
+def engine_runs(options: argparse.Namespace) -> paired.Ratio:
+    """Return the writes per second of the load engine with recording, relative to none."""
     from confman_tui.load.engine import Engine
     from confman_tui.load.run_model.plan import RunPlan
     from confman_tui.settings.scenarios import Target
@@ -112,7 +114,7 @@ def engine_runs(pairs: int, seconds: float) -> bool:
     plan = RunPlan(
         scenario="booking",
         users=10,
-        duration_s=seconds,
+        duration_s=options.seconds,
         target=Target.LEADER,
         workload=Workload.put_get(1.0),
         namespaces=NAMESPACES[:5],
@@ -121,7 +123,7 @@ def engine_runs(pairs: int, seconds: float) -> bool:
     )
 
     def run(engine: Engine, book: HistoryRecorder | None) -> tuple[float, float]:
-        cpu = time.process_time()
+        cpu_before = time.process_time()
         # without a book nothing is reported and no digest is made
         future = engine.run(plan, on_sample=lambda sample: None, observer=book)
         while not future.done():
@@ -131,45 +133,43 @@ def engine_runs(pairs: int, seconds: float) -> bool:
         outcome = future.result()
         if outcome.failures or not outcome.writes_ok:
             raise SystemExit(f"the runs can't be compared: {outcome.failures} failures")
-        used = time.process_time() - cpu
+        used = time.process_time() - cpu_before
         return outcome.writes_ok / (outcome.ended - outcome.started), used / outcome.writes_ok * 1e6
 
     engine = Engine()
     engine.start()
-    speeds, costs, rates = [], [], []
+    speed = paired.Ratio("writes/s with recording", at_least=BOUND)
+    cpu = paired.Ratio("CPU time of a write with recording")
+    unrecorded = []
     try:
         with Server() as server:
             engine.set_targets(server.url, (server.url,))
             run(engine, None)
-            for number in range(pairs):
-                if number % 2:
-                    with_book, without = run(engine, HistoryRecorder()), run(engine, None)
-                else:
-                    without, with_book = run(engine, None), run(engine, HistoryRecorder())
-                speeds.append(with_book[0] / without[0])
-                costs.append(with_book[1] / without[1])
-                rates.append(without)
+            for number in paired.until_decided([speed], options):
+                order = paired.in_turn((False, True), number)
+                runs = {records: run(engine, HistoryRecorder() if records else None) for records in order}
+                speed.add(runs[True][0] / runs[False][0])
+                cpu.add(runs[True][1] / runs[False][1])
+                unrecorded.append(runs[False])
     finally:
         engine.close(10.0)
-    rate, cost_us = (statistics.median(one[which] for one in rates) for which in (0, 1))
-    print(f"engine: {pairs} pairs of {seconds:g} s; without booking {rate:,.0f} writes/s, {cost_us:.0f} µs of CPU each")
-    for what, ratios in (("CPU a write", costs), ("writes/s (limit 0.97)", speeds)):
-        print(f"  {what} with the book: {statistics.median(ratios):.3f} ({min(ratios):.3f} to {max(ratios):.3f})")
-    return statistics.median(speeds) >= 0.97
+    rate, cost_us = map(statistics.median, zip(*unrecorded, strict=True))
+    print(f"without recording: {rate:,.0f} writes/s, {cost_us:.0f} µs of CPU each")
+    paired.show([cpu, speed])
+    return speed
 
 
 def main() -> int:
     """Measures both and prints them; 0 when the limits are kept."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--writes", type=int, default=10_000_000)
-    parser.add_argument("--pairs", type=int, default=7)
-    parser.add_argument("--engine-pairs", type=int, default=8)
-    parser.add_argument("--seconds", type=float, default=4.0, help="of one run of the engine")
+    parser.add_argument("--cpu-pairs", type=int, default=7, help="for the CPU time of recording alone")
+    parser.add_argument("--seconds", type=float, default=2.0, help="of one run of the engine")
+    paired.add_options(parser)
     options = parser.parse_args()
-    fast = engine_runs(options.engine_pairs, options.seconds) if options.engine_pairs else True
-    cost(options.pairs)
-    small = memory(options.writes)
-    return 0 if fast and small else 1
+    speed = engine_runs(options)
+    cost(options.cpu_pairs)
+    return paired.exit_code([speed], others_met=memory(options.writes))
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """What drawing costs the load, within one run: the screen's thread rests for some seconds, and draws for others.
 
-    python -m tests.benchmarks.drawing_cost [--rounds 20] [--nodes URL,… --scenario read-1u]
+    python -m tests.benchmarks.drawing_cost [--nodes URL,… --scenario read-1u]
 
 In each round both have 3 s, in random order (`within_run` says why). Without ``--nodes``, a server that
 answers at once is asked; others are listed with the entry first, their key is taken from CONFMAN_BENCH_API_KEY.
@@ -16,16 +16,17 @@ import argparse
 import contextlib
 import os
 import sys
-import tempfile
 from collections.abc import Iterator, Sequence
+from functools import partial
 from pathlib import Path
 
 import psutil
 
 from confman_tui.settings.scenarios import CATALOGUE, Scenario, by_name
+from tests.benchmarks import paired
 from tests.benchmarks.resting_screen import DRAW, REST, VARIABLE
 from tests.benchmarks.terminal import in_terminal, leave, read_for, wait
-from tests.benchmarks.within_run import STRETCH_S, Control, Stretch, alternate, length_s, report
+from tests.benchmarks.within_run import STRETCH_S, Control, Stretch, alternate, compare, length_s
 from tests.support.confman_server import Server
 
 BEFORE_S = 5.0
@@ -76,15 +77,13 @@ def run(nodes: str, scenario: Scenario, ways: Sequence[str], rounds: int, folder
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--rounds", type=int, default=20)
+    paired.add_options(parser, fixed="--rounds")
     parser.add_argument("--nodes", default="", help="URLs, the entry first (default: a server that answers at once)")
     parser.add_argument("--scenario", default="read-10u", choices=[scenario.name for scenario in CATALOGUE])
     arguments = parser.parse_args()
     ways = [REST, DRAW]
-    with tempfile.TemporaryDirectory() as folder, asked_nodes(arguments.nodes) as nodes:
-        stretches = run(nodes, by_name(arguments.scenario), ways, arguments.rounds, Path(folder))
-        print(f"{arguments.rounds} rounds; ratios to {REST}:")
-        return 0 if report(ways, stretches, Path(folder), LEAST_RPS) else 1
+    with asked_nodes(arguments.nodes) as nodes:
+        return compare(ways, partial(run, nodes, by_name(arguments.scenario), ways), LEAST_RPS, arguments)
 
 
 if __name__ == "__main__":

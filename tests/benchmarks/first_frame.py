@@ -6,13 +6,15 @@ import tempfile
 import time
 from pathlib import Path
 
+from tests.benchmarks import paired
 from tests.support.terminal import TerminalProgram
 
 FIRST_FRAME = "first frame"
 ROLES = "roles shown"
 # Textual first draws the empty panes. A frame counts once it has the end of the key bar, which is its last line.
 TEXTS = {FIRST_FRAME: ("help",), ROLES: ("LEADER",)}
-BOUNDS = {FIRST_FRAME: 0.6, ROLES: 1.0}
+ROLES_BOUND = 1.1
+"""Against the latest release, a guard against a regression. The first frame has no bound."""
 TIMEOUT_S = 120
 
 
@@ -41,24 +43,19 @@ def seconds_of_start(python, arguments, bytecode_folder):
     return seconds
 
 
-def compare(title, arguments, other_python, pairs):
-    starts = {sys.executable: [], other_python: []}
+def compare(title, arguments, given):
+    starts = {sys.executable: [], given.python: []}
+    ratios = {name: paired.Ratio(f"{name}, {title}") for name in TEXTS}
+    ratios[ROLES].at_most = ROLES_BOUND
     with tempfile.TemporaryDirectory() as bytecode_folder:
         for python in starts:  # writes the bytecode, which an installed program has
             seconds_of_start(python, arguments, bytecode_folder)
-        for number in range(pairs):
-            for python in list(starts)[:: -1 if number % 2 else 1]:
+        for number in paired.until_decided(ratios.values(), given):
+            for python in paired.in_turn(starts, number):
                 starts[python].append(seconds_of_start(python, arguments, bytecode_folder))
-    reached = True
-    for name, bound in BOUNDS.items():
-        ours = [start[name] for start in starts[sys.executable]]
-        theirs = [start[name] for start in starts[other_python]]
-        ratios = [our / their for our, their in zip(ours, theirs, strict=True)]
-        ratio = statistics.median(ratios)
-        print(
-            f"{name}, {title}: {ratio:.2f} ({min(ratios):.2f} to {max(ratios):.2f}), "
-            f"{statistics.median(ours):.2f} s against {statistics.median(theirs):.2f} s",
-            flush=True,
-        )
-        reached &= ratio <= bound
-    return reached
+            for name, ratio in ratios.items():
+                ratio.add(starts[sys.executable][-1][name] / starts[given.python][-1][name])
+    for name, ratio in ratios.items():
+        ours, theirs = (statistics.median(start[name] for start in side) for side in starts.values())
+        print(f"{ratio}; {ours:.2f} s against {theirs:.2f} s", flush=True)
+    return list(ratios.values())

@@ -1,24 +1,24 @@
 """Requests per second of one locustfile under ``confman-tui -f``, against stock Locust with the same file.
 
 Each pair runs both sides on one cluster with the same keys and all users on the leader, in alternating order. The file
-measures its own rate, so both sides are counted in the same way. The target is a median ratio of 0.95.
+measures its own rate, so both sides are counted in the same way.
 """
 
 from __future__ import annotations
 
 import argparse
 import os
-import statistics
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
 from confman_tui.workloads.data.key_registry import write_registry
+from tests.benchmarks import paired
 from tests.benchmarks.cluster_under_test import KEY_VARIABLE, ClusterUnderTest, cluster_under_test
 from tests.support.stock_command import stock_command
 
-TARGET = 0.95
+BOUND = 0.95
 FILE = """
 import json, os, random, time
 from pathlib import Path
@@ -71,23 +71,23 @@ def ours(cluster: ClusterUnderTest, file: Path, users: int, seconds: int) -> flo
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--repeat", type=int, default=5, help="pairs of runs")
-    parser.add_argument("--seconds", type=int, default=10)
+    paired.add_options(parser)
+    parser.add_argument("--seconds", type=int, default=5)
     parser.add_argument("--users", type=int, default=10)
     parser.add_argument("--client", choices=("HttpUser", "FastHttpUser"), default="HttpUser")
     parser.add_argument("--nodes", nargs="*", default=(), help="of a Confman cluster (default: the demo cluster)")
-    given, ratios = parser.parse_args(), []
+    given = parser.parse_args()
+    ratio = paired.Ratio(f"requests/s of {given.client}", at_least=BOUND)
     with tempfile.TemporaryDirectory() as folder, cluster_under_test(given.nodes) as cluster:
         file = Path(folder) / "reader.py"
         file.write_text(FILE.format(client=given.client))
-        for pair in range(given.repeat):
-            sides = (ours, stock) if pair % 2 else (stock, ours)
+        for pair in paired.until_decided([ratio], given):
+            sides = paired.in_turn((stock, ours), pair)
             rates = {side: side(cluster, file, given.users, given.seconds) for side in sides}
-            ratios.append(rates[ours] / rates[stock])
-            print(f"stock {rates[stock]:,.0f}, confman-tui {rates[ours]:,.0f} requests/s: {ratios[-1]:.2f}", flush=True)
-    median = statistics.median(ratios)
-    print(f"{given.client}: median ratio {median:.2f} ({min(ratios):.2f} to {max(ratios):.2f}), target {TARGET}")
-    return int(median < TARGET)
+            ratio.add(rates[ours] / rates[stock])
+            print(f"stock {rates[stock]:,.0f}, confman-tui {rates[ours]:,.0f} requests/s", flush=True)
+    print(ratio)
+    return paired.exit_code([ratio])
 
 
 if __name__ == "__main__":

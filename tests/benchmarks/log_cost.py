@@ -1,6 +1,6 @@
 """What following the logs of your own nodes costs, against a launched cluster's, in CPU time.
 
-python -m tests.benchmarks.log_cost [--repeat 3] [--seconds 8]
+python -m tests.benchmarks.log_cost [--seconds 8]
 
 Three etcd members log each request (3.5 or newer does so at its debug level) of the same fixed rate. The cost is the
 CPU time of the load's process and of the reader. That of the user's command, here ``tail``, is shown beside it.
@@ -9,17 +9,16 @@ CPU time of the load's process and of the reader. That of the user's command, he
 import argparse
 import os
 import shutil
-import statistics
 import subprocess
 import sys
 import tempfile
 import time
-from collections import defaultdict
 from contextlib import ExitStack
 from pathlib import Path
 
 import psutil
 
+from tests.benchmarks import paired
 from tests.support.etcd_members import etcd_members
 from tests.support.program import PROGRAM, environment
 from tests.support.waiting import wait_for
@@ -64,21 +63,19 @@ def cores_used(side, seconds):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--repeat", type=int, default=3)
+    paired.add_options(parser)
     parser.add_argument("--seconds", type=int, default=8)
     arguments = parser.parse_args()
     os.environ["ETCD_LOG_LEVEL"] = "debug"
-    ratios = defaultdict(list)
-    for repeat in range(arguments.repeat):
-        order = SIDES[repeat % len(SIDES) :] + SIDES[: repeat % len(SIDES)]
-        used = {side: cores_used(side, arguments.seconds) for side in order}
+    ratios = {side: paired.Ratio(f"CPU time of {side} to launch", at_most=BOUND) for side in SIDES[1:]}
+    for number in paired.until_decided(ratios.values(), arguments):
+        used = {side: cores_used(side, arguments.seconds) for side in paired.in_turn(SIDES, number)}
         for side in SIDES:
             print("{}: load {:.3f}, reader {:.3f}, commands {:.3f} cores".format(side, *used[side]))
-        for side in SIDES[1:]:
-            ratios[side].append(sum(used[side][:2]) / sum(used["launch"][:2]))
-    for side, found in ratios.items():
-        print(f"{side} / launch: {statistics.median(found):.2f} ({min(found):.2f} to {max(found):.2f}), bound {BOUND}")
-    return 0 if all(statistics.median(found) <= BOUND for found in ratios.values()) else 1
+        for side, ratio in ratios.items():
+            ratio.add(sum(used[side][:2]) / sum(used["launch"][:2]))
+    paired.show(ratios.values())
+    return paired.exit_code(ratios.values())
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """What measuring costs: the stock ``locust`` command against this program, on the same server, in turn.
 
-    python -m tests.benchmarks.observer_effect [--repeat 5] [--seconds 8] [--delays 0,6] [--sides stock,screen,…]
+    python -m tests.benchmarks.observer_effect [--seconds 8] [--delays 0,6] [--sides stock,screen,…]
         [--flags "--poll 250 --probe 0"]
 
 Sides:
@@ -19,7 +19,7 @@ Sides:
 Ten users read one-kilobyte values without a pause (scenario read-10u) from a server in a process of its own that
 answers at once, then one that takes 6 ms. Every side records each request with the same listener, and all percentiles
 are read from the same kind of HdrHistogram. Each repetition runs all sides in turn; ratios are to the stock command
-of the same repetition, and the median of the repetitions is what counts.
+of the same repetition, and `paired` says how many are made.
 
 ``req/cpu`` is requests per CPU second of all processes that the side has started (ours: with screen, graphs and polls),
 between the first and the last whole second of its load, as the server counts them.
@@ -31,7 +31,6 @@ import argparse
 import contextlib
 import json
 import os
-import statistics
 import subprocess
 import sys
 import tempfile
@@ -45,6 +44,7 @@ from typing import Any
 import psutil
 
 from confman_tui.load.metrics.histogram import decode
+from tests.benchmarks import paired
 from tests.benchmarks.terminal import SIZE, WIDE, in_terminal, leave, wait
 from tests.support.confman_server import KEY, Server
 from tests.support.stock_command import stock_command
@@ -54,21 +54,20 @@ SCENARIO, SCENARIO_KEY, USERS = "read-10u", b"4", 10
 KEYS = [(f"bench-small-{i:03d}", f"key-{k:012x}") for i in range(5) for k in range(20)]
 FLAGS: list[str] = []
 """Further arguments of the program, on every side that runs it."""
-SCREEN_TARGETS = {
-    0.0: {"rps": (">=", 0.97), "p99": ("<=", 1.25), "p99.9": ("<=", 1.8)},
-    6.0: {"rps": (">=", 1.0), "p99": ("<=", 1.05), "p99.9": ("<=", 1.15)},
+METRICS = {"rps": "requests/s", "p99_us": "p99", "p999_us": "p99.9", "max_us": "max", "per_cpu_s": "req/cpu"}
+HIGHER_IS_BETTER = ("rps", "per_cpu_s")
+SLOW_SERVER_BOUNDS = {"rps": 1.0, "p99_us": 1.05, "p999_us": 1.15}
+SCREEN_BOUNDS = {0.0: {"rps": 0.97, "p99_us": 1.25, "p999_us": 1.8}, 6.0: SLOW_SERVER_BOUNDS}
+BOUNDS = {
+    "headless": SCREEN_BOUNDS,
+    "screen": SCREEN_BOUNDS,
+    "wide": SCREEN_BOUNDS,
+    "workers1": {0.0: {"rps": 1.05, "p99_us": 1.05, "p999_us": 1.10}, 6.0: SLOW_SERVER_BOUNDS},
+    "workers2": {0.0: {"per_cpu_s": 0.9}},
 }
-TARGETS: dict[str, dict[float, dict[str, tuple[str, float]]]] = {
-    "headless": SCREEN_TARGETS,
-    "screen": SCREEN_TARGETS,
-    "wide": SCREEN_TARGETS,
-    "workers1": {
-        0.0: {"rps": (">=", 1.05), "p99": ("<=", 1.05), "p99.9": ("<=", 1.10)},
-        6.0: {"rps": (">=", 1.0), "p99": ("<=", 1.05), "p99.9": ("<=", 1.15)},
-    },
-    "workers2": {0.0: {"req/cpu": (">=", 0.9)}},
-}
-"""What is to be reached, per side and per milliseconds that the server takes."""
+"""Of the ratios to the stock command, by side and by the milliseconds that the server takes."""
+OTHER_BOUNDS = {("screen", "requests"): 4.0, ("headless", "quiet"): 0.97, ("headless", "unkept"): 0.99}
+"""Of one side's requests/s relative to another's, if the server responds at once."""
 
 
 @dataclass(frozen=True)
@@ -82,16 +81,6 @@ class Figures:
     failures: int
     per_cpu_s: float = 0.0
     """Requests per CPU second of the side's processes; 0 when the load was too short for it."""
-
-    def against(self, stock: Figures) -> dict[str, float]:
-        """Ratios to the stock command."""
-        return {
-            "rps": self.rps / stock.rps,
-            "p99": self.p99_us / stock.p99_us,
-            "p99.9": self.p999_us / stock.p999_us,
-            "max": self.max_us / stock.max_us,
-            "req/cpu": self.per_cpu_s / stock.per_cpu_s if stock.per_cpu_s else 0.0,
-        }
 
 
 class CpuCount:
@@ -250,62 +239,49 @@ SIDES: dict[str, Callable[[Server, float, Path], Figures]] = {
 }
 
 
-def measure(delay_ms: float, sides: list[str], repeat: int, seconds: float) -> dict[str, list[Figures]]:
-    """Every side once per repetition, in an order that moves on each time."""
-    found: dict[str, list[Figures]] = {side: [] for side in sides}
-    for number in range(repeat):
-        for side in sides[number % len(sides) :] + sides[: number % len(sides)]:
-            with Server(delay_ms) as server, tempfile.TemporaryDirectory() as folder:
-                with CpuCount(server) as cpu:
-                    result = SIDES[side](server, seconds, Path(folder))
-                result = replace(result, per_cpu_s=cpu.per_cpu_s)
-            found[side].append(result)
-            print(
-                f"  {number + 1}/{repeat} {side:9s} {result.rps:8.0f} req/s  p99 {result.p99_us / 1000:7.2f}  "
-                f"p99.9 {result.p999_us / 1000:7.2f}  max {result.max_us / 1000:7.2f} ms  failures {result.failures}  "
-                f"{result.per_cpu_s:.0f} per CPU s",
-                flush=True,
-            )
-    return found
+def ratios_to_measure(delay_ms: float, sides: list[str]) -> dict[tuple[str, str, str], paired.Ratio]:
+    """Return empty ratios, by their side, the side that it is compared with, and the metric."""
+    ratios = {}
+    for side in (side for side in sides if side != "stock"):
+        for metric, label in METRICS.items():
+            bound = BOUNDS.get(side, {}).get(delay_ms, {}).get(metric)
+            limit = "at_least" if metric in HIGHER_IS_BETTER else "at_most"
+            ratios[side, "stock", metric] = paired.Ratio(f"{side} to stock, {label}", **{limit: bound})
+    for (side, base), bound in OTHER_BOUNDS.items():
+        if delay_ms == 0 and side in sides and base in sides:
+            ratios[side, base, "rps"] = paired.Ratio(f"{side} to {base}, requests/s", at_least=bound)
+    return ratios
 
 
-def report(delay_ms: float, found: dict[str, list[Figures]]) -> bool:
-    """Print the ratios, each repetition's and their median; True when all targets are reached."""
-    good = True
-    print(f"\nRatios to the stock command, server that takes {delay_ms:g} ms: median (each repetition)")
-    for side, results in found.items():
-        if side == "stock":
-            continue
-        ratios = [result.against(base) for result, base in zip(results, found["stock"], strict=True)]
-        cells = []
-        for name in ("rps", "p99", "p99.9", "max", "req/cpu"):
-            values = [ratio[name] for ratio in ratios]
-            median = statistics.median(values)
-            sign, bar = TARGETS.get(side, {}).get(delay_ms, {}).get(name, ("", 0.0))
-            reached = not sign or (median >= bar if sign == ">=" else median <= bar)
-            good &= reached
-            cells.append(
-                f"{name} {median:.2f} ({' '.join(f'{value:.2f}' for value in values)})"
-                + ("" if not sign else f" {'ok' if reached else 'MISSED'} {sign} {bar}")
-            )
-        print(f"  {side:9s} " + " | ".join(cells))
-    for what, side, base, sign, bar in (
-        ("requests/s against a plain HttpUser", "screen", "requests", ">=", 4.0),
-        ("requests/s with polling and probing against without", "headless", "quiet", ">=", 0.97),
-        ("requests/s with runs kept against without", "headless", "unkept", ">=", 0.99),
-    ):
-        if delay_ms == 0 and side in found and base in found:
-            each = [one.rps / other.rps for one, other in zip(found[side], found[base], strict=True)]
-            median = statistics.median(each)
-            good &= median >= bar
-            listed = " ".join(f"{value:.2f}" for value in each)
-            print(f"  {what}: {median:.2f} ({listed}) {'ok' if median >= bar else 'MISSED'} {sign} {bar}")
-    return good
+def run_side(side: str, delay_ms: float, seconds: float) -> Figures:
+    with Server(delay_ms) as server, tempfile.TemporaryDirectory() as folder, CpuCount(server) as cpu:
+        result = SIDES[side](server, seconds, Path(folder))
+    result = replace(result, per_cpu_s=cpu.per_cpu_s)
+    print(
+        f"  {side:9s} {result.rps:8.0f} req/s  p99 {result.p99_us / 1000:7.2f}  "
+        f"p99.9 {result.p999_us / 1000:7.2f}  max {result.max_us / 1000:7.2f} ms  failures {result.failures}  "
+        f"{result.per_cpu_s:.0f} per CPU s",
+        flush=True,
+    )
+    return result
+
+
+def measure(delay_ms: float, sides: list[str], options: argparse.Namespace) -> list[paired.Ratio]:
+    ratios = ratios_to_measure(delay_ms, sides)
+    for number in paired.until_decided(ratios.values(), options):
+        found = {side: run_side(side, delay_ms, options.seconds) for side in paired.in_turn(sides, number)}
+        for (side, base, metric), ratio in ratios.items():
+            ours = getattr(found[side], metric)
+            theirs = getattr(found[base], metric)
+            if ours and theirs:  # a short run has no CPU time
+                ratio.add(ours / theirs)
+    paired.show(ratios.values())
+    return list(ratios.values())
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--repeat", type=int, default=5)
+    paired.add_options(parser, time_limit_s=900)
     parser.add_argument("--seconds", type=float, default=8)
     parser.add_argument("--delays", default="0,6", help="milliseconds that the server takes, separated by commas")
     parser.add_argument("--sides", default=",".join(SIDES))
@@ -315,14 +291,12 @@ def main() -> int:
     sides = arguments.sides.split(",")
     if "stock" not in sides or not set(sides) <= set(SIDES):
         parser.error(f"--sides must hold stock and may hold {', '.join(SIDES)}")
-    good = True
+    ratios = []
     for delay in (float(text) for text in arguments.delays.split(",")):
-        print(
-            f"\nServer that takes {delay:g} ms, {arguments.repeat} repetitions of {arguments.seconds:g} s", flush=True
-        )
+        print(f"\nServer that takes {delay:g} ms, runs of {arguments.seconds:g} s", flush=True)
         print(f"  load of this machine in the last minute: {os.getloadavg()[0]:.1f} (other work spoils the figures)")
-        good &= report(delay, measure(delay, sides, arguments.repeat, arguments.seconds))
-    return 0 if good else 1
+        ratios += measure(delay, sides, arguments)
+    return paired.exit_code(ratios)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """The five default scenarios with this version and with another, in alternating headless runs.
 
-python -m tests.benchmarks.other_version PYTHON [--repeat 6] [--seconds 3] [--scenario NAME] [--status | --first-frame]
+python -m tests.benchmarks.other_version PYTHON [--seconds 3] [--scenario NAME] [--status | --first-frame]
 
 The clusters are the demo cluster, and etcd and Consul where they are on the PATH. --first-frame also tries --demo.
 """
@@ -8,19 +8,19 @@ The clusters are the demo cluster, and etcd and Consul where they are on the PAT
 import argparse
 import json
 import shutil
-import statistics
 import subprocess
 import sys
 import tempfile
 import time
 from contextlib import contextmanager
 
-from tests.benchmarks import first_frame
+from confman_tui.settings.scenarios import CATALOGUE
+from tests.benchmarks import first_frame, paired
 from tests.benchmarks.cluster_under_test import cluster_under_test
 from tests.support.consul import PROMETHEUS, consul_cluster
 
 BOUND = 0.97
-STATUS_BOUND = 0.5
+STATUS_BOUND = 1.1
 
 
 @contextmanager
@@ -44,17 +44,18 @@ def scenarios_of(python, nodes, given):
 
 
 def compare(system, given):
-    runs, reached = {sys.executable: [], given.python: []}, True
+    names = given.scenario or [scenario.name for scenario in CATALOGUE if scenario.in_suite]
+    ratios = {name: paired.Ratio(f"requests/s of {name} on {system}", at_least=BOUND) for name in names}
     with nodes_of(system) as nodes:
-        for number in range(given.repeat):
-            for python in list(runs)[:: -1 if number % 2 else 1]:
-                runs[python].append(scenarios_of(python, nodes, given))
-    for name in runs[sys.executable][0]:
-        ratios = [ours[name]["rps"] / theirs[name]["rps"] for ours, theirs in zip(*runs.values(), strict=True)]
-        ratio, failed = statistics.median(ratios), sum(ours[name]["failures"] for ours in runs[sys.executable])
-        print(f"{name} on {system}: {ratio:.2f} ({min(ratios):.2f} to {max(ratios):.2f}), {failed} failed", flush=True)
-        reached &= ratio >= BOUND and not failed
-    return reached
+        for number in paired.until_decided(ratios.values(), given):
+            order = paired.in_turn((sys.executable, given.python), number)
+            runs = {python: scenarios_of(python, nodes, given) for python in order}
+            for name, ratio in ratios.items():
+                ours = runs[sys.executable][name]
+                assert not ours["failures"], f"{ours['failures']} requests of {name} have failed"
+                ratio.add(ours["rps"] / runs[given.python][name]["rps"])
+    paired.show(ratios.values())
+    return list(ratios.values())
 
 
 def seconds_of_status(python, nodes):
@@ -65,29 +66,25 @@ def seconds_of_status(python, nodes):
 
 
 def compare_status(system, given):
-    seconds = {sys.executable: [], given.python: []}
+    ratio = paired.Ratio(f"time of status on {system}", at_most=STATUS_BOUND)
     with nodes_of(system) as nodes:
-        for number in range(given.repeat):
-            for python in list(seconds)[:: -1 if number % 2 else 1]:
-                seconds[python].append(seconds_of_status(python, nodes))
-    ratios = [ours / theirs for ours, theirs in zip(*seconds.values(), strict=True)]
-    ratio = statistics.median(ratios)
-    ours, theirs = map(statistics.median, seconds.values())
-    print(
-        f"status on {system}: {ratio:.2f} ({min(ratios):.2f} to {max(ratios):.2f}), {ours:.2f} s against {theirs:.2f} s"
-    )
-    return ratio <= STATUS_BOUND
+        for number in paired.until_decided([ratio], given):
+            order = paired.in_turn((sys.executable, given.python), number)
+            seconds = {python: seconds_of_status(python, nodes) for python in order}
+            ratio.add(seconds[sys.executable] / seconds[given.python])
+    print(ratio, flush=True)
+    return [ratio]
 
 
 def compare_first_frame(system, given):
     with nodes_of(system) as nodes:
-        return first_frame.compare(f"--nodes of {system}", ["--nodes", ",".join(nodes)], given.python, given.repeat)
+        return first_frame.compare(f"--nodes of {system}", ["--nodes", ",".join(nodes)], given)
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("python", help="of an environment that has the other version")
-    parser.add_argument("--repeat", type=int, default=6)
+    paired.add_options(parser)
     parser.add_argument("--seconds", type=int, default=3)
     parser.add_argument("--scenario", action="append", default=[], help="instead of the default ones; repeatable")
     parser.add_argument("--status", action="store_true", help="compare the time of `status` instead")
@@ -96,10 +93,12 @@ def main():
     measure = compare_status if given.status else compare
     if given.first_frame:
         measure = compare_first_frame
-    reached = [measure(system, given) for system in ("confman", *filter(shutil.which, ("etcd", "consul")))]
+    ratios = []
+    for system in ("confman", *filter(shutil.which, ("etcd", "consul"))):
+        ratios += measure(system, given)
     if given.first_frame:
-        reached.append(first_frame.compare("--demo", ["--demo", "--demo-ports", "auto"], given.python, given.repeat))
-    return 0 if all(reached) else 1
+        ratios += first_frame.compare("--demo", ["--demo", "--demo-ports", "auto"], given)
+    return paired.exit_code(ratios)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """Ten readers on the JSON gateway of one etcd member: this program against a bare gevent loop, k6 and wrk, in turn.
 
-python -m tests.benchmarks.peers [--repeat 5] [--seconds 5] [--quick]
+python -m tests.benchmarks.peers [--seconds 5] [--quick]
 
 Each side keeps ten connections to the leader of three members, and reads 1 KB values linearizably, chosen at random
 from 100 keys. The bare loop only writes prebuilt requests and reads responses, which is the limit for any client under
@@ -23,6 +23,7 @@ from pathlib import Path
 import gevent.socket
 import httpx
 
+from tests.benchmarks import paired
 from tests.support.etcd_members import etcd_members
 from tests.support.program import run
 
@@ -98,40 +99,38 @@ def gevent_loop(url, seconds, folder):
     return sum(user.get() for user in [gevent.spawn(read_until_the_end) for _ in range(USERS)]) / seconds
 
 
-TARGET = 0.95
+BOUND = 0.95
 """Our requests/s relative to the bare gevent loop's."""
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--repeat", type=int, default=5)
+    paired.add_options(parser)
     parser.add_argument("--seconds", type=int, default=5)
     parser.add_argument("--quick", action="store_true", help="one round of one second, too noisy to quote")
     given = parser.parse_args()
     if given.quick:
-        given.repeat = 1
+        given.pairs = 1
         given.seconds = 1
     peers = [gevent_loop, *(peer for peer in (k6, wrk) if shutil.which(peer.__name__))]
     rates = {side: [] for side in (ours, *peers)}
+    ratios = {peer: paired.Ratio(f"requests/s against {peer.__name__}") for peer in peers}
+    ratios[gevent_loop].at_least = BOUND
     with etcd_members() as cluster:
         url = cluster.leader().url
         for key in KEYS:
             value = base64.b64encode(bytes(1024)).decode()
             httpx.post(f"{url}/v3/kv/put", json={"key": key, "value": value}).raise_for_status()
-        for number in range(given.repeat):
-            for side in list(rates)[:: -1 if number % 2 else 1]:
+        for number in paired.until_decided(ratios.values(), given):
+            for side in paired.in_turn(rates, number):
                 with tempfile.TemporaryDirectory() as folder:
                     rates[side].append(side(url, given.seconds, Path(folder)))
-    print(f"confman-tui: {statistics.median(rates[ours]):,.0f}/s")
-    medians = {}
-    for peer in peers:
-        ratios = [own / theirs for own, theirs in zip(rates[ours], rates[peer], strict=True)]
-        ratio, rate = statistics.median(ratios), statistics.median(rates[peer])
-        spread = f"{min(ratios):.2f} to {max(ratios):.2f}"
-        print(f"{peer.__name__}: {rate:,.0f}/s; ours is {ratio:.2f} times that ({spread})")
-        medians[peer] = ratio
-    print(f"target: {TARGET} of gevent_loop")
-    return 0 if medians[gevent_loop] >= TARGET else 1
+            for peer, ratio in ratios.items():
+                ratio.add(rates[ours][-1] / rates[peer][-1])
+    for side, found in rates.items():
+        print(f"{side.__name__}: {statistics.median(found):,.0f}/s")
+    paired.show(ratios.values())
+    return paired.exit_code(ratios.values())
 
 
 if __name__ == "__main__":

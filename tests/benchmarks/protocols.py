@@ -1,6 +1,6 @@
 """gRPC against etcd's JSON gateway: the whole program on three real nodes, in alternating runs.
 
-python -m tests.benchmarks.protocols [--repeat 3] [--seconds 4] [--etcdctl FILE]
+python -m tests.benchmarks.protocols [--seconds 4] [--etcdctl FILE]
 
 With --etcdctl, also our CPU time per put against that of `etcdctl check perf --load l`, both with 500 clients. That
 takes another minute.
@@ -15,10 +15,11 @@ import sys
 import tempfile
 from pathlib import Path
 
+from tests.benchmarks import paired
 from tests.support.etcd_members import etcd_members
 from tests.support.program import run
 
-TARGETS = {"get": 1.7, "put": 1.25}
+BOUNDS = {"get": 1.7, "put": 1.25}
 CPU_TARGET = 1.5
 
 
@@ -43,32 +44,33 @@ def etcdctl_cpu_us(cluster, program):
 
 def compare(cluster, operation, given):
     runs = {"grpc": [], "http": []}
-    for number in range(given.repeat):
-        for protocol in list(runs)[:: -1 if number % 2 else 1]:
+    ratio = paired.Ratio(f"{operation}s/s over gRPC", at_least=BOUNDS[operation])
+    for number in paired.until_decided([ratio], given):
+        for protocol in paired.in_turn(runs, number):
             runs[protocol].append(measure(cluster, operation, protocol, given.seconds))
+        ratio.add(runs["grpc"][-1][0] / runs["http"][-1][0])
     for protocol, results in runs.items():
         rps, cpu_us = map(statistics.median, zip(*results, strict=True))
         print(f"{operation} over {protocol}: {rps:,.0f}/s, {cpu_us:.0f} µs CPU each")
-    ratios = [grpc[0] / http[0] for grpc, http in zip(*runs.values(), strict=True)]
-    ratio, target = statistics.median(ratios), TARGETS[operation]
-    print(f"{operation}: {ratio:.2f} ({min(ratios):.2f} to {max(ratios):.2f}), target {target}", flush=True)
-    return ratio >= target
+    print(ratio, flush=True)
+    return ratio
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--repeat", type=int, default=3)
+    paired.add_options(parser)
     parser.add_argument("--seconds", type=int, default=4)
     parser.add_argument("--etcdctl")
     given = parser.parse_args()
+    is_cpu_bound_met = True
     with etcd_members() as cluster:
-        reached = [compare(cluster, operation, given) for operation in TARGETS]
+        ratios = [compare(cluster, operation, given) for operation in BOUNDS]
         if given.etcdctl:
             _, ours = measure(cluster, "put", "grpc", given.seconds, users=500)
             theirs = etcdctl_cpu_us(cluster, given.etcdctl)
             print(f"CPU per put: {ours:.0f} µs, etcdctl {theirs:.0f} µs: {ours / theirs:.2f}, target {CPU_TARGET}")
-            reached.append(ours <= CPU_TARGET * theirs)
-    return 0 if all(reached) else 1
+            is_cpu_bound_met = ours <= CPU_TARGET * theirs
+    return paired.exit_code(ratios, others_met=is_cpu_bound_met)
 
 
 if __name__ == "__main__":

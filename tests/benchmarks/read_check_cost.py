@@ -1,7 +1,7 @@
 """What ``--check-reads`` costs the load, within one run: its registers are written and read for some seconds, and pause
 for others.
 
-    python -m tests.benchmarks.read_check_cost [--rounds 60] [--nodes URL,… --scenario read-10u]
+    python -m tests.benchmarks.read_check_cost [--nodes URL,… --scenario read-10u]
 
 In each round both have their 3 s, in random order (`within_run` says why). Without ``--nodes``, the demo cluster is
 asked; others are listed with the entry first, their key is taken from CONFMAN_BENCH_API_KEY.
@@ -13,14 +13,15 @@ import argparse
 import os
 import subprocess
 import sys
-import tempfile
 import time
+from functools import partial
 from pathlib import Path
 
 from confman_tui.settings.scenarios import CATALOGUE
+from tests.benchmarks import paired
 from tests.benchmarks.cluster_under_test import KEY_VARIABLE, ClusterUnderTest, cluster_under_test
 from tests.benchmarks.pausing_registers import CHECKED, UNCHECKED, VARIABLE
-from tests.benchmarks.within_run import Control, Stretch, alternate, length_s, report
+from tests.benchmarks.within_run import Control, Stretch, alternate, compare, length_s
 
 WAYS = (UNCHECKED, CHECKED)
 BEFORE_S = 5.0
@@ -55,17 +56,12 @@ def run(cluster: ClusterUnderTest, scenario: str, rounds: int, folder: Path) -> 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--rounds", type=int, default=60)
+    paired.add_options(parser, fixed="--rounds")
     parser.add_argument("--nodes", default="", help="URLs, the entry first (default: the demo cluster)")
     parser.add_argument("--scenario", default="read-10u", choices=[scenario.name for scenario in CATALOGUE])
     arguments = parser.parse_args()
-    with (
-        tempfile.TemporaryDirectory() as folder,
-        cluster_under_test(tuple(filter(None, arguments.nodes.split(",")))) as cluster,
-    ):
-        stretches = run(cluster, arguments.scenario, arguments.rounds, Path(folder))
-        print(f"{arguments.scenario}, {cluster.kind}, {arguments.rounds} rounds; ratios to {UNCHECKED}:")
-        return 0 if report(WAYS, stretches, Path(folder), LEAST_RPS) else 1
+    with cluster_under_test(tuple(filter(None, arguments.nodes.split(",")))) as cluster:
+        return compare(WAYS, partial(run, cluster, arguments.scenario), LEAST_RPS, arguments)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """How exactly the relay adds latency, and what it costs etcd's write-stress-10u while it is idle, in alternating runs.
 
-python -m tests.benchmarks.relay_cost [--repeat 5] [--seconds 5]
+python -m tests.benchmarks.relay_cost [--seconds 5]
 """
 
 import argparse
@@ -18,6 +18,7 @@ from confman_tui.launch.links.link_states import Entrance, RelayPlan
 from confman_tui.launch.links.relayed_links import RelayedLinks
 from confman_tui.launch.ports import HOST, free_ports
 from confman_tui.settings.local_cluster.launch_file import load_launch
+from tests.benchmarks import paired
 from tests.support.launches import MANUAL_FILES
 from tests.support.program import run
 
@@ -65,24 +66,25 @@ def requests_per_s(make_cluster, relay, seconds):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--repeat", type=int, default=5)
+    paired.add_options(parser)
     parser.add_argument("--seconds", type=int, default=5)
-    given, missed = parser.parse_args(), False
+    given = parser.parse_args()
+    is_accurate = True
     for asked in RTTS_MS:
         error = (measured := round_trip_ms(asked)) / asked - 1
-        missed |= abs(error) > MAX_LATENCY_ERROR
+        is_accurate &= abs(error) <= MAX_LATENCY_ERROR
         print(f"round trip of {asked} ms: {measured:.2f} ms ({error:+.1%}), bound {MAX_LATENCY_ERROR:.0%}", flush=True)
+    ratios = []
     for title, make_cluster in (("etcd program (Unix sockets)", etcd_program), ("launch file (TCP)", launch_file)):
-        ratios = []
-        for number in range(given.repeat):
-            order = (False, True)[:: -1 if number % 2 else 1]
+        ratio = paired.Ratio(f"requests/s with the relay, {title}", at_least=MIN_RATE_RATIO)
+        for number in paired.until_decided([ratio], given):
+            order = paired.in_turn((False, True), number)
             rps = {relay: requests_per_s(make_cluster, relay, given.seconds) for relay in order}
-            ratios.append(rps[True] / rps[False])
+            ratio.add(rps[True] / rps[False])
             print(f"direct {rps[False]:,.0f}/s, through the relay {rps[True]:,.0f}/s", flush=True)
-        ratio = statistics.median(ratios)
-        missed |= ratio < MIN_RATE_RATIO
-        print(f"{title}: relay / direct {ratio:.2f} ({min(ratios):.2f} to {max(ratios):.2f}), bound {MIN_RATE_RATIO}")
-    return missed
+        print(ratio)
+        ratios.append(ratio)
+    return paired.exit_code(ratios, others_met=is_accurate)
 
 
 if __name__ == "__main__":

@@ -1,13 +1,12 @@
 """What saving a run costs the load, in CPU time, which shows an effect of 1 % where elapsed time does not.
 
-python -m tests.benchmarks.saving_cost [--repeat 3] [--seconds 6]
+python -m tests.benchmarks.saving_cost [--seconds 6]
 
 Ten readers use a server that responds instantly, with and without saving. Their thread does the same work per request
 on both sides, so the cost is the CPU time of the program's other threads, relative to that of the readers' thread.
 """
 
 import argparse
-import statistics
 import subprocess
 import sys
 import tempfile
@@ -16,6 +15,7 @@ from pathlib import Path
 
 import psutil
 
+from tests.benchmarks import paired
 from tests.benchmarks.observer_effect import ROOT, SCENARIO, program
 from tests.support.confman_server import Server
 from tests.support.waiting import wait_for
@@ -41,17 +41,17 @@ def share_of_other_threads(module, seconds):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--repeat", type=int, default=3)
+    paired.add_options(parser)
     parser.add_argument("--seconds", type=float, default=6)
-    given, ratios = parser.parse_args(), []
-    for number in range(given.repeat):
-        order = (SAVED, UNSAVED)[:: -1 if number % 2 else 1]
+    given = parser.parse_args()
+    ratio = paired.Ratio("requests per CPU second", at_least=BOUND)
+    for number in paired.until_decided([ratio], given):
+        order = paired.in_turn((SAVED, UNSAVED), number)
         share = {module: share_of_other_threads(module, given.seconds) for module in order}
-        ratios.append((1 + share[UNSAVED]) / (1 + share[SAVED]))
+        ratio.add((1 + share[UNSAVED]) / (1 + share[SAVED]))
         print(f"other threads: {share[SAVED]:.1%} with saving, {share[UNSAVED]:.1%} without", flush=True)
-    ratio = statistics.median(ratios)
-    print(f"requests per CPU second: {ratio:.3f} ({min(ratios):.3f} to {max(ratios):.3f}), bound {BOUND}")
-    return int(ratio < BOUND)
+    print(ratio)
+    return paired.exit_code([ratio])
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """What watching a cluster costs it: stock ``locust`` against this program, on the same cluster, in turn.
 
-    python -m tests.benchmarks.watch_cost [--system etcd] [--nodes URL,URL,URL] [--repeat 5] [--seconds 4]
+    python -m tests.benchmarks.watch_cost [--system etcd] [--nodes URL,URL,URL] [--seconds 4]
         [--scenarios read-1u,…]
 
 `observer_effect` asks what the program costs the load that it makes; its server costs nothing and so can't show what
@@ -21,8 +21,7 @@ Sides:
 Each side seeds the same number of entries of the same kind and size right before its run and removes them and its own
 writes after it; each run has a warm-up that its figures leave out. The cluster is warmed before the first run. Each
 repetition runs all sides in turn, beginning with another one; ratios are to the stock command of the same repetition,
-and the median of the repetitions is what counts. The stock command's p99 is the nearest rank of all its latencies.
-Where runs have fewer than 1,000 requests, p99 is taken of all repetitions together.
+and `paired` says how many are made. The stock command's p99 is the nearest rank of all its latencies.
 
 CPU is what `psutil` says of the processes, in seconds per 1,000 requests: nodes (where they are on this machine), the
 process that polls, the thread that makes the load, and all the rest of the program: session, screen, graphs. Polls and
@@ -37,12 +36,13 @@ import os
 import statistics
 import sys
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from confman_tui.settings.scenarios import builtin_names
+from tests.benchmarks import paired
 from tests.benchmarks.cluster_under_test import ClusterUnderTest, cluster_under_test
-from tests.benchmarks.watch_sides import DEFAULT_SIDES, SIDES, Figures, Length, idle_shares, nearest_rank, run_side
+from tests.benchmarks.watch_sides import DEFAULT_SIDES, SIDES, Figures, Length, idle_shares, run_side
 
 SCENARIOS = ("read-1u", "read-10u", "write-1u", "write-10u", "mixed-10u")
 BOUNDS = {
@@ -62,15 +62,28 @@ CALM_WRITES_S = 0.05
 Results = dict[str, list[Figures]]
 
 
-def measure(cluster: ClusterUnderTest, name: str, sides: Sequence[str], repeat: int, length: Length) -> Results:
-    """Every side once per repetition, in an order that moves on each time."""
+def measure(
+    cluster: ClusterUnderTest, name: str, sides: Sequence[str], options: argparse.Namespace
+) -> tuple[Results, list[paired.Ratio]]:
+    """Run every side once per repetition. Return their results, and their ratios to the stock command."""
+    bounds = BOUNDS[cluster.kind]
+    rps = {}
+    p99 = {}
+    for side in (side for side in sides if side != "stock"):
+        min_rps, max_p99 = bounds.get(side if name.startswith("read") else "writes", bounds["screen"])
+        rps[side] = paired.Ratio(f"{name}, {side}, requests/s", at_least=min_rps)
+        p99[side] = paired.Ratio(f"{name}, {side}, p99", at_most=max_p99)
+    ratios = [*rps.values(), *p99.values()]
     found: Results = {side: [] for side in sides}
-    for number in range(repeat):
-        for side in [*sides[number % len(sides) :], *sides[: number % len(sides)]]:
-            figures = run_side(side, cluster, name, length)
+    for number in paired.until_decided(ratios, options):
+        for side in paired.in_turn(sides, number):
+            figures = run_side(side, cluster, name, Length(options.seconds, options.warmup))
             found[side].append(figures)
-            print(f"  {number + 1}/{repeat} {side:9s} {_text_of(figures)}", flush=True)
-    return found
+            print(f"  {number + 1} {side:9s} {_text_of(figures)}", flush=True)
+        for side in rps:
+            rps[side].add(found[side][-1].rps / found["stock"][-1].rps)
+            p99[side].add(found[side][-1].p99_ms / found["stock"][-1].p99_ms)
+    return found, ratios
 
 
 def _text_of(figures: Figures) -> str:
@@ -88,48 +101,15 @@ def _rate(value: float | None) -> str:
     return "?" if value is None else f"{value:.1f}"
 
 
-def _ratios(results: Sequence[Figures], base: Sequence[Figures]) -> tuple[list[float], list[float]]:
-    """Of requests/s and of p99, each repetition's; a single one of p99 where a run has so few requests that only all
-    runs' together have a p99."""
-    pairs = list(zip(results, base, strict=True))
-    rps = [one.rps / stock.rps for one, stock in pairs]
-    if not all(figures.latencies_ms for figures in (*results, *base)):
-        return rps, [one.p99_ms / stock.p99_ms for one, stock in pairs]
-    ours, theirs = ([value for figures in runs for value in figures.latencies_ms] for runs in (results, base))
-    return rps, [nearest_rank(ours, 99) / nearest_rank(theirs, 99)]
-
-
-def report(cluster: ClusterUnderTest, name: str, found: Results) -> bool:
-    """Print the ratios, each repetition's and their median; True when all bounds are kept."""
-    bounds, entry = BOUNDS[cluster.kind], cluster.nodes[0]
-    good = True
-    for side, results in found.items():
-        if side == "stock":
-            continue
-        least, most = bounds.get(side if name.startswith("read") else "writes", bounds["screen"])
-        rps, p99 = _ratios(results, found["stock"])
-        cells = []
-        for what, values, sign, bound in (("requests/s", rps, "≥", least), ("p99", p99, "≤", most)):
-            median = statistics.median(values)
-            kept = median >= bound if sign == "≥" else median <= bound
-            good &= kept
-            each = " ".join(f"{value:.2f}" for value in values)
-            cells.append(f"{what} {median:.2f} ({each}) {'ok' if kept else 'MISSED'} {sign} {bound}")
-        added = [figures.seen_writes for figures in results if figures.seen_writes is not None]
-        if added:
-            calm = statistics.median(added) <= CALM_WRITES_S
-            good &= calm
-            cells.append(f"added writes/s {statistics.median(added):.1f} {'ok' if calm else 'MISSED'} 0")
-        elsewhere = sum(name == "read-1u" and set(figures.per_node) != {entry} for figures in results)
-        if elsewhere:
-            good = False
-            cells.append(f"{elsewhere} runs read from another node than the stock command's: NOT like for like")
-        failures = sum(figures.failures for figures in results)
-        if failures:
-            good = False
-            cells.append(f"{failures} FAILED requests")
-        print(f"  {name:10s} {side:9s} " + " | ".join(cells), flush=True)
-    return good
+def problems(cluster: ClusterUnderTest, name: str, results: Sequence[Figures]) -> Iterator[str]:
+    """Yield what is wrong with a side's runs, whatever their speed."""
+    added = [figures.seen_writes for figures in results if figures.seen_writes is not None]
+    if added and statistics.median(added) > CALM_WRITES_S:
+        yield f"monitoring added {statistics.median(added):.1f} writes/s"
+    if elsewhere := sum(name == "read-1u" and set(figures.per_node) != {cluster.nodes[0]} for figures in results):
+        yield f"{elsewhere} runs read from another node than the stock command's"
+    if failures := sum(figures.failures for figures in results):
+        yield f"{failures} requests failed"
 
 
 def idle(cluster: ClusterUnderTest, seconds: float) -> bool:
@@ -165,7 +145,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--nodes", default="", help="URLs, the entry first (default: the demo cluster)")
     parser.add_argument("--system", choices=("confman", "etcd"), default="confman")
-    parser.add_argument("--repeat", type=int, default=5)
+    paired.add_options(parser)
     parser.add_argument("--seconds", type=int, default=4, help="of each run that count")
     parser.add_argument("--warmup", type=int, default=1, help="seconds of each run that do not count")
     parser.add_argument("--warm", type=int, default=5, help="seconds of reads and of writes before everything, 0: none")
@@ -177,28 +157,33 @@ def main() -> int:
     sides = _chosen(parser, "--sides", arguments.sides, tuple(SIDES))
     if "stock" not in sides:
         parser.error("--sides must hold stock: ratios are to it")
-    if arguments.seconds < 1 or arguments.warmup < 1 or arguments.repeat < 1:
-        parser.error("--seconds, --warmup and --repeat are whole numbers from 1 on")
-    length = Length(arguments.seconds, arguments.warmup)
+    if arguments.seconds < 1 or arguments.warmup < 1:
+        parser.error("--seconds and --warmup are whole numbers from 1 on")
     nodes = [node for node in arguments.nodes.split(",") if node]
-    good, found = True, {}
+    good = True
+    all_ratios = []
     with cluster_under_test(nodes, arguments.system) as cluster:
         print(
             f"{cluster.kind} cluster, {', '.join(cluster.nodes)}; leader {cluster.leader()}; {cluster.entries()} keys "
-            f"at start; {arguments.repeat} repetitions of {arguments.warmup} + {arguments.seconds} s; load of this "
+            f"at start; runs of {arguments.warmup} + {arguments.seconds} s; load of this "
             f"machine in the last minute {os.getloadavg()[0]:.1f} (other work spoils the figures)",
             flush=True,
         )
         warm(cluster, arguments.warm)
         for name in scenarios:
             print(f"\n{name}", flush=True)
-            found[name] = measure(cluster, name, sides, arguments.repeat, length)
-        print("\nRatios to the stock command: median (each repetition)")
-        for name, results in found.items():
-            good &= report(cluster, name, results)
+            found, ratios = measure(cluster, name, sides, arguments)
+            all_ratios += ratios
+            del found["stock"]
+            for side, results in found.items():
+                for problem in problems(cluster, name, results):
+                    good = False
+                    print(f"{name}, {side}: MISSED, {problem}", flush=True)
+        print("\nRelative to the stock command:")
+        paired.show(all_ratios)
         if arguments.idle:
             good &= idle(cluster, arguments.idle)
-    return 0 if good else 1
+    return paired.exit_code(all_ratios, others_met=good)
 
 
 if __name__ == "__main__":

@@ -19,7 +19,6 @@ from typing import Any
 
 import psutil
 
-from confman_tui.load.metrics.histogram import decode
 from confman_tui.settings.scenarios import Scenario, Target, by_name
 from confman_tui.systems import SYSTEMS
 from tests.benchmarks.cluster_under_test import KEY_VARIABLE, NAMESPACES, SIZE, ClusterUnderTest
@@ -58,12 +57,6 @@ class Figures:
     seen_writes: float | None
     """Probe writes per second that the cluster itself holds."""
     per_node: dict[str, int]
-    latencies_ms: list[float]
-    """All of them where they are few (`FEW`): one run's p99 is then hardly more than its slowest request, and runs have
-    to be taken together. Else none."""
-
-
-FEW = 1000
 
 
 def nearest_rank(values: list[float], percent: float) -> float:
@@ -136,7 +129,6 @@ def stock(cluster: ClusterUnderTest, scenario: Scenario, length: Length, folder:
         scrapes=0.0,
         seen_writes=observed.rate(start, start + seconds),
         per_node={},
-        latencies_ms=times if requests < FEW else [],
     )
 
 
@@ -217,14 +209,7 @@ def _from_summary(folder: Path, scenario: Scenario, observed: ProcessorTime) -> 
         scrapes=watch["scrapes"] / seconds if "scrapes" in watch else None,
         seen_writes=observed.rate(start, end),
         per_node=content["per_node"],
-        latencies_ms=_latencies(content["histograms"]["all"]) if requests < FEW else [],
     )
-
-
-def _latencies(histogram: str) -> list[float]:
-    """Every recorded value, to the histogram's three digits."""
-    recorded = decode(histogram).get_recorded_iterator()
-    return [step.value_iterated_to / 1000 for step in recorded for _ in range(step.count_added_in_this_iter_step)]
 
 
 def _polls(pid: int) -> bool:

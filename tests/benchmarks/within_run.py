@@ -6,9 +6,10 @@ all that is compared happens within the same minutes.
 
 from __future__ import annotations
 
-import math
+import argparse
 import random
 import statistics
+import tempfile
 import time
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
@@ -19,9 +20,12 @@ from hdrh.histogram import HdrHistogram
 from hdrh.log import HistogramLogReader
 
 from confman_tui.load.metrics.histogram import HIGHEST_US, LOWEST_US, SIGNIFICANT_DIGITS
+from tests.benchmarks import paired
 
 STRETCH_S = 3.0
 """Of each way, in each round."""
+ROUNDS_PER_RUN = 8
+"""Unless their number is fixed: the interval is checked after each run."""
 SETTLE_S = 0.25
 """How long the program may take to change its way."""
 
@@ -34,6 +38,10 @@ class Stretch:
     way: str
     start: float
     end: float
+
+
+RunRounds = Callable[[int, Path], list[Stretch]]
+"""Runs the program once, for this many rounds and with its results in this folder."""
 
 
 class Control:
@@ -79,33 +87,28 @@ def _histogram() -> HdrHistogram:
     return HdrHistogram(LOWEST_US, HIGHEST_US, SIGNIFICANT_DIGITS)
 
 
-def report(ways: Sequence[str], stretches: Sequence[Stretch], folder: Path, least_rps: float) -> bool:
-    """Print a line for each way, with ratios to the first: requests/s to those of the same round, latencies of all
-    rounds together. True if the second way has that many of the first one's requests/s, in the median."""
+def compare(ways: Sequence[str], run: RunRounds, at_least: float, options: argparse.Namespace) -> int:
+    """Print the second way's requests/s relative to the first's in the same round, and its latencies relative to the
+    first's in all rounds together. Return the exit code."""
+    base, other = ways
+    ratio = paired.Ratio(f"requests/s of {other} to {base}", at_least=at_least)
     latencies = {way: _histogram() for way in ways}
-    rates: dict[tuple[int, str], list[float]] = defaultdict(list)
-    for start, end, second in seconds_of(folder):
-        for stretch in stretches:
-            if stretch.start + SETTLE_S <= start and end <= stretch.end:
-                latencies[stretch.way].add(second)
-                rates[stretch.round, stretch.way].append(second.get_total_count() / (end - start))
-    good = True
-    for way in ways:
-        ratios = [
-            statistics.mean(found) / statistics.mean(rates[number, ways[0]])
-            for (number, other), found in rates.items()
-            if other == way and (number, ways[0]) in rates
-        ]
-        middle = statistics.median(ratios)
-        error = statistics.stdev(ratios) / math.sqrt(len(ratios)) if len(ratios) > 1 else math.inf
-        tail = "  ".join(f"p{share:g} {_ratio(latencies, ways[0], way, share)}" for share in (50, 99, 99.9))
-        verdict = ""
-        if way == ways[1]:
-            good = middle >= least_rps
-            verdict = f"  requests/s {'ok' if good else 'MISSED'} ≥ {least_rps}"
-        mean = statistics.mean(ratios)
-        print(f"  {way:14s} requests/s {middle:.3f} (mean {mean:.3f} ± {error:.3f})  {tail}{verdict}", flush=True)
-    return good
+    runs = paired.until_decided([ratio], options) if options.pairs is None else [0]
+    for _ in runs:
+        rates: dict[tuple[int, str], list[float]] = defaultdict(list)
+        with tempfile.TemporaryDirectory() as folder:
+            stretches = run(options.pairs or ROUNDS_PER_RUN, Path(folder))
+            for start, end, second in seconds_of(Path(folder)):
+                for stretch in stretches:
+                    if stretch.start + SETTLE_S <= start and end <= stretch.end:
+                        latencies[stretch.way].add(second)
+                        rates[stretch.round, stretch.way].append(second.get_total_count() / (end - start))
+        for (number, way), found in rates.items():
+            if way == other and (number, base) in rates:
+                ratio.add(statistics.mean(found) / statistics.mean(rates[number, base]))
+    print(ratio)
+    print("  ".join(f"p{share:g} {_ratio(latencies, base, other, share)}" for share in (50, 99, 99.9)))
+    return paired.exit_code([ratio])
 
 
 def _ratio(latencies: dict[str, HdrHistogram], base: str, way: str, share: float) -> str:
