@@ -23,6 +23,7 @@ from confman_tui.clients.tls import http2_context, make_context
 from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.core.secret import Secret
+from confman_tui.core.text.numbers import plural_s
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.metrics.stalls import StallMeter
 from confman_tui.load.operations.mix import request_factories, weighted_mix
@@ -235,7 +236,7 @@ def context_from_variables(variables: Mapping[str, str], host: str, *, reads: bo
     missing = [name for name in needed if not variables.get(name, "").strip()]
     if missing:
         raise UsageError(
-            f"These user classes need the environment variable{'s' if len(missing) > 1 else ''} "
+            f"These user classes need the environment variable{plural_s(len(missing))} "
             f"{', '.join(missing)}: BENCH_API_KEY is Confman's key, BENCH_KEY_REGISTRY_FILE a JSON list of the keys "
             "to read, BENCH_NAMESPACES the namespaces to write to, a JSON list or separated by commas."
         )

@@ -15,6 +15,7 @@ from confman_tui.clients.leader_requests import StoppedError, unless_stopped
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.errors import ClusterError
 from confman_tui.core.event_loop import threadsafe
+from confman_tui.core.text.numbers import plural_s
 from confman_tui.history.finding import Finding
 from confman_tui.history.write_verdict import StopCause
 from confman_tui.load.engine import Engine
@@ -247,7 +248,7 @@ class Session:
 
     def _stop_load(self) -> None:
         in_flight = self.engine.health().in_flight
-        self.report_phase(Phase.STOPPING, f"{in_flight} request{'s' if in_flight != 1 else ''} in flight")
+        self.report_phase(Phase.STOPPING, f"{in_flight} request{plural_s(in_flight)} in flight")
         self.engine.stop_run(within_s=None if self.final_checks.stop_cause is None else STOP_ON_QUIT_WITHIN_S)
 
     def quit(self) -> None:

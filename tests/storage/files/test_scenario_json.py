@@ -5,6 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
+from confman_tui.clients.metrics.table import SCRAPED_METRICS
 from confman_tui.cluster.node_usage import NodeResources
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.cluster.unobserved import Blindness, Unobserved
@@ -198,7 +199,8 @@ def test_every_key_stays_and_every_value_comes_back(tmp_path):
         holder = document
         for key in filter(None, path.split(".")):
             holder = holder[key][0] if isinstance(holder[key], list) else holder[key]
-        assert set(holder) == set(names.split()), path
+        declared = SCRAPED_METRICS if path == "node_metrics" else ()
+        assert set(holder) == {*names.split(), *declared}, path
     back, whole = read_summary(file)
     assert back == replace(
         saved, outcome=replace(saved.outcome, files=()), findings=tuple(map(worded, findings_of(saved)))
