@@ -4,6 +4,9 @@ It is a separate process because each poll and each probe keeps the interpreter 
 load's process, ten users' requests would wait for that forty times a second, which would determine their p99. All times
 are taken here, so that pauses of the program can't falsify them.
 
+Each poll goes through `ObserverService._on_poll` to the program. Both sides feed the polls to a `ViewMachine` of their
+own: this one only to decide how fast to poll and where to probe.
+
 Started by `confman_tui.observer.client` only; it ends when its standard input is closed.
 """
 
@@ -81,7 +84,7 @@ class ObserverService:
         self._clock = clock
         self._set_batch_scheduling = set_batch_scheduling
         self._outbox = Outbox(send)
-        self._pace = options.pace
+        self._intervals = options.pace
         self._view_machine = ViewMachine(options.membership or options.nodes)
         self._run_in_progress = False
         self._run_probe_s = 0.0
@@ -92,7 +95,8 @@ class ObserverService:
         self._probe_write_reporter = ProbeWriteReporter(
             self._outbox, SharedWriteTimes(options.write_times), self._clock, self._poll_faster
         )
-        tls, system = context_for(options.nodes, options.tls), SYSTEMS[options.access.system]
+        tls = context_for(options.nodes, options.tls)
+        system = SYSTEMS[options.access.system]
         timeout_s = options.probe_timeout_s
         self._client = ClusterClient(
             options.api_key,
@@ -108,8 +112,8 @@ class ObserverService:
         self._poller = Poller(
             options.nodes,
             lambda poll: self._on_poll(role_only.complete(poll)),
-            poll_s=self._pace.poll_interval_s(fast=True),
-            deadline_s=self._pace.poll_timeout_s,
+            poll_s=self._intervals.poll_interval_s(fast=True),
+            deadline_s=self._intervals.poll_timeout_s,
             on_late=self._on_late_poll,
             clock=self._clock,
             tls=tls,
@@ -143,24 +147,24 @@ class ObserverService:
             signs or Signs(local_read_sign(system)),
             partial(transport_for, options.access.protocol, tls),
             self._clock,
-            self._pace.poll_timeout_s,
+            self._intervals.poll_timeout_s,
             self._client,
         )
         self._connection_checker = ConnectionChecker(
-            self._poller, options.access.protocol, tls, self._pace.poll_timeout_s
+            self._poller, options.access.protocol, tls, self._intervals.poll_timeout_s
         )
-        self._follower_checker = FollowerChecker(self._client, self._view_machine.names, self._pace.poll_timeout_s)
-        others = self._view_machine.names.aliases
-        self._client.set_aliases(others)
-        self._registers = RegisterWorkloads(options, self._write_target_nodes, self._outbox, self._clock, tls, others)
+        self._follower_checker = FollowerChecker(self._client, self._view_machine.names, self._intervals.poll_timeout_s)
+        aliases = self._view_machine.names.aliases
+        self._client.set_aliases(aliases)
+        self._registers = RegisterWorkloads(options, self._write_target_nodes, self._outbox, self._clock, tls, aliases)
         self._probe = WriteProbe(
             self._client,
             self._probe_write_reporter,
             self._last_write_time,
             self._write_target_nodes if system.facts.followers_may_refuse_writes else self._serving_endpoints,
-            probe_s=self._pace.probe_interval_s(fast=True, running=False),
+            probe_s=self._intervals.probe_interval_s(fast=True, running=False),
             timeout_s=timeout_s,
-            hanging_gap_s=HANGING_WRITE_GAP_S if SYSTEMS[options.access.system].facts.connection_limit else 0.0,
+            hanging_gap_s=HANGING_WRITE_GAP_S if system.facts.connection_limit else 0.0,
             recording=False,
             clock=self._clock,
             run_id=options.run_id,
@@ -182,16 +186,17 @@ class ObserverService:
     async def handle_message(self, message: ToObserver) -> None:
         match message:
             case StartProbe():
-                self._may_write = self._pace.probe_s != 0
+                self._may_write = self._intervals.probe_s != 0
                 self._probe.start()
             case StopProbe():
                 self._may_write = False
                 await self._registers.stop_recovery_tracking()
                 await self._probe.stop()
                 self._outbox.put(ProbeStopped(), at_once=True)
-            case SetWriteLogging(booking, run_probe_s):
+            case SetWriteLogging(enabled, run_probe_s):
                 self._run_probe_s = run_probe_s
-                self._run_in_progress = self._probe.recording = booking
+                self._run_in_progress = enabled
+                self._probe.recording = enabled
                 self._update_intervals()
             case PollFaster(reason):
                 self._poll_faster(reason)
@@ -233,7 +238,8 @@ class ObserverService:
 
     def _serving_endpoints(self) -> Sequence[str]:
         """Return the endpoints that serve clients, preferring those that respond to polls."""
-        membership, responding = self._view_machine.membership, self._view_machine.view(self._clock()).responding
+        membership = self._view_machine.membership
+        responding = self._view_machine.view(self._clock()).responding
         serving = membership.serving or membership.removed or membership.endpoints
         return [url for url in serving if url in responding] or serving
 
@@ -255,12 +261,9 @@ class ObserverService:
     # -- slow and fast polling
 
     def _last_write_time(self) -> float | None:
-        as_needed = self._polling_mode.fast and self._pace.probe_s is None
-        return (
-            self._probe_write_reporter.last_effective_start()
-            if as_needed
-            else self._probe_write_reporter.last_started()
-        )
+        if self._polling_mode.fast and self._intervals.probe_s is None:
+            return self._probe_write_reporter.last_effective_start()
+        return self._probe_write_reporter.last_started()
 
     def _poll_faster(self, reason: str) -> None:
         if self._polling_mode.report_trouble(self._clock(), reason):
@@ -282,15 +285,15 @@ class ObserverService:
 
     def _update_intervals(self) -> None:
         fast = self._polling_mode.fast
-        probe_s = self._pace.probe_interval_s(fast, self._run_in_progress)
-        if self._pace.probe_s is None:
+        probe_s = self._intervals.probe_interval_s(fast, self._run_in_progress)
+        if self._intervals.probe_s is None:
             probe_s = probe_s or self._run_probe_s
         # acknowledgements of probe writes are checked soon after they come
         is_quiet_run = self._run_in_progress and not fast and not probe_s
         self._outbox.max_delay_s = QUIET_REPORT_WITHIN_S if is_quiet_run else REPORT_WITHIN_S
         self._set_batch_scheduling(is_quiet_run)
         self._poller.poll_simultaneously = is_quiet_run
-        self._poller.set_interval(self._pace.poll_interval_s(fast))
+        self._poller.set_interval(self._intervals.poll_interval_s(fast))
         self._probe.set_interval(probe_s)
 
     def _with_member_evidence(self, poll: Poll) -> Poll:
@@ -299,24 +302,26 @@ class ObserverService:
         poll = self._follower_checker.attach(self._connection_checker.attach(poll))
         return self._voter_lists.attach(poll, membership) if self._compares_member_lists else poll
 
+    def _update_polling_mode(self, poll: Poll, view: ClusterView, *, changed: bool) -> None:
+        last_start = self._probe_write_reporter.last_started() or 0.0
+        last_acked_start = self._probe_write_reporter.last_acknowledged_start()
+        switched = self._polling_mode.record_poll(poll, changed)
+        if not switched and not self._recovering_nodes:
+            switched = self._polling_mode.tick(view.at, view, last_start, last_acked_start)
+        if switched:
+            self._on_polling_mode_changed()
+
     def _on_poll(self, poll: Poll) -> None:
+        """Update the view, start the probe writes, checks and scrapes that it calls for, and pass the poll on."""
         if poll.kind is PollKind.NOT_SENT:
             self._outbox.put(NodePolled(poll))
             return
         poll = poll if poll.kind.is_refusal else self._with_member_evidence(poll)
         was_refusing = self._view_machine.is_refusing(poll.node)
         facts = self._view_machine.apply(poll)
-        now = self._clock()
-        view = self._view_machine.view(now)
-        started, acknowledged = (
-            self._probe_write_reporter.last_started() or 0.0,
-            self._probe_write_reporter.last_acknowledged_start(),
-        )
-        changed = self._polling_mode.record_poll(poll, bool(facts) if was_refusing else self._view_machine.changed)
-        # At the start, the health waits for each node's first check, whose result comes with a later poll.
-        needs_fast_polls = bool(self._recovering_nodes) or self._checker.expects_first_result(now)
-        if changed or (not needs_fast_polls and self._polling_mode.tick(now, view, started, acknowledged)):
-            self._on_polling_mode_changed()
+        view = self._view_machine.view(self._clock())
+        # the end of a refusal changes the node's state, but is no sign of trouble by itself
+        self._update_polling_mode(poll, view, changed=bool(facts) if was_refusing else self._view_machine.changed)
         for fact in facts:
             if fact.kind is FactKind.LEADER_SERVING and view.write_endpoint is not None:
                 self._probe.write_now(view.write_endpoint)

@@ -66,8 +66,11 @@ TICK_S = 0.25
 """Seconds between ticks of the app's timer, which redraws gauges and counters."""
 MAX_STEADY_REDRAW_GAP_S = 1.2
 """Longest time between redraws under steady load, when the TUI draws once per sample so as not to delay requests."""
-TIMELINE_TICKS, SECOND_TICKS, IDLE_TICKS = 2, 4, 8
-"""Ticks between redraws: of the timeline while it changes, of all panes (one second), and of charts while idle."""
+SECOND_TICKS = 4
+TIMELINE_TICKS = 2
+"""Ticks between redraws of the timeline while it changes."""
+IDLE_TICKS = 8
+"""Ticks between redraws of the charts while the session is idle."""
 ACTIONS_THAT_TAKE_LETTERS = frozenset(
     ("overrides", "capacity", "sweep", "drill", "experiment", "hunt", "fault", "history", "search", "palette", "theme")
 )
@@ -179,19 +182,21 @@ class ConfmanApp(
     # -- events and time --------------------------------------------------------------------------------------------
 
     def on_events_arrived(self, message: EventsArrived) -> None:
-        urgent = sampled = False
+        """Apply the waiting events to the state and the history, and redraw once for all of them."""
+        is_urgent = False
+        has_sample = False
         for at, event in self.take_events():
             self.history.apply(event)
-            urgent = updates.apply(self.state, event, at) or urgent
-            sampled = sampled or isinstance(event, SampleRecorded)
+            is_urgent |= updates.apply(self.state, event, at)
+            has_sample |= isinstance(event, SampleRecorded)
             self.window_fitter.apply(event, self.state)
             with self.containing_bugs():
                 self.announce(with_shown_name(event, self.state))
         if self.session_ended:
             self.close_app()
-        elif urgent:
+        elif is_urgent:
             self.draw_soon()
-        elif sampled:
+        elif has_sample:
             # All at once: with text and graphs apart, Textual would compose and write the screen three times, and
             # requests of the load wait for this thread each time.
             self.draw(Panes.CHARTS)
@@ -256,25 +261,25 @@ class ConfmanApp(
         return self.state.steady and self.quit_started_at is None
 
     def _tick(self) -> None:
+        """Redraw what changes with time alone: at each tick while something is going on, else once per second. In a
+        steady run, the samples cause the redraws, and a tick only steps in if one is overdue."""
         self._ticks += 1
-        steady = self.draws_once_per_second
-        moving = not steady and (
-            self.state.busy or self.state.open_downtime is not None or self.quit_started_at is not None
-        )
-        if self.state.ongoing_election is not None and self.election_view is not None:
-            moving = True
-        full_second = self._ticks % SECOND_TICKS == 0
-        # during a steady run, each new second is drawn when it comes
-        due = full_second and not (steady and self.event_loop_time() - self._text_drawn_at < MAX_STEADY_REDRAW_GAP_S)
-        if moving or due:
+        is_steady = self.draws_once_per_second
+        is_active = self.state.busy or self.state.open_downtime is not None or self.quit_started_at is not None
+        shows_election = self.state.ongoing_election is not None and self.election_view is not None
+        is_changing = (is_active and not is_steady) or shows_election
+        is_full_second = self._ticks % SECOND_TICKS == 0
+        awaits_sample = is_steady and self.event_loop_time() - self._text_drawn_at < MAX_STEADY_REDRAW_GAP_S
+        is_due = is_full_second and not awaits_sample
+        if is_changing or is_due:
             self.on_events_arrived(EventsArrived(draw_gauges=True))
         self.enforce_quit_timeout()
-        if full_second:
+        if is_full_second:
             self.session.report_tui_lag(self._lag.worst())
         if self.frozen_frame is None and not self.session_ended:
-            if due and (self.state.busy or self._ticks % IDLE_TICKS == 0):
+            if is_due and (self.state.busy or self._ticks % IDLE_TICKS == 0):
                 self.draw(Panes.CHARTS)
-            elif moving and self._ticks % TIMELINE_TICKS == 0:
+            elif is_changing and self._ticks % TIMELINE_TICKS == 0:
                 self.draw(Panes.TIMELINE)
 
     def on_dashboard_layout_changed(self) -> None:
