@@ -75,14 +75,14 @@ class RunContext:
     """The state shared by all users of one `locust.env.Environment`. Only their thread changes it."""
 
     def __init__(
-        self, plan: RunPlan, board: TargetBoard, observer: OperationSink | None = None, *, stock: bool = False
+        self, plan: RunPlan, board: TargetBoard, history: OperationSink | None = None, *, stock: bool = False
     ) -> None:
-        """``observer`` records the start and end of every write. ``stock`` means that Locust's own ``locust`` command
+        """``history`` records the start and end of every write. ``stock`` means that Locust's own ``locust`` command
         runs the users: their classes then set the write share and think time, and redirects may lead to any node."""
         self.plan = plan
         self.board = board
         """Holds the current leader and the nodes that requests may go to."""
-        self.observer = observer
+        self.history = history
         self.stock = stock
         self.count_request: RequestCounter | None = None
         """Replaces Locust's costly request event in a run without a locustfile, where nobody else can listen to it."""
@@ -104,11 +104,11 @@ class RunContext:
         self.stalls = StallMeter()
         self.schedule = Schedule(plan.rate) if plan.rate is not None else None
         """When requests are due in an open loop; None in a closed loop."""
-        self.writes = WriteMaker(plan, digests=observer is not None)
+        self.writes = WriteMaker(plan, digests=history is not None)
         self.reads = seeded_key_reads(plan)
         """One prepared read request for each seeded key."""
         self.value_check = (
-            None if observer is None or plan.check_values == "off" else ValueCheck(plan, self.reads, observer)
+            None if history is None or plan.check_values == "off" else ValueCheck(plan, self.reads, history)
         )
         self.request_factories = request_factories(plan, self.reads, self.writes)
         self.next_request = weighted_mix(self.request_factories, plan.workload.mix)
@@ -121,7 +121,7 @@ class RunContext:
             self.max_body_bytes += max(1, plan.key_space.listed_count) * (
                 plan.payload_bytes * 3 // 2 + _OVERHEAD_BYTES_PER_LISTED_KEY
             )
-        self._report_trouble: Callable[[str], None] | None = getattr(observer, "trouble", None)
+        self._report_trouble: Callable[[str], None] | None = getattr(history, "trouble", None)
         self._trouble_reported_at = 0.0
         self.stopping = False
         """Whether the run is ending: users begin no request and stop waiting for a leader. Set by `stop`."""
@@ -176,7 +176,7 @@ class RunContext:
             self.schedule.set_rate(rate, now())
 
     def report_trouble(self, at: float, description: str) -> None:
-        """Tell `observer` about a stalled request or a failure that suggests an outage, at most 20 times a second."""
+        """Tell `history` about a stalled request or a failure that suggests an outage, at most 20 times a second."""
         if self._report_trouble is not None and at - self._trouble_reported_at >= _MIN_TROUBLE_INTERVAL_S:
             self._trouble_reported_at = at
             self._report_trouble(description)

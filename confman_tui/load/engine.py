@@ -1,7 +1,11 @@
-"""The load engine: one thread that owns gevent's hub and every run of Locust, driven from other threads. No method of
-Locust's runners is thread-safe. So commands go into a queue that a greenlet of the engine's thread empties when it is
-woken, and results come back through futures, callbacks on the engine's thread and frozen snapshots. Call
-`prepare_locust` on the main thread first."""
+"""The load engine: one thread that owns gevent's hub and every run of Locust, driven from other threads.
+
+No method of Locust's runners is thread-safe. So each public method only puts a command into a queue, and wakes the
+engine's thread to carry it out. A long command, such as a run or the wait for workers, is a job: it gets a greenlet and
+a future, and there is only one at a time. Samples come back through a callback on the engine's thread.
+
+`_begin_run` chooses where the users are: on this thread (`Run`), in workers (`DistributedRun`), or in the processes of
+a locustfile (`LocustfileRun`). Call `prepare_locust` on the main thread first."""
 
 from __future__ import annotations
 
@@ -72,12 +76,12 @@ class Engine:
         self._started.wait()
 
     def run(
-        self, plan: RunPlan, *, on_sample: Callable[[SecondSample], None], observer: OperationSink | None = None
+        self, plan: RunPlan, *, on_sample: Callable[[SecondSample], None], history: OperationSink | None = None
     ) -> Future[RunOutcome]:
-        """Run ``plan``. ``on_sample`` and ``observer`` (which records writes) are called on the engine's thread and
+        """Run ``plan``. ``on_sample`` and ``history`` (which records writes) are called on the engine's thread and
         must not block. The future gives the outcome, even of a stopped run; use `stop_run` to cancel. It raises
         `EngineBusyError` during another run, `EngineClosedError` after `close`, or the error that broke the run."""
-        return self._submit(partial(self._begin_run, plan, on_sample, observer))
+        return self._submit(partial(self._begin_run, plan, on_sample, history))
 
     @property
     def thread_id(self) -> int | None:
@@ -152,7 +156,9 @@ class Engine:
         if ended:
             self._logs.remove()
             # gevent keeps an ended thread's frame, and so this object, for ever. That must not include its callers.
-            self.on_trouble, self._master, self._locustfile_run = lambda message: None, None, None
+            self.on_trouble = lambda message: None
+            self._master = None
+            self._locustfile_run = None
         return ended
 
     def _submit(self, begin: Callable[[], Callable[[], _T]]) -> Future[_T]:
@@ -174,6 +180,10 @@ class Engine:
 
     # from here on: the engine's thread
 
+    @property
+    def _has_job(self) -> bool:
+        return self._run is not None or self._waiting_for_workers
+
     def _thread_main(self) -> None:
         import gevent
         from gevent.event import Event
@@ -189,7 +199,7 @@ class Engine:
             self._wakeup_watcher = wake
         self._started.set()
         try:
-            while not (self._closing and self._run is None and not self._waiting_for_workers and not self._commands):
+            while self._has_job or self._commands or not self._closing:
                 woken.wait()
                 woken.clear()
                 while self._commands:
@@ -199,7 +209,8 @@ class Engine:
         finally:
             with self._lock:
                 self._wakeup_watcher = None
-                remaining, self._commands = self._commands, deque()
+                remaining = self._commands
+                self._commands = deque()
             for command in remaining:
                 command()
             if self._master is not None:
@@ -227,7 +238,7 @@ class Engine:
         try:
             if self._closing:
                 raise EngineClosedError("the load engine has ended")
-            if self._run is not None or self._waiting_for_workers:
+            if self._has_job:
                 raise EngineBusyError("a run is already in progress")
             job = begin()
         except Exception as error:
@@ -239,7 +250,8 @@ class Engine:
         from confman_tui.load.workers.master_side.master import Master
 
         if self._master is None or self._master.plan != plan:
-            former, self._master = self._master, None
+            former = self._master
+            self._master = None
             if former is not None:
                 former.close()
             self._master = Master(plan, lambda message: self.on_trouble(message))
@@ -268,23 +280,23 @@ class Engine:
         return partial(self._locustfile_run.load, plan, registry_file, arguments)
 
     def _begin_run(
-        self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None
+        self, plan: RunPlan, on_sample: Callable[[SecondSample], None], history: OperationSink | None
     ) -> Callable[[], RunOutcome]:
         if plan.workload.locustfile:
             assert self._locustfile_run is not None, "load_locustfile comes first"
-            self._locustfile_run.attach(plan, on_sample, observer)
+            self._locustfile_run.attach(plan, on_sample, history)
             self._run = self._locustfile_run
         elif plan.workers == 0:
             from confman_tui.load.run import Run
 
-            self._run = Run(plan, self._target_board, on_sample, observer)
+            self._run = Run(plan, self._target_board, on_sample, history)
         else:
             from confman_tui.load.workers.master_side.master_run import DistributedRun
 
             master = self._master
             if master is None or master.plan.size != plan.workers:
                 master = self._get_or_create_master(WorkerPlan(plan.workers))
-            self._run = DistributedRun(plan, self._target_board, on_sample, observer, master)
+            self._run = DistributedRun(plan, self._target_board, on_sample, history, master)
         return cast(Callable[[], RunOutcome], self._run.execute)
 
     def _spawn_for_future(self, function: Callable[[], Any], future: Future[Any]) -> None:
@@ -292,7 +304,8 @@ class Engine:
         from gevent.util import wrap_errors
 
         def end(greenlet: Any) -> None:
-            self._run, self._waiting_for_workers = None, False
+            self._run = None
+            self._waiting_for_workers = False
             if isinstance(greenlet.value, BaseException):
                 future.set_exception(greenlet.value)
             else:

@@ -1,4 +1,9 @@
-"""One run of Locust, from its first user to its last request; lives on the engine's thread."""
+"""One run of Locust, from its first user to its last request; lives on the engine's thread.
+
+Locust starts the users, and each of them reports its finished requests to the `Recorder`. Two greenlets run beside
+them: `_sample_each_second` closes the recorder's second, which `RunTotals` turns into a `SecondSample`, and `_tick`
+watches for lag and stalled requests. When the time is up or the run is stopped, no further request begins, those in
+flight are waited for, and a last sample is taken."""
 
 from __future__ import annotations
 
@@ -6,7 +11,7 @@ import time
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from math import inf
-from typing import Any
+from typing import Any, NamedTuple
 
 import gevent
 from locust.env import Environment
@@ -40,6 +45,7 @@ LONGEST_REQUEST_S = CONNECTION_TIMEOUT_S + REQUEST_TIMEOUT_S
 """The default time limit of a request that is not redirected. Stopping a run waits this long, plus `STOP_GRACE_S`."""
 SHORTEST_SAMPLE_S = 0.001
 """A run's last sample is left out if it is shorter than this and has no requests."""
+_DRAIN_CHECK_INTERVAL_S = 0.002
 _MAX_SPAWN_RATE = 5000
 """The most users that are started per second: creating one takes some 30 µs on gevent's event loop."""
 
@@ -54,6 +60,17 @@ class EngineDefect(RuntimeError):
     """A bug in the engine itself: the run's metrics can't be trusted."""
 
 
+class Moment(NamedTuple):
+    """A time on the clock, with the CPU time that the load's thread has used until then."""
+
+    at: float
+    thread_cpu_s: float
+
+    @classmethod
+    def now(cls) -> Moment:
+        return cls(now(), time.thread_time())
+
+
 class Run(BaseRun):
     """A load run in this process. Call `execute` once, in a greenlet, and other methods on the same thread."""
 
@@ -65,14 +82,14 @@ class Run(BaseRun):
         plan: RunPlan,
         target_board: TargetBoard,
         on_sample: Callable[[SecondSample], None],
-        observer: OperationSink | None,
+        history: OperationSink | None,
     ) -> None:
         super().__init__()
         self._plan = plan
         self._on_sample = on_sample
-        self._context = context.RunContext(plan, target_board, observer)
-        self._settle_write_log: Callable[[], None] = getattr(observer, "settle", lambda: None)
-        """The observer's optional ``settle``, which processes its pending writes; called several times a second."""
+        self._context = context.RunContext(plan, target_board, history)
+        self._settle_write_log: Callable[[], None] = getattr(history, "settle", lambda: None)
+        """The history's optional ``settle``, which processes its pending writes; called several times a second."""
         self._stopped_early = False
         self._drain_limit_s = inf
         """The longest wait for requests in flight after a stop, even if their own timeouts are longer."""
@@ -89,7 +106,10 @@ class Run(BaseRun):
     def health(self) -> EngineHealth:
         """The run's current state; safe to read from any thread."""
         return EngineHealth(
-            self.began is not None, self._context.stopping, self._user_count, len(self._context.in_flight)
+            running=self.began is not None,
+            stopping=self._context.stopping,
+            users=self._user_count,
+            in_flight=len(self._context.in_flight),
         )
 
     def stop(self, within_s: float | None = None) -> None:
@@ -107,18 +127,18 @@ class Run(BaseRun):
         self._requested_users = users
 
     def _apply_requested_users(self) -> None:
-        users = self._requested_users
+        wanted = self._requested_users
         numbers = self._context.user_numbers
-        if users is None or self._runner.state != STATE_RUNNING or not numbers.have_all_started:
+        if wanted is None or self._runner.state != STATE_RUNNING or not numbers.have_all_started:
             return
         self._requested_users = None
-        self._max_user_count = len(numbers.share_of(users))
+        self._max_user_count = len(numbers.share_of(wanted))
         with suppress(UsageError):  # only on a remote worker, whose requests then fail with this cause
             raise_open_file_limit(self._max_user_count, len(self._context.board.current.nodes))
-        self._runner.spawn_users({user_class(self._plan.write_share).__name__: numbers.resize(users)})
+        self._runner.spawn_users({user_class(self._plan.write_share).__name__: numbers.resize(wanted)})
 
     def execute(self) -> RunOutcome:
-        """Run to the end. Re-raises an error from a greenlet of the run, from ``on_sample`` or from the observer."""
+        """Run to the end. Re-raises an error from a greenlet of the run, from ``on_sample`` or from the history."""
         plan = self._plan
         environment = new_environment([user_class(plan.write_share)], longest_request_s(plan))
         environment.stats = BatchedStats()
@@ -158,7 +178,8 @@ class Run(BaseRun):
 
     def _run_users(self, environment: Any) -> RunOutcome:
         """Start the users and, at the run's end, wait for their requests, take the last sample, and return totals."""
-        plan, started = self._plan, now()
+        plan = self._plan
+        started = now()
         recorder = self._recorder = Recorder(started)
         totals = self._totals = RunTotals(started, plan.warmup_s)
         seconds = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
@@ -169,13 +190,13 @@ class Run(BaseRun):
         self._runner.start(plan.users, spawn_rate=spawn_rate(plan.users))
         self._runner.spawning_greenlet.link_exception(lambda dead: self._fail(dead.exception))
         self._stop_requested.wait(None if seconds is None else started + seconds - now())
-        cpu, ended = self._drain_and_stop(environment, sampling, self._runner.quit)
+        end = self._drain_and_stop(environment, sampling, self._runner.quit)
         if self._fatal_error is not None:
             raise self._fatal_error
-        if recorder.pending_requests or ended - recorder.second_start >= SHORTEST_SAMPLE_S:
-            self._take_sample(ended, cpu)
+        if recorder.pending_requests or end.at - recorder.second_start >= SHORTEST_SAMPLE_S:
+            self._take_sample(end)
         counted = environment.stats.total.num_requests
-        outcome = totals.outcome(ended, stopped_early=self._stopped_early)
+        outcome = totals.outcome(end.at, stopped_early=self._stopped_early)
         # Locust's statistics were reset when the warm-up ended; before, they count what the outcome leaves out
         expected = outcome.requests if totals.warmup_over else totals.requests
         if counted != expected:
@@ -184,26 +205,27 @@ class Run(BaseRun):
 
     def _drain_and_stop(
         self, environment: Any, sampling_greenlets: list[Any], stop_users: Callable[[], None]
-    ) -> tuple[float, float]:
-        """Wait for requests in flight and stop the users. Return (thread CPU time, clock time) at the run's end."""
+    ) -> Moment:
+        """Wait for requests in flight and stop the users. Return the moment at which the run has ended."""
         self._context.stop()
         drained = self._wait_for_requests()
         gevent.killall(sampling_greenlets)
-        at_drain = time.thread_time(), now()
+        at_drain = Moment.now()
         # only sleeping users and requests over their limit are left: cut them off
         environment.stop_timeout = 0.0
         stop_users()
-        return at_drain if drained else (time.thread_time(), now())
+        return at_drain if drained else Moment.now()
 
     def _wait_for_requests(self) -> bool:
         """Wait for the requests in flight; return False on a timeout. This precedes Locust's ``stop``, which inspects
         the stack and so blocks the event loop for about 25 ms, longer than most runs' max latency."""
-        begun, longest = now(), longest_request_s(self._plan)
+        begun = now()
+        longest = longest_request_s(self._plan)
         while self._context.in_flight:
             limit = min(longest, LONGEST_REQUEST_S) if self._stopped_early else longest
             if now() >= begun + min(limit + STOP_GRACE_S, self._drain_limit_s):
                 break
-            gevent.sleep(0.002)
+            gevent.sleep(_DRAIN_CHECK_INTERVAL_S)
         return not self._context.in_flight
 
     def _sample_each_second(self, started: float) -> None:
@@ -215,28 +237,31 @@ class Run(BaseRun):
             if self._plan.duration_s is not None and number == self._plan.warmup_s + self._plan.duration_s:
                 # the last requests end within milliseconds as a rule: part of this second, not a sample of their own
                 gevent.sleep(LAST_SECOND_EXTENSION_S)
-            self._take_sample(now(), time.thread_time())
+            self._take_sample(Moment.now())
 
-    def _close_second(self, at: float, thread_cpu_s: float) -> SecondCounts:
-        """End the current one-second sample at the time ``at``, and return its request counts, CPU use and lag."""
-        seconds = at - self._recorder.second_start
-        share = (thread_cpu_s - self._last_thread_cpu_s) / seconds if seconds > 0 else 0.0
-        self._last_thread_cpu_s = thread_cpu_s
-        lag, self._lag_s = self._lag_s, 0.0
-        return self._recorder.close_second(at, self._context, users=self._user_count, engine_cpu=share, hub_lag_s=lag)
+    def _close_second(self, end: Moment) -> SecondCounts:
+        """End the current second, and return its request counts, CPU use and lag."""
+        seconds = end.at - self._recorder.second_start
+        cpu_share = (end.thread_cpu_s - self._last_thread_cpu_s) / seconds if seconds > 0 else 0.0
+        counts = self._recorder.close_second(
+            end.at, self._context, users=self._user_count, engine_cpu=cpu_share, hub_lag_s=self._lag_s
+        )
+        self._last_thread_cpu_s = end.thread_cpu_s
+        self._lag_s = 0.0
+        return counts
 
-    def _take_sample(self, at: float, thread_cpu_s: float) -> None:
+    def _take_sample(self, end: Moment) -> None:
         totals = self._totals
-        was_warm = totals.warmup_over
-        sample = totals.add(self._close_second(at, thread_cpu_s))
+        was_in_warmup = not totals.warmup_over
+        sample = totals.add(self._close_second(end))
         self._stall_threshold_s = totals.stall_threshold_s
-        if totals.warmup_over and not was_warm:
+        if was_in_warmup and totals.warmup_over:
             # no request can end between the cut and this line: neither yields to the hub
             self._runner.stats.reset_all()
         self._publish_sample(sample)
 
     def _tick(self) -> None:
-        """At each tick, note the event-loop lag, flush the observer's write queue, and report stalled requests."""
+        """At each tick, note the event-loop lag, flush the history's write queue, and report stalled requests."""
         for at, lag_s in ticks():
             self._lag_s = max(self._lag_s, lag_s)
             if not self._context.stopping:

@@ -49,8 +49,8 @@ from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 from confman_tui.settings.workload import OperationKind, Workload
 from confman_tui.systems.plugins.guard import PluginCallError
 
-READ_NAME = LOCUST_ROWS[OperationKind.GET][1]
-WRITE_NAME = LOCUST_ROWS[OperationKind.PUT][1]
+_, READ_NAME = LOCUST_ROWS[OperationKind.GET]
+_, WRITE_NAME = LOCUST_ROWS[OperationKind.PUT]
 NETWORK_TIMEOUT_S = REQUEST_TIMEOUT_S
 MAX_REDIRECTS = 2
 """The redirect limit for subclasses that let Locust's own client follow redirects."""
@@ -87,6 +87,7 @@ class ConfmanUser(FastHttpUser):
         apply_plan(self, shared)
         super().__init__(environment)
         self.shared: RunContext = shared
+        """What all users of the run have in common."""
         self.number = shared.user_numbers.allocate()
         shared.node_getters[self.number] = lambda: self.node
         options = client_options(self, shared)
@@ -100,20 +101,21 @@ class ConfmanUser(FastHttpUser):
         """When the current request began, by `time.perf_counter`."""
         self._begun_unix_time = 0.0
         self.failure: RequestFailure | None = None
-        self.due = self.late_s = 0.0
+        self.due = 0.0
+        self.late_s = 0.0
         """Open loop: ``due`` is when the request was due, and ``late_s`` how many seconds later it began."""
         self._back_off_s = 0.0
         """The back-off after the latest request, if that failed. It counts towards the think time."""
         self._waiter: Any = None
         """Open loop: this user's place in the queue while it waits."""
         self._next_request = shared.next_request
-        if shared.stock:
-            self._next_request = weighted_mix(
-                shared.request_factories, Workload.put_get(min(1.0, max(0.0, self.write_share))).mix
-            )
+        self._think_range_s = shared.plan.wait_s
+        if shared.stock:  # under the ``locust`` command, the class says what to send
+            workload = Workload.put_get(min(1.0, max(0.0, self.write_share)))
+            self._next_request = weighted_mix(shared.request_factories, workload.mix)
+            self._think_range_s = self.pause_between_s
         else:
             self.tasks = [ConfmanUser._send_until_stopped]
-        self._think_range_s = self.pause_between_s if shared.stock else shared.plan.wait_s
 
     @property
     def redirect(self) -> Redirect | None:
@@ -159,10 +161,15 @@ class ConfmanUser(FastHttpUser):
 
     @task
     def one_request(self) -> None:
-        """Send the workload's next request, report its result to Locust, and back off if it failed."""
+        """Send the workload's next request, report its result to Locust, and back off if it failed.
+
+        Every request passes through here, and each further call would lower the highest rate. So the steps are
+        paragraphs of one function."""
         shared = self.shared
         if shared.stopping:
             raise StopUser
+
+        # Choose the time, the request and the node.
         schedule = shared.schedule
         due = self._wait_until_due(schedule) if schedule is not None else None
         try:
@@ -175,6 +182,8 @@ class ConfmanUser(FastHttpUser):
         node = route(shared.board.current, self.number) or self._wait_for_node(route)
         if node is None:
             return
+
+        # Record its start.
         started = now()
         shared.in_flight[self.number] = started
         shared.stalls.on_request_sent(self.number, started)
@@ -183,13 +192,15 @@ class ConfmanUser(FastHttpUser):
         if write is not None:
             self.write = write
             write.started = started
-            if shared.observer is not None:
-                shared.observer.started(started)
+            if shared.history is not None:
+                shared.history.started(started)
         self.node = node
         self.due = due or 0.0
         self.late_s = late_s or 0.0
         self._begun_unix_time = time.time()
         self.begun = time.perf_counter()
+
+        # Send it, and report its end.
         try:
             failure = self._sender.send(node, prepared, limit_s)
         except BaseException as error:
@@ -210,7 +221,9 @@ class ConfmanUser(FastHttpUser):
             return
         kind = OperationKind.PUT if shared.plan.write_share else OperationKind.GET
         if shared.count_request is not None:
-            shared.count_request(kind, 0, 0, failure, node, member=None, late_us=None, redirect_us=None)
+            shared.count_request(
+                kind, took_ms=0, body_bytes=0, failure=failure, node=node, member=None, late_us=None, redirect_us=None
+            )
         else:
             request_type, name = LOCUST_ROWS[kind]
             self.client.request_event.fire(
@@ -219,6 +232,7 @@ class ConfmanUser(FastHttpUser):
         self._back_off(shared.write_route, node)
 
     def _handle_failure(self, failure: RequestFailure, route: Route, started: float) -> None:
+        """Let the balancer avoid the node and, in a closed loop, back off."""
         shared = self.shared
         failed_at = now()
         if shared.stopping:
@@ -242,6 +256,7 @@ class ConfmanUser(FastHttpUser):
         return balancer.would_use(targets, self.number, node) if balancer else route(targets, self.number) == node
 
     def _report_request_end(self, kind: OperationKind, due: float | None, failure: RequestFailure | None) -> None:
+        """Report the request to the stall meter, the history, the check of values, and the statistics."""
         took_s = time.perf_counter() - self.begun
         shared = self.shared
         sender = self._sender
@@ -259,8 +274,8 @@ class ConfmanUser(FastHttpUser):
                 shared.limit_error_text(failure)
             if failure.cause in _OUTAGE_CAUSES:
                 shared.report_trouble(ended, f"a request failed: {shown_error_text(str(failure))}")
-        if write is not None and shared.observer is not None:
-            shared.observer.ended(write.as_operation(ended, sender.node, failure, due, self.number))
+        if write is not None and shared.history is not None:
+            shared.history.ended(write.as_operation(ended, sender.node, failure, due, self.number))
         value_check = shared.value_check
         if value_check is not None and (failure is not None or value_check.samples_successes):
             value_check.on_response(sender.prepared, sender.body, failure, sender.node, ended - took_s, ended)

@@ -125,7 +125,7 @@ def engine_runs(options: argparse.Namespace) -> paired.Ratio:
     def run(engine: Engine, book: HistoryRecorder | None) -> tuple[float, float]:
         cpu_before = time.process_time()
         # without a book nothing is reported and no digest is made
-        future = engine.run(plan, on_sample=lambda sample: None, observer=book)
+        future = engine.run(plan, on_sample=lambda sample: None, history=book)
         while not future.done():
             time.sleep(0.2)
             if book is not None:

@@ -281,7 +281,7 @@ async def feed(kind: str, seconds: int, rate: int, verified: int) -> dict[str, A
         printer(ScenarioStarted(plan.scenario, clock.now, plan.users, plan.duration_s, 100, 1024))
         used["before"] = now_mb()
         with run.recording() as recorded:
-            future = engine.run(recorded, on_sample=run.post_sample, observer=monitor.recorder)
+            future = engine.run(recorded, on_sample=run.post_sample, history=monitor.recorder)
             outcome = await asyncio.wrap_future(future)
             run.outcome = outcome
         used["after_run"], used["peak_run"] = now_mb(), peak_mb()

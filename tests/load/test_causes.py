@@ -34,7 +34,7 @@ def test_a_write_that_fails(engine, server, tmp_path, mode, cause, text, row, fa
     server.control(mode=mode)
     engine.set_targets(server.url, (server.url,))
     book = Book()
-    outcome = run_until_written(engine, plan(users=3, csv_prefix=tmp_path / "run"), 4, observer=book)
+    outcome = run_until_written(engine, plan(users=3, csv_prefix=tmp_path / "run"), 4, history=book)
     assert outcome.requests == outcome.failures == outcome.writes_failed > 3
     assert outcome.failures_by_cause == {cause: outcome.requests}
     port = server.url.rpartition(":")[2]
@@ -63,7 +63,7 @@ def test_refused_connections_do_not_spin(engine):
         url = f"http://127.0.0.1:{closed.getsockname()[1]}"
         engine.set_targets(url, (url,))
         book = Book()
-        outcome = run(engine, plan(users=10, seconds=1.0), observer=book)
+        outcome = run(engine, plan(users=10, seconds=1.0), history=book)
     assert outcome.failures_by_cause == {Cause.REFUSED: outcome.requests}
     assert book.outcomes() == {REFUSED}
     # every user tries again, after 100 to 250 ms
@@ -75,7 +75,7 @@ def test_a_node_that_never_answers_is_a_timeout_after_two_seconds(engine, server
     server.control(mode="hang")
     engine.set_targets(server.url, (server.url,))
     book = Book()
-    outcome = run(engine, plan(users=3, seconds=0.5), observer=book)
+    outcome = run(engine, plan(users=3, seconds=0.5), history=book)
     assert outcome.failures_by_cause == {Cause.TIMEOUT: 3}
     assert book.outcomes() == {UNKNOWN}
     waited = [ended - started for _ns, _key, _digest, started, ended, _node, _outcome in book.ends]
@@ -86,7 +86,7 @@ def test_a_node_that_never_answers_is_a_timeout_after_two_seconds(engine, server
 def test_a_refused_key_is_a_write_that_did_not_happen(engine, server, key):
     engine.set_targets(server.url, (server.url,))
     book = Book()
-    outcome = run(engine, replace(plan(users=1), api_key=key), observer=book)
+    outcome = run(engine, replace(plan(users=1), api_key=key), history=book)
     assert outcome.error_texts == {f"denied: 401 from :{server.url.rpartition(':')[2]}": outcome.requests}
     assert book.outcomes() == {REFUSED}
 

@@ -40,7 +40,7 @@ def test_samples_totals_files_and_the_server_agree(engine, server, tmp_path):
     outcome = run(
         engine,
         plan(users=5, seconds=2.3, write_share=0.4, target=Target.ANY, csv_prefix=tmp_path / "small-mixed"),
-        observer=book,
+        history=book,
         samples=samples,
     )
     check_totals(outcome, samples, server)
@@ -119,7 +119,7 @@ def test_a_server_that_drips_does_not_hold_up_the_end(engine, server, tmp_path):
     server.control(mode="drip")
     engine.set_targets(server.url, (server.url,))
     book = Book()
-    outcome = run(engine, plan(users=2, seconds=0.2, csv_prefix=tmp_path / "drip"), observer=book)
+    outcome = run(engine, plan(users=2, seconds=0.2, csv_prefix=tmp_path / "drip"), history=book)
     assert outcome.error_texts == {"timeout": 2}
     assert outcome.requests == server.control()["put"] == 2
     assert {end[-1] for end in book.ends} == {WriteOutcome.UNKNOWN}
@@ -135,7 +135,7 @@ def test_writers_move_to_a_new_leader_at_once(engine, server):
     with Server() as other:
         engine.set_targets(server.url, (server.url, other.url))
         book = Book()
-        future = engine.run(plan(users=4, seconds=None, wait_s=(0.001, 0.002)), on_sample=lambda _: None, observer=book)
+        future = engine.run(plan(users=4, seconds=None, wait_s=(0.001, 0.002)), on_sample=lambda _: None, history=book)
         wait_until(lambda: len(book.ends) > 50)
         engine.set_targets(other.url, (server.url, other.url))
         wait_until(lambda: Counter(end[5] for end in list(book.ends))[other.url] > 50)
@@ -152,7 +152,7 @@ def test_an_outage_shows_as_failures(engine, server):
         pass
     engine.set_targets(dead.url, (dead.url,))
     book = Book()
-    future = engine.run(plan(users=4, seconds=None), on_sample=lambda _: None, observer=book)
+    future = engine.run(plan(users=4, seconds=None), on_sample=lambda _: None, history=book)
     wait_until(lambda: len(book.ends) > 4)
     engine.set_targets(None, (server.url,))
     before = len(book.ends)
@@ -172,7 +172,7 @@ def test_a_pause_after_a_failure_ends_when_a_leader_is_named(engine, server, mon
     # slow enough that all are in flight at one time, if all have come
     server.control(delay_s=0.9)
     book = Book()
-    future = engine.run(plan(users=8, seconds=None), on_sample=lambda _: None, observer=book)
+    future = engine.run(plan(users=8, seconds=None), on_sample=lambda _: None, history=book)
     wait_until(lambda: len(book.ends) == 8)
     engine.set_targets(server.url, (server.url,))
     wait_until(lambda: engine.health().in_flight == 8)
@@ -265,7 +265,7 @@ def test_redirected_requests_are_counted_separately(engine, server, inside):
         server.control(mode="redirect", to=inside or leader.url, delay_s=0.02)
         engine.set_targets(server.url, (server.url,), (server.url, leader.url), {inside: leader.url} if inside else {})
         book = Book()
-        outcome = run(engine, plan(users=2, seconds=0.5), observer=book)
+        outcome = run(engine, plan(users=2, seconds=0.5), history=book)
         assert outcome.failures == 0
         # booked for the node that took it
         assert {end[5] for end in book.ends} == {leader.url}
@@ -325,7 +325,7 @@ def test_an_error_in_a_run_is_the_futures_exception(engine, server):
     with pytest.raises(LookupError, match="broken listener"):
         engine.run(plan(seconds=None), on_sample=broken).result(DEADLINE_S)
     with pytest.raises(ZeroDivisionError, match="broken observer"):
-        engine.run(plan(seconds=None), on_sample=lambda _: None, observer=BrokenBook()).result(DEADLINE_S)
+        engine.run(plan(seconds=None), on_sample=lambda _: None, history=BrokenBook()).result(DEADLINE_S)
     # and the engine lives on
     assert run(engine, plan()).failures == 0
 
@@ -459,7 +459,7 @@ engine.start()
 engine.set_targets({server.url!r}, ({server.url!r},))
 assert run(engine, plan(users=120, seconds=0.3)).requests
 try:
-    run(engine, plan(), observer=Broken())
+    run(engine, plan(), history=Broken())
 except ZeroDivisionError:
     pass
 assert engine.close(60)

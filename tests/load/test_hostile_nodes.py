@@ -69,7 +69,7 @@ def test_no_redirect_takes_the_key_to_a_foreign_listener(engine, tmp_path, statu
         to = redirecting(status, lambda asked: f"http://user:word@127.0.0.1:{foreign.port}{asked.path}?token=x")
         with HostileServer(to) as node:
             engine.set_targets(node.url, (node.url,))
-            outcome = run(engine, replace(the_plan, csv_prefix=tmp_path / "run"), observer=book)
+            outcome = run(engine, replace(the_plan, csv_prefix=tmp_path / "run"), history=book)
         assert foreign.asked == []
         assert len(node.asked) == outcome.requests
         text = f"redirected away: {status} to {foreign.url}"
@@ -124,7 +124,7 @@ def test_a_redirect_to_a_node_is_followed_with_all_that_was_sent(engine, status,
         with HostileServer(to) as follower:
             engine.set_targets(follower.url, (follower.url, leader.url), (follower.url, leader.url))
             samples: list[SecondSample] = []
-            outcome = run(engine, writes(), observer=book, samples=samples)
+            outcome = run(engine, writes(), history=book, samples=samples)
         assert outcome.failures == 0
         assert outcome.redirected == outcome.requests == len(follower.asked) == len(leader.asked) > 0
         for first, second in zip(sorted(follower.asked, key=str), sorted(leader.asked, key=str), strict=True):
@@ -145,7 +145,7 @@ def test_a_second_redirect_is_not_followed(engine, location):
         to_elected = redirecting(307, lambda asked: f"{elected.url}{asked.path}")
         with HostileServer(to_elected) as follower:
             engine.set_targets(follower.url, (follower.url,), (follower.url, elected.url))
-            outcome = run(engine, writes(), observer=book)
+            outcome = run(engine, writes(), history=book)
         assert only(outcome, Cause.REDIRECTED_AGAIN)
         assert outcome.redirected == outcome.requests == len(follower.asked) == len(elected.asked)
     assert outcome.error_texts == {"redirected again": outcome.requests}
@@ -190,7 +190,7 @@ def test_a_200_with_something_else_is_a_wrong_answer(engine, the_plan):
     turns = iter(range(10**9))
     with HostileServer(lambda asked: [http(200, STRANGE[next(turns) % len(STRANGE)](asked))]) as node:
         engine.set_targets(node.url, (node.url,))
-        outcome = run(engine, the_plan, observer=book)
+        outcome = run(engine, the_plan, history=book)
     assert outcome.requests >= len(STRANGE)
     assert only(outcome, Cause.WRONG_ANSWER)
     assert outcome.error_texts == {"wrong answer": outcome.requests}
@@ -321,7 +321,7 @@ def test_running_out_of_file_descriptors_fails_requests_and_warns(engine):
         with Path("/dev/null").open() as last:
             resource.setrlimit(resource.RLIMIT_NOFILE, (last.fileno() + 20, hard))
             try:
-                outcome = run(engine, replace(the_plan, request_timeout_s=5.0), observer=book, samples=samples)
+                outcome = run(engine, replace(the_plan, request_timeout_s=5.0), history=book, samples=samples)
             finally:
                 resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
     assert outcome.failures_by_cause[Cause.OUT_OF_FILES] > 0

@@ -39,7 +39,7 @@ def test_a_server_that_closes_connections_gets_each_write_once(engine, server, m
     server.control(mode=mode)
     engine.set_targets(server.url, (server.url,))
     book = Book()
-    outcome = run_until_written(engine, plan(users=5), 11, observer=book)
+    outcome = run_until_written(engine, plan(users=5), 11, history=book)
     served = server.control()
     assert served["put"] == outcome.requests == len(book.starts) == len(book.ends)
     assert outcome.failures_by_cause == {Cause.RESET: outcome.requests}

@@ -35,7 +35,7 @@ def test_requests_go_out_at_the_rate_and_each_is_counted(engine, server, tmp_pat
         engine,
         plan(users=8, seconds=2, write_share=0.5, rate=50.0, csv_prefix=tmp_path / "small-open"),
         samples=samples,
-        observer=book,
+        history=book,
     )
     adds_up(outcome, samples, 100)
     # far from what the machine can do: were one user not woken for what is due, or for half of it, it would be less
@@ -164,7 +164,7 @@ def test_failures_do_not_slow_the_schedule(engine, server):
     engine.set_targets(server.url, (server.url,))
     samples: list[SecondSample] = []
     book = Book()
-    outcome = run(engine, plan(users=2, seconds=2, rate=100.0), samples=samples, observer=book)
+    outcome = run(engine, plan(users=2, seconds=2, rate=100.0), samples=samples, history=book)
     adds_up(outcome, samples, 200)
     assert outcome.failures_by_cause == {Cause.NO_LEADER: outcome.requests}
     assert outcome.requests > 2 * (1 + 2 / 0.1)

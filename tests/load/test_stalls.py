@@ -99,7 +99,7 @@ def test_requests_that_fail_at_once_are_a_stall_as_long_as_the_outage(engine, se
     engine.set_targets(server.url, (server.url,))
     server.control(mode="no_leader")
     samples: list[SecondSample] = []
-    running = engine.run(plan(seconds=None, rate=rate, wait_s=(0.05, 0.1)), on_sample=samples.append, observer=None)
+    running = engine.run(plan(seconds=None, rate=rate, wait_s=(0.05, 0.1)), on_sample=samples.append, history=None)
     wait_for(lambda: sum(sample.failures > 0 for sample in samples) >= 2)
     first, second, *_ = (sample for sample in samples if sample.failures)
     server.control(mode="ok")

@@ -26,7 +26,7 @@ def test_reports_of_failed_requests_are_rate_limited(engine, server, workers, wr
     engine.set_targets(server.url, (server.url,))
     listener = Listener()
     the_plan = replace(plan(users=20, seconds=0.6, write_share=write_share, target=target), workers=workers)
-    outcome = run(engine, the_plan, observer=listener)
+    outcome = run(engine, the_plan, history=listener)
     assert set(listener.troubles) == {"a request failed: 503 no leader"}
     assert len(listener.troubles) < outcome.failures, "at most one each 50 ms, of twenty users who try again and again"
 
@@ -37,7 +37,7 @@ def test_a_request_without_an_answer_is_reported_while_it_waits(engine, server, 
     server.control(delay_s=LATE_FIRST_WRITE_S + 0.5)
     engine.set_targets(server.url, (server.url,))
     listener = Listener()
-    outcome = run(engine, replace(plan(users=1, seconds=0.3), workers=workers), observer=listener)
+    outcome = run(engine, replace(plan(users=1, seconds=0.3), workers=workers), history=listener)
     assert outcome.failures == 0
     assert set(listener.troubles) == {"a request is stalled"}
 
@@ -45,9 +45,9 @@ def test_a_request_without_an_answer_is_reported_while_it_waits(engine, server, 
 def test_successes_and_a_wrong_key_are_not_reported_as_trouble(engine, server):
     engine.set_targets(server.url, (server.url,))
     listener = Listener()
-    run(engine, plan(users=2, seconds=0.3), observer=listener)
+    run(engine, plan(users=2, seconds=0.3), history=listener)
     assert [what for what in listener.troubles if "failed" in what] == []
     server.control(mode="no_content")
-    outcome = run(engine, plan(users=2, seconds=0.3), observer=listener)
+    outcome = run(engine, plan(users=2, seconds=0.3), history=listener)
     assert outcome.failures > 0
     assert [what for what in listener.troubles if "failed" in what] == []

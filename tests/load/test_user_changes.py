@@ -63,7 +63,7 @@ def test_every_write_of_added_and_removed_users_ends_and_has_its_own_key(engine,
     engine.set_targets(server.url, (server.url,), (server.url,))
     samples = []
     book = Book()
-    future = engine.run(replace(plan(users=1, seconds=None), workers=workers), on_sample=samples.append, observer=book)
+    future = engine.run(replace(plan(users=1, seconds=None), workers=workers), on_sample=samples.append, history=book)
     wait_until(lambda: samples)
     for counts in ((6,), (5, 2), (1, 4)):
         change_and_wait(engine, samples, *counts)

@@ -96,17 +96,17 @@ class Book:
 
 
 def run(
-    engine: Engine, the_plan: RunPlan, *, observer: Book | None = None, samples: list[SecondSample] | None = None
+    engine: Engine, the_plan: RunPlan, *, history: Book | None = None, samples: list[SecondSample] | None = None
 ) -> RunOutcome:
     """Run it to its end."""
     kept = samples if samples is not None else []
-    return engine.run(the_plan, on_sample=kept.append, observer=observer).result(DEADLINE_S)
+    return engine.run(the_plan, on_sample=kept.append, history=history).result(DEADLINE_S)
 
 
-def run_until_written(engine: Engine, the_plan: RunPlan, least: int, *, observer: Book | None = None) -> RunOutcome:
+def run_until_written(engine: Engine, the_plan: RunPlan, least: int, *, history: Book | None = None) -> RunOutcome:
     """Run it, however long that takes, until at least ``least`` writes have ended in any way."""
-    book = observer if observer is not None else Book()
-    future = engine.run(replace(the_plan, duration_s=None), on_sample=lambda _: None, observer=book)
+    book = history if observer is not None else Book()
+    future = engine.run(replace(the_plan, duration_s=None), on_sample=lambda _: None, history=book)
     wait_for(lambda: len(book.ends) >= least, f"{least} writes")
     engine.stop_run()
     return future.result(DEADLINE_S)

@@ -89,11 +89,11 @@ class LocustfileRun(BaseRun):
             raise
         return self._loaded
 
-    def attach(self, plan: RunPlan, on_sample: Callable[[SecondSample], None], observer: OperationSink | None) -> None:
+    def attach(self, plan: RunPlan, on_sample: Callable[[SecondSample], None], history: OperationSink | None) -> None:
         """Set the plan and the callbacks that `execute` will use."""
         self._plan = plan
         self._on_sample = on_sample
-        self._report_trouble: Callable[[str], None] = getattr(observer, "trouble", lambda what: None)
+        self._report_trouble: Callable[[str], None] = getattr(history, "trouble", lambda what: None)
 
     @property
     def health(self) -> EngineHealth:

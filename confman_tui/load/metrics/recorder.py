@@ -1,6 +1,8 @@
-"""Counts the requests of one process's users, and produces one `SecondCounts` per second. A successful request only
-appends its latency to a list, and the lists are counted several times a second. `RunTotals` computes the metrics from
-these counts, possibly in another process."""
+"""Counts the requests of one process's users, and produces one `SecondCounts` per second.
+
+A request must cost little, so a successful one only appends its latency to a list in `_recent`. Several times a second,
+`_count_recent` moves these lists into the current slice (100 ms, for the graphs) and into `_latencies`. `close_second`
+hands the counts over; `RunTotals` computes the metrics from them, possibly in another process."""
 
 from __future__ import annotations
 
@@ -8,7 +10,15 @@ from collections import Counter, defaultdict
 from typing import Any, Protocol
 
 from confman_tui.core.clock import Clock, now
-from confman_tui.load.metrics.second_counts import MAX_SLICES, OperationCounts, SecondCounts, SliceCounts, add_counts
+from confman_tui.load.metrics.second_counts import (
+    MAX_NUMBER,
+    MAX_SLICES,
+    SLICE_MS,
+    OperationCounts,
+    SecondCounts,
+    SliceCounts,
+    add_counts,
+)
 from confman_tui.load.metrics.server_replies import ReplyCollector
 from confman_tui.load.metrics.stalls import StallMeter, oldest_s
 from confman_tui.load.run_model.causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause, ServerReply
@@ -23,7 +33,8 @@ _SLICE_MASKS = tuple(-1 << max(0, bits - 6) for bits in range(64))
 """By a latency's length in bits, the mask of the six significant bits that a slice counts: 32 values per doubling."""
 
 _Group = tuple[str, str, str | None, str | None]
-"""What requests are counted by: node, request type, the member behind a load balancer, and a locustfile's label."""
+"""What requests are counted by: node, request type, the member behind a load balancer, and a locustfile's label.
+A plain tuple, because each request makes one."""
 
 
 class UsersState(Protocol):
@@ -51,9 +62,9 @@ class Recorder:
     """Counts the requests of one Locust environment. Used on the thread that runs the users."""
 
     def __init__(self, started: float, clock: Clock = now) -> None:
-        self._second = SecondCounts(started, started)
+        self._second = SecondCounts(start=started, end=started)
         self._clock = clock
-        self._slice = SliceCounts(0)
+        self._slice = SliceCounts(start_ms=0)
         self._slice_ends = 0.0
         self._recent = defaultdict[_Group, list[int]](list)
         """The latencies in µs of the successful requests that their slice does not count yet."""
@@ -62,8 +73,8 @@ class Recorder:
         self._client_errors = ReplyCollector()
         self._reads_ok = 0
         self._reads_failed = 0
-        self._last_read_mark = (started, 0, 0)
-        """The time of the last `mark_reads` call, and this second's successful and failed reads by then."""
+        self._reads_marked_at = started
+        """The time of the last `mark_reads` call, since which `_reads_ok` and `_reads_failed` count."""
 
     @property
     def second_start(self) -> float:
@@ -114,7 +125,8 @@ class Recorder:
     def _counts_of(self, group: _Group) -> list[OperationCounts]:
         """Return each of this second's counts that include the group's requests."""
         node, request_type, member, label = group
-        second, kind = self._second, _KIND_BY_REQUEST_TYPE[request_type]
+        second = self._second
+        kind = _KIND_BY_REQUEST_TYPE[request_type]
         counts = [second.by_node.setdefault(node, {}).setdefault(kind, OperationCounts())]
         if member is not None:
             counts.append(second.by_member.setdefault(member, {}).setdefault(kind, OperationCounts()))
@@ -124,22 +136,34 @@ class Recorder:
 
     def _count_failure(self, group: _Group, error: Any, took_ms: float | None, late_us: int, at: float) -> None:
         failure = error if isinstance(error, RequestFailure) else RequestFailure(Cause.OTHER, "response not checked")
-        second, kind, took_us = self._second, _KIND_BY_REQUEST_TYPE[group[1]], int((took_ms or 0) * 1000)
+        node, request_type, _member, _label = group
+        second = self._second
+        kind = _KIND_BY_REQUEST_TYPE[request_type]
+        took_us = int((took_ms or 0) * 1000)
         for counts in self._counts_of(group):
             counts.failed += 1
         second.longest_failure_s = max(second.longest_failure_s, took_us / 1e6)
         add_counts(self._slice.failed, {failure.cause: 1})
         if took_ms is not None:
-            self._slice.note_failed_wait(failure.cause, min(max(took_us + late_us, 0) // 1000, 10**9))
-        if kind in READ_KINDS:
-            # a request that never left this machine says nothing about an election
-            self._reads_failed += failure.cause not in LOCAL_CAUSES | NOT_THE_CLUSTERS_CAUSES
+            self._slice.note_failed_wait(failure.cause, min(max(took_us + late_us, 0) // 1000, MAX_NUMBER))
+        # a request that never left this machine says nothing about an election
+        if kind in READ_KINDS and failure.cause not in LOCAL_CAUSES | NOT_THE_CLUSTERS_CAUSES:
+            self._reads_failed += 1
         add_counts(second.failures, {(kind, failure.cause, failure.text): 1})
         if failure.reply is not None:
             self._replies.add(ServerReply(failure.cause, *failure.reply, count=1, first_at=at, last_at=at))
         else:
-            node = failure.node or group[0]
-            self._client_errors.add(ServerReply(failure.cause, node, None, failure.detail, 1, at, at))
+            self._client_errors.add(
+                ServerReply(
+                    failure.cause,
+                    failure.node or node,
+                    status=None,
+                    text=failure.detail,
+                    count=1,
+                    first_at=at,
+                    last_at=at,
+                )
+            )
         if failure.local_limit is not None:
             add_counts(second.unsent, {failure.local_limit: 1})
 
@@ -152,7 +176,8 @@ class Recorder:
 
     def _count_recent(self) -> None:
         for group, latencies in self._recent.items():
-            self._count_successes(group[1], len(latencies))
+            _node, request_type, _member, _label = group
+            self._count_successes(request_type, len(latencies))
             self._latencies[group].update(latencies)
             rounded = [us & _SLICE_MASKS[us.bit_length()] for us in latencies]
             add_counts(self._slice.latencies, Counter(rounded))
@@ -162,18 +187,21 @@ class Recorder:
         self._count_recent()
         number = int(at * SLICES_PER_S)
         self._slice_ends = (number + 1) / SLICES_PER_S
-        self._slice = SliceCounts(max(round((number / SLICES_PER_S - self.second_start) * 1000), -100))
+        start_ms = round((number / SLICES_PER_S - self.second_start) * 1000)
+        self._slice = SliceCounts(max(start_ms, -SLICE_MS))
         self._second.slices.append(self._slice)
 
     def mark_reads(self, at: float) -> None:
         """Record how many reads ended since the last call, for the sub-second resolution that election timing needs."""
         self._count_recent()
-        since, ok, failed = self._last_read_mark
-        self._last_read_mark = (at, self._reads_ok, self._reads_failed)
-        more_ok, more_failed = self._reads_ok - ok, self._reads_failed - failed
-        if more_ok or more_failed:
-            begin, end = (max(0, round((moment - self.second_start) * 1000)) for moment in (since, at))
-            self._second.read_marks += (begin, end, more_ok, more_failed)
+        if self._reads_ok or self._reads_failed:
+            begin_ms, end_ms = (
+                max(0, round((edge - self.second_start) * 1000)) for edge in (self._reads_marked_at, at)
+            )
+            self._second.read_marks += (begin_ms, end_ms, self._reads_ok, self._reads_failed)
+        self._reads_marked_at = at
+        self._reads_ok = 0
+        self._reads_failed = 0
 
     def close_second(
         self, at: float, context: UsersState, *, users: int, engine_cpu: float = 0.0, hub_lag_s: float = 0.0
@@ -185,9 +213,10 @@ class Recorder:
             for counts in self._counts_of(group):
                 add_counts(counts.latencies, latencies)
         self._latencies.clear()
-        self._last_read_mark, self._reads_ok, self._reads_failed = (at, 0, 0), 0, 0
-        second, self._second = self._second, SecondCounts(at, at)
-        second.end, self._slice_ends = at, 0.0
+        second = self._second
+        second.end = at
+        self._second = SecondCounts(start=at, end=at)
+        self._slice_ends = 0.0  # the next request begins a slice of the new second
         if len(second.slices) > MAX_SLICES:
             second.slices = []
         second.server_replies = self._replies.replies

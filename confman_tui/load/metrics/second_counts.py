@@ -23,8 +23,10 @@ NO_NODE = "(no node)"
 MAX_TEXT_LENGTH = 300
 MAX_SLICES = 100
 """A second has ten or eleven slices, and more only if its process was blocked."""
+MAX_NUMBER = 10**9
+SLICE_MS = 100
 
-Number = Annotated[int, Meta(ge=0, le=10**9)]
+Number = Annotated[int, Meta(ge=0, le=MAX_NUMBER)]
 """A count, a user's number or a time in ms, within the bounds that the master accepts."""
 UserCount = Annotated[int, Meta(ge=0, le=MAX_USERS)]
 Timestamp = Annotated[float, Meta(ge=-1e11, le=1e11)]
@@ -74,7 +76,7 @@ class OperationCounts(Struct, array_like=True):
 class SliceCounts(Struct, array_like=True):
     """The requests that ended within one tenth of a second of the clock."""
 
-    start_ms: Annotated[int, Meta(ge=-100, le=10**10)]
+    start_ms: Annotated[int, Meta(ge=-SLICE_MS, le=10**10)]
     """Since `SecondCounts.start`; negative for a slice that began in the previous second."""
     reads_ok: Number = 0
     writes_ok: Number = 0

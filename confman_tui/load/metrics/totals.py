@@ -60,7 +60,8 @@ class _SumsByNode:
             whole.latencies[key] = LatencyCounts.merged(
                 *(part.latencies[key] for part in (self, other) if key in part.latencies)
             )
-        whole.ok, whole.failed = self.ok + other.ok, self.failed + other.failed
+        whole.ok = self.ok + other.ok
+        whole.failed = self.failed + other.failed
         return whole
 
     def counts_of(self, kinds: Collection[OperationKind], node: str | None = None) -> tuple[int, int]:
@@ -80,7 +81,8 @@ class _SumsByNode:
         return {kind: self.operation_outcome(kind) for kind in OperationKind if kind in sent}
 
     def operation_outcome(self, kind: OperationKind, node: str | None = None) -> OperationOutcome:
-        counts, (ok, failed) = self.latencies_of((kind,), node), self.counts_of((kind,), node)
+        counts = self.latencies_of((kind,), node)
+        ok, failed = self.counts_of((kind,), node)
         return OperationOutcome(ok, failed, encode(counts.histogram()), **_percentiles(OperationOutcome, counts))
 
     @property
@@ -105,7 +107,8 @@ class RunTotals:
         self._warmup_s = warmup_s
         self._opening = _SumsByNode()
         """The requests of the warm-up or, without a warm-up, of the first `OPENING_S` seconds."""
-        self._after_opening, self._members = _SumsByNode(), _SumsByNode()
+        self._after_opening = _SumsByNode()
+        self._members = _SumsByNode()
         self._named = _SumsByNode()
         """A locustfile's requests, with their type and name in place of a node, and all counted as `_ANY_KIND`."""
         self._uncorrected = LatencyCounts()
@@ -169,11 +172,13 @@ class RunTotals:
         sent = second.by_operation()
         latencies = merged_latencies(counts.latencies for counts in sent.values())
         percentiles = SecondSample.percentiles_of(latencies)
+        # with one kind of operation, its percentiles are those of the second
         known = OperationSample.percentiles_named(percentiles.get) if len(sent) == 1 else None
         operations = {kind: _operation_sample(counts, known) for kind, counts in sent.items()}
         reads = [part for kind, part in operations.items() if kind in READ_KINDS]
         writes = [part for kind, part in operations.items() if kind in WRITE_KINDS]
-        actual = histogram_percentiles(second.uncorrected, (50, 99, 100)) if second.uncorrected else [None] * 3
+        uncorrected = histogram_percentiles(second.uncorrected, (50, 99, 100)) if second.uncorrected else [None] * 3
+        uncorrected_p50_us, uncorrected_p99_us, uncorrected_max_us = uncorrected
         if (p99 := percentiles["p99_us"]) is not None:
             self._recent_p99_us.append(p99)
             self.stall_threshold_s = late_write_s(max(self._recent_p99_us) / 1e6)
@@ -194,9 +199,9 @@ class RunTotals:
             reads_failed=sum(part.failed for part in reads),
             writes_failed=sum(part.failed for part in writes),
             warmup=opening and self._warmup_s > 0,
-            uncorrected_p50_us=actual[0],
-            uncorrected_p99_us=actual[1],
-            uncorrected_max_us=actual[2],
+            uncorrected_p50_us=uncorrected_p50_us,
+            uncorrected_p99_us=uncorrected_p99_us,
+            uncorrected_max_us=uncorrected_max_us,
             not_started=second.not_started,
             schedule_lag_s=second.schedule_lag_s,
             rate=second.rate or None,

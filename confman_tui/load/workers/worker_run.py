@@ -18,7 +18,7 @@ from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.metrics.cpu_wait import WorkerCpu
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.stalls import oldest_s
-from confman_tui.load.run import SHORTEST_SAMPLE_S, Run, user_class
+from confman_tui.load.run import SHORTEST_SAMPLE_S, Moment, Run, user_class
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.user_numbers import UserNumbers
@@ -96,7 +96,7 @@ class WorkerRun(Run):
         environment.events.user_error.add_listener(self._fail)
         self._count_requests_in(environment.stats)
 
-    # -- the observer of the users' writes
+    # -- the history of the users' writes
 
     def started(self, at: float) -> None:
         """Buffer the start time of a write for the master (`OperationSink`)."""
@@ -156,29 +156,29 @@ class WorkerRun(Run):
         reporting = [self._spawn(self._report_writes), self._spawn(self._report_status)]
         left = None if plan.duration_s is None else started + plan.warmup_s + plan.duration_s - now()
         self._stop_requested.wait(left)
-        cpu, ended = self._drain_and_stop(environment, sampling, self._worker.stop)
+        end = self._drain_and_stop(environment, sampling, self._worker.stop)
         gevent.killall(reporting)
         if self._fatal_error is not None:
             error = self._fatal_error
             self._worker.send(RunBroken(self.number, sanitize_text(f"{type(error).__name__}: {error}")))
             return
-        if recorder.pending_requests or ended - recorder.second_start >= SHORTEST_SAMPLE_S:
-            self._take_sample(ended, cpu, last=True)
+        if recorder.pending_requests or end.at - recorder.second_start >= SHORTEST_SAMPLE_S:
+            self._take_sample(end, last=True)
         self._flush_writes()
         locust_hacks.send_stats(self._worker)
         self._worker.send(
-            WorkerDrained(self.number, ended + self._offset_s, self._requests, self.requests_in_locust_stats)
+            WorkerDrained(self.number, end.at + self._offset_s, self._requests, self.requests_in_locust_stats)
         )
 
-    def _take_sample(self, at: float, thread_cpu_s: float, *, last: bool = False) -> None:
-        second = self._close_second(at, thread_cpu_s)
+    def _take_sample(self, end: Moment, *, last: bool = False) -> None:
+        second = self._close_second(end)
         self._cpu.measure(second)
         self._requests += second.requests
         started = self.began or 0.0
         self._second_number = (
-            self._second_number + 1 if last else max(self._second_number + 1, int(at - started + 0.0005))
+            self._second_number + 1 if last else max(self._second_number + 1, int(end.at - started + 0.0005))
         )
-        if not self.warmup_over and at >= started + self._plan.warmup_s - _WARMUP_TOLERANCE_S:
+        if not self.warmup_over and end.at >= started + self._plan.warmup_s - _WARMUP_TOLERANCE_S:
             # no request can end between the cut and this line: neither yields to the hub
             self.warmup_over = True
             self._worker.stats.clear_all()

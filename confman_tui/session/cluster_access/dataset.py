@@ -159,6 +159,9 @@ class Dataset:
             known += self.run_writes.as_seeds()
         return known
 
+    def note_writing_run(self) -> None:
+        self.has_keys_of_runs = True
+
     def note_missing_keys(self, *, was_emptied: bool) -> None:
         """Record that some keys or all are gone, so that the next run seeds again."""
         self.seeded = False

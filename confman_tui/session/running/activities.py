@@ -57,6 +57,7 @@ class _RequestedScenarios:
         return replace(self, names=tuple(dict.fromkeys((*self.names, *names))))
 
     def as_activity(self) -> Activity:
+        # Only the first of a suite starts from the seeded data: the others find what it has written.
         fresh = [name for name in self.names if name not in self.suite[1:]]
         title = self.names[0] if len(self.names) == 1 else "the series"
         return Activity(title, partial(run_scenarios_in_turn, names=self.names, fresh=fresh, suite=self.suite))
@@ -128,9 +129,10 @@ class ActivityRunner:
 
     def _on_activity_done(self, task: asyncio.Task[object]) -> None:
         error = None if task.cancelled() else task.exception()
-        instead, self._replacement = self._replacement, None
-        if instead is not None and not self._session.stops.exiting.is_set() and not self._session.is_open:
-            self.begin(instead)
+        replacement = self._replacement
+        self._replacement = None
+        if replacement is not None and not self._session.stops.exiting.is_set() and not self._session.is_open:
+            self.begin(replacement)
             return
         if error is not None:
             self._report_error(error)

@@ -22,8 +22,9 @@ from confman_tui.results.thresholds.text import threshold_failure_text
 from confman_tui.results.verdict import verdict_of
 from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import Level, SeriesStepEnded
+from confman_tui.session.running.planning import SeriesStep, plan_for, planned_writes
 from confman_tui.session.running.preflight import preflight
-from confman_tui.session.running.runs import SeriesStep, plan_for, planned_writes, run_scenario
+from confman_tui.session.running.runs import run_scenario
 from confman_tui.session.running.seeding import reset_to_seeded, seed_if_needed
 from confman_tui.session.running.series import SeriesSaver, step_file_stem
 from confman_tui.session.saving.run_saver import manifest_fields_of_plan

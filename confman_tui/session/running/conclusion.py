@@ -40,11 +40,11 @@ from confman_tui.results.timeline.node_times import unexplained_absences
 from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.cluster_access.dataset import Dataset
 from confman_tui.session.events import CheckEnded, Phase
-from confman_tui.session.running.claim_check import ClaimCheck
 from confman_tui.session.running.failure_details import with_failure_details
 from confman_tui.session.running.fault_scheduler import wait_for_recovery
 from confman_tui.session.running.locustfiles import finding_on_locustfile
 from confman_tui.session.running.progress_check.monitor import ProgressMonitor
+from confman_tui.session.running.read_back.claim_check import ClaimCheck
 from confman_tui.session.running.read_back.sources import RunReadBack
 from confman_tui.session.running.seeded_keys import seeds_to_read_back
 from confman_tui.session.running.write_check import read_counters_back, verify_run

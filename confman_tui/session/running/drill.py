@@ -27,8 +27,9 @@ from confman_tui.session.events import DrillEnded, DrillRound, DrillRoundEnded, 
 from confman_tui.session.running.conclusion import verify_and_build_result
 from confman_tui.session.running.drill_rounds import run_rounds
 from confman_tui.session.running.drill_rules import MIN_WRITES_PER_S, DrillPlan, nodes_down
+from confman_tui.session.running.planning import plan_for
 from confman_tui.session.running.preflight import preflight
-from confman_tui.session.running.runs import announce_run, as_current_run, new_run, plan_for
+from confman_tui.session.running.runs import announce_run, as_current_run, new_run
 from confman_tui.session.running.seeding import seed_if_needed
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
@@ -145,7 +146,7 @@ class SessionDrillHost:
     def start_load(self) -> None:
         run = self._run
         plan = self._recording.enter_context(run.recording())
-        future = self._session.engine.run(plan, on_sample=run.post_sample, observer=self._monitor.recorder)
+        future = self._session.engine.run(plan, on_sample=run.post_sample, history=self._monitor.recorder)
         self._load = asyncio.wrap_future(future)
 
     async def end_load(self) -> None:

@@ -16,7 +16,8 @@ from confman_tui.session.cluster_access.token_expiry import expiry_warning
 from confman_tui.session.events import Level
 from confman_tui.session.monitors.streams import check_gateway_streams, planned_watchers_and_leases
 from confman_tui.session.running.locustfiles import reject_unsupported_locustfile_options
-from confman_tui.session.running.runs import max_write_rate, planned_writes, schedule_of
+from confman_tui.session.running.planning import max_write_rate, planned_writes
+from confman_tui.session.running.runs import schedule_of
 from confman_tui.session.running.schedule.targets import peer_of_step, target_nodes_of_step
 from confman_tui.session.running.seeding import require_consistent_members
 from confman_tui.session.saving.run_recorder import ScenarioRun

@@ -17,8 +17,9 @@ from confman_tui.results.series_text import step_value_text
 from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.session.cluster_access.existing_data import refuse_writes
 from confman_tui.session.events import Level, Phase, SeriesEnded, SeriesStepEnded, SweepRefused
+from confman_tui.session.running.planning import SeriesStep, effective_settings, plan_for
 from confman_tui.session.running.preflight import preflight
-from confman_tui.session.running.runs import SeriesStep, effective_settings, plan_for, run_scenario
+from confman_tui.session.running.runs import run_scenario
 from confman_tui.session.running.seeding import check_volume, reset_to_seeded, seed_if_needed
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
@@ -28,7 +29,8 @@ from confman_tui.settings.volume import SeedVolume
 from confman_tui.storage.previous_suite import PreviousSuite
 
 DEFAULT_SWEEP_RUN_S = 5.0
-KEY_COUNT_TOLERANCE, KEY_COUNT_TOLERANCE_SHARE = 5, 0.01
+KEY_COUNT_TOLERANCE = 5
+KEY_COUNT_TOLERANCE_SHARE = 0.01
 """A sweep step's result gets a note if the actual key count differs from the wanted one by more than both of these: a
 number of keys, and a share of the wanted count. Smaller differences come from leftover probe and run keys."""
 MAX_KEY_COUNT_RATIO = 1.1
@@ -132,11 +134,13 @@ async def _run_suite(session: Session, scenarios: Sequence[Scenario], fresh: Col
 async def _run_each(
     session: Session, scenarios: Sequence[Scenario], fresh: Collection[str], baseline: PreviousSuite | None = None
 ) -> list[ScenarioResult]:
+    """Run each scenario, or its series if the settings have steps. Return the results of the former."""
     done = []
     for scenario in scenarios:
         if session.stopping():
             break
-        if _series_kind_and_values(session.settings)[1]:
+        _kind, step_values = _series_kind_and_values(session.settings)
+        if step_values:
             await _run_steps(session, scenario)
         elif result := await run_scenario(session, scenario, fresh=scenario.name in fresh, baseline=baseline):
             done.append(result)

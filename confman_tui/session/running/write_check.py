@@ -18,7 +18,7 @@ from confman_tui.history.write_verdict import StopCause, Verification
 from confman_tui.results.findings import UNVERIFIED_WRITES_NOTE
 from confman_tui.session.events import Phase, VerificationEnded
 from confman_tui.session.progress_reporter import ProgressReporter
-from confman_tui.session.running.claim_check import ClaimCheck
+from confman_tui.session.running.read_back.claim_check import ClaimCheck
 from confman_tui.session.running.read_back.counter_reads import read_counters
 from confman_tui.session.running.read_back.sources import RunReadBack
 from confman_tui.session.saving.run_recorder import ScenarioRun

@@ -28,15 +28,15 @@ class RunFiles:
         plan: RunPlan,
         settings: Settings,
         folder: RunFolder | None,
-        base_names: tuple[str, str],
+        name: str,
+        stem: str,
         nodes: Sequence[str],
         started: float,
         on_write_error: Callable[[str], None],
     ) -> None:
-        """Open the files. ``base_names`` is (file name stem in the run's folder, stem in the output folder). The two
+        """Open the files. Their names begin with ``name`` in the run's folder, and ``stem`` in the output folder. These
         differ for a step of a series, which publishes only its timeline file. ``started`` is in seconds since the
         epoch. ``on_write_error`` gets each error message, and may get "" when there is no error."""
-        name, stem = base_names
         self._report_write_error = on_write_error
         self._output_dir = settings.output_dir
         self._is_step = name != stem

@@ -44,6 +44,9 @@ class RunLoad:
         self._rate_events: list[RateChanged] = []
         self._user_events: list[UsersChanged] = []
 
+    def decide_if_fixed(self, plan: RunPlan, *, is_step: bool, is_repeat: bool) -> None:
+        self.why_fixed = why_load_is_fixed(plan, is_step=is_step, is_repeat=is_repeat)
+
     def set_rate(self, rate: float) -> None:
         assert self.rate is not None
         event = RateChanged(self._scenario, self._clock(), rate, self.rate)

@@ -74,6 +74,8 @@ from confman_tui.storage.runs.writer import ResultWriter
 from confman_tui.wording.verdicts import run_note
 from confman_tui.workloads.data.space import QuotaSpace
 
+_SECONDS_WITH_RESETS_FOR_WARNING = 3
+
 
 class ScenarioRun:
     """Records one run of a scenario and saves its result. Used on the session's loop, except for `post_sample`."""
@@ -191,17 +193,18 @@ class ScenarioRun:
         self.outages = self.timeline.outages_of(windows, began, self.outcome.ended, self.outcome.ended)
 
     def _read_availability_by_node(self, outcome: RunOutcome, *, from_read_check: bool) -> tuple[NodeAvailability, ...]:
-        failed = {held.node: held.reads_failed for held in outcome.by_node}
+        failed = {totals.node: totals.reads_failed for totals in outcome.by_node}
         basis = Basis.READS if from_read_check else Basis.POLLS
         span = (outcome.started, outcome.ended)
         found = self.availability.between(*span, basis, self.timeline.unobserved(*span))
         return tuple(replace(node, reads_failed=failed.get(node.node, 0)) for node in found)
 
     def record_sample(self, sample: SecondSample) -> None:
+        """Give a second's sample to the run's files and checks, and emit it as `SampleRecorded`."""
         view = self._monitor.view
-        used = self._cluster.generator_monitor.latest
+        cpu_sample = self._cluster.generator_monitor.latest
         self._cluster.generator_monitor.align_with_samples(sample.end)
-        self._track_generator_cpu_limit(sample, used)
+        self._track_generator_cpu_limit(sample, cpu_sample)
         if self._files is not None:
             self._files.write_latencies(sample)
         self._thresholds.check_second(sample, self.timeline.elections, running=self.outcome is None)
@@ -214,10 +217,9 @@ class ScenarioRun:
         self._warn_of_connection_limit()
         self._cluster.incidents.on_sample(sample)
         sample = sample.compacted()
-        self._emit(
-            SampleRecorded(self.plan.scenario, sample, view.leader, view.term, used, self._generator_bound_rule.ongoing)
-        )
-        self._write_timeline_row(sample, view, used)
+        generator_limit = self._generator_bound_rule.ongoing
+        self._emit(SampleRecorded(self.plan.scenario, sample, view.leader, view.term, cpu_sample, generator_limit))
+        self._write_timeline_row(sample, view, cpu_sample)
 
     def unexplained_failures(self) -> list[FailedRequests]:
         """Return the requests that failed outside any fault or election, second by second, without the warm-up."""
@@ -234,19 +236,19 @@ class ScenarioRun:
     def _warn_of_connection_limit(self) -> None:
         """Warn of repeated resets: a node that dies resets connections once, but one at its limit keeps doing so."""
         setting = self._cluster.system.facts.connection_limit_setting
-        if setting and self.failures.consecutive_seconds_with_resets == 3:
+        if setting and self.failures.consecutive_seconds_with_resets == _SECONDS_WITH_RESETS_FOR_WARNING:
             text = f"a node keeps resetting connections: this address has probably reached its {setting}"
             self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
 
     def _track_generator_cpu_limit(self, sample: SecondSample, cpu_sample: GeneratorSample | None) -> None:
-        first = self._generator_bound_rule.verdict is None
+        is_first_time = self._generator_bound_rule.verdict is None
         self._generator_use.add(sample, cpu_sample)
         if not self._generator_bound_rule.add(sample, cpu_sample):
             return
         bound = self._generator_bound_rule.ongoing
         assert bound is not None
         self._next_row.notes.append(f"{Reason.GENERATOR_BOUND}: {bound.reason}")
-        if first:
+        if is_first_time:
             self._emit(GeneratorLimitReached(self.plan.scenario, self._clock(), bound))
 
     def _write_timeline_row(self, sample: SecondSample, view: ClusterView, cpu_sample: GeneratorSample | None) -> None:
@@ -268,10 +270,16 @@ class ScenarioRun:
     def recording(self) -> Iterator[RunPlan]:
         """Record samples within this context, and yield the plan with ``csv_prefix`` set for Locust's CSV files. The
         caller sets `outcome` inside; the files get their final names at the end. File errors don't stop the run."""
-        names = (self.name, self.stem)
         at = self._clock()
         files = self._files = RunFiles(
-            self.plan, self.settings, self.folder, names, self._monitor.nodes, at, self.report_write_error
+            self.plan,
+            self.settings,
+            self.folder,
+            self.name,
+            self.stem,
+            self._monitor.nodes,
+            at,
+            self.report_write_error,
         )
         self._cluster.generator_monitor.begin_run()
         self._request_node_reading()

@@ -38,7 +38,7 @@ class RunActions(BaseApp):
         if self.options.workload is not None:
             self.action_run(self.options.workload.name)
             return
-        presets = [one for one in scenarios.PRESETS if one.name not in self.state.unsupported]
+        presets = [preset for preset in scenarios.PRESETS if preset.name not in self.state.unsupported]
         choices = tuple((f"{preset.name:<12}{preset.workload.mix_text}", preset.name) for preset in presets)
         dialog = ChoiceDialog("run a preset", "--workload FILE runs your own mix.", choices)
         self.push_screen(dialog, self._run_scenario)

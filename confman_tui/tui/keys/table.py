@@ -1,4 +1,6 @@
-"""The table of all keys, from which bindings, command palette, key bar and help are made."""
+"""The table of all keys, from which bindings, command palette, key bar and help are made.
+
+A key calls the app's method that is named after its action: ``a`` is "suite", and calls ``action_suite``."""
 
 from __future__ import annotations
 
@@ -37,7 +39,9 @@ class Action:
         return self.textual_action or self.id
 
 
-_changing = partial(Action, changes_cluster=True)
+_load = partial(Action, section="Load", changes_cluster=True)
+_fault = partial(Action, section="Elections", changes_cluster=True)
+_view = partial(Action, section="View")
 
 
 def describe_load(scenario: Scenario) -> str:
@@ -64,71 +68,77 @@ def describe_mix(scenario: Scenario) -> str:
 def _scenario_action(scenario: Scenario) -> Action:
     about = f"Run {scenario.name}: {describe_load(scenario)}"
     label = f"run {scenario.name}"
-    return _changing(
-        f"{RUN_ACTION_PREFIX}{scenario.name}", scenario.key, label, about, "Load", 1, f"run({scenario.name!r})"
+    return _load(
+        f"{RUN_ACTION_PREFIX}{scenario.name}",
+        scenario.key,
+        label,
+        about,
+        rank=1,
+        textual_action=f"run({scenario.name!r})",
     )
 
 
 ACTIONS: tuple[Action, ...] = (
     *(_scenario_action(scenario) for scenario in CATALOGUE),
-    _changing(
-        "workload", WORKLOAD_HOTKEY, "workload", "Run the --workload file or, without one, choose a preset", "Load", 13
-    ),
-    _changing("suite", "a", "all", "Run the default scenarios in turn, from the seeded data", "Load", 2),
-    Action("stop", "s", "stop", "Stop the run, waiting for requests in flight", "Load", 0),
-    _changing("rate_down", "less_than_sign", "rate", "Lower the run's users, or its fixed rate, by 10 %", "Load", 1),
-    _changing("rate_up", "greater_than_sign", "rate", "Raise the run's users, or its fixed rate, by 10 %", "Load", 2),
-    _changing("tier", "y", "tier", "Choose the tier: how many namespaces and keys are seeded", "Load", 12),
-    _changing("overrides", "u", "settings", "Settings: users, rate, duration, payload, repeats, routing", "Load", 11),
-    _changing("capacity", "z", "capacity", "Find the highest rate that meets a latency threshold", "Load", 7),
-    _changing("sweep", "n", "key-count sweep", "Measure reads and writes at increasing key counts", "Load", 16),
-    _changing("experiment", "X", "experiment", "Compare two builds or settings, on new local clusters", "Load", 99),
-    _changing(
-        "hunt", "exclamation_mark", "hunt", "Find a Raft store's bugs with faults, on new local clusters", "Load", 99
-    ),
-    _changing("put_back", "b", "reset data", "Remove what runs have written: only the seeded keys stay", "Load", 17),
-    Action("series", "g", "series graph", "Graphs and table of the last series, sweep or capacity search", "Load", 10),
-    _changing(
-        "leftovers", "x", "remove leftovers", "Remove the data of an earlier run that did not clean up", "Load", 3
-    ),
-    _changing(
-        "drill", "e", "election drill", "Measure failover or a rolling restart under load, in rounds", "Elections", 5
-    ),
-    Action("election", "W", "last election", "Open the latest election: who won, and why", "Elections", 2),
-    Action("rounds", "v", "drill results", "The result of the drill, hunt or experiment", "Elections", 10),
-    _changing("kill", "k", "kill leader", "Kill the leader's process (SIGKILL)", "Elections", 4),
-    _changing("pause", "p", "pause leader", "Pause the leader's process (SIGSTOP); again: resume it", "Elections", 6),
-    _changing("isolate", "i", "isolate leader", "Cut the leader's Raft links, its HTTP stays up", "Elections", 9),
-    _changing("partition", "P", "partition", "Cut the Raft link between two nodes", "Elections", 15),
-    _changing("power_cut", "O", "power cut", "Kill all nodes of a demo or launched cluster at once", "Elections", 99),
-    _changing("fault", "f", "fault", "Inject a fault on the selected node, else a follower", "Elections", 8),
-    _changing("revive", "r", "restart", "Undo our faults: restart, resume or reconnect every node", "Elections", 1),
-    Action("members", "m", "members", "Members, their health, and what to do about each finding", "Cluster", 6),
-    Action("retry", "r", "try again", "Look for the cluster again", "Cluster", 0),
-    Action("demo", "d", "start the demo cluster", "Start a cluster on this machine and use it", "Cluster", 0),
+    _load("workload", WORKLOAD_HOTKEY, "workload", "Run the --workload file or, without one, choose a preset", rank=13),
+    _load("suite", "a", "all", "Run the default scenarios in turn, from the seeded data", rank=2),
+    Action("stop", "s", "stop", "Stop the run, waiting for requests in flight", "Load", rank=0),
+    _load("rate_down", "less_than_sign", "rate", "Lower the run's users, or its fixed rate, by 10 %", rank=1),
+    _load("rate_up", "greater_than_sign", "rate", "Raise the run's users, or its fixed rate, by 10 %", rank=2),
+    _load("tier", "y", "tier", "Choose the tier: how many namespaces and keys are seeded", rank=12),
+    _load("overrides", "u", "settings", "Settings: users, rate, duration, payload, repeats, routing", rank=11),
+    _load("capacity", "z", "capacity", "Find the highest rate that meets a latency threshold", rank=7),
+    _load("sweep", "n", "key-count sweep", "Measure reads and writes at increasing key counts", rank=16),
+    _load("experiment", "X", "experiment", "Compare two builds or settings, on new local clusters", rank=99),
+    _load("hunt", "exclamation_mark", "hunt", "Find a Raft store's bugs with faults, on new local clusters", rank=99),
+    _load("put_back", "b", "reset data", "Remove what runs have written: only the seeded keys stay", rank=17),
     Action(
-        "details", "enter", "details", "Open the selected node or results; without a cluster, the endpoints", "View", 3
+        "series", "g", "series graph", "Graphs and table of the last series, sweep or capacity search", "Load", rank=10
     ),
-    Action("failures", "F", "failures", "Why requests fail: by cause and node, with the replies", "View", 12),
-    Action("compare", "C", "compare", "Compare the last suite or run with the one before", "View", 12),
-    Action("history", "h", "history", "Run history: open, replay, compare, label, delete, report", "View", 10),
-    Action("hold", "space", "hold view", "Freeze the view, not the collection; press again to resume", "View", 7),
-    Action("graphs", "t", "other graph", "Show the next graph or, on a small screen, the scenario table", "View", 6),
-    Action("percentiles", "j", "percentiles", "Show or hide p95 and the maximum in the latency graph", "View", 15),
-    Action("zoom_in", "plus", "zoom", "Show less time, down to 15 s", "View", 13),
-    Action("zoom_out", "minus", "zoom", "Show more time, up to 10 min", "View", 13),
-    Action("back", "left", "time", "Go back in time, or to the event that is chosen in the log", "View", 14, "earlier"),
-    Action("forward", "right", "time", "Go forward in time", "View", 14, "later"),
-    Action("filter", "l", "filter events", "Filter the events by topic (small screens: all)", "View", 16),
-    Action("logs", "L", "node logs", "The nodes' merged logs, at the cursor", "View", 12),
-    Action("search", "slash", "search", "Search the nodes' logs, or the events", "View", 6),
-    Action("maximise", "M", "maximise", "Maximise the focused pane, else the events; again: all panes", "View", 7),
-    Action("copy", "c", "copy line", "Copy the chosen line of the event log to the clipboard", "View", 17),
-    Action("picture", "f2", "screenshot", "Save a screenshot (SVG) in the output folder", "View", 18),
-    Action("theme", "w", "theme", "Choose a theme, dark or light; it is remembered", "View", 19, "change_theme"),
-    Action("palette", "o", "commands", "All commands, by name", "Program", 6, "command_palette"),
-    Action("help", "question_mark", "help", "Keys, glyphs and what the metrics mean", "Program", 0),
-    Action("quit", "q", "quit", "Stop, clean up and quit; twice: quit at once", "Program", 0),
+    _load("leftovers", "x", "remove leftovers", "Remove the data of an earlier run that did not clean up", rank=3),
+    _fault("drill", "e", "election drill", "Measure failover or a rolling restart under load, in rounds", rank=5),
+    Action("election", "W", "last election", "Open the latest election: who won, and why", "Elections", rank=2),
+    Action("rounds", "v", "drill results", "The result of the drill, hunt or experiment", "Elections", rank=10),
+    _fault("kill", "k", "kill leader", "Kill the leader's process (SIGKILL)", rank=4),
+    _fault("pause", "p", "pause leader", "Pause the leader's process (SIGSTOP); again: resume it", rank=6),
+    _fault("isolate", "i", "isolate leader", "Cut the leader's Raft links, its HTTP stays up", rank=9),
+    _fault("partition", "P", "partition", "Cut the Raft link between two nodes", rank=15),
+    _fault("power_cut", "O", "power cut", "Kill all nodes of a demo or launched cluster at once", rank=99),
+    _fault("fault", "f", "fault", "Inject a fault on the selected node, else a follower", rank=8),
+    _fault("revive", "r", "restart", "Undo our faults: restart, resume or reconnect every node", rank=1),
+    Action("members", "m", "members", "Members, their health, and what to do about each finding", "Cluster", rank=6),
+    Action("retry", "r", "try again", "Look for the cluster again", "Cluster", rank=0),
+    Action("demo", "d", "start the demo cluster", "Start a cluster on this machine and use it", "Cluster", rank=0),
+    _view("details", "enter", "details", "Open the selected node or results; without a cluster, the endpoints", rank=3),
+    _view("failures", "F", "failures", "Why requests fail: by cause and node, with the replies", rank=12),
+    _view("compare", "C", "compare", "Compare the last suite or run with the one before", rank=12),
+    _view("history", "h", "history", "Run history: open, replay, compare, label, delete, report", rank=10),
+    _view("hold", "space", "hold view", "Freeze the view, not the collection; press again to resume", rank=7),
+    _view("graphs", "t", "other graph", "Show the next graph or, on a small screen, the scenario table", rank=6),
+    _view("percentiles", "j", "percentiles", "Show or hide p95 and the maximum in the latency graph", rank=15),
+    _view("zoom_in", "plus", "zoom", "Show less time, down to 15 s", rank=13),
+    _view("zoom_out", "minus", "zoom", "Show more time, up to 10 min", rank=13),
+    _view(
+        "back",
+        "left",
+        "time",
+        "Go back in time, or to the event that is chosen in the log",
+        rank=14,
+        textual_action="earlier",
+    ),
+    _view("forward", "right", "time", "Go forward in time", rank=14, textual_action="later"),
+    _view("filter", "l", "filter events", "Filter the events by topic (small screens: all)", rank=16),
+    _view("logs", "L", "node logs", "The nodes' merged logs, at the cursor", rank=12),
+    _view("search", "slash", "search", "Search the nodes' logs, or the events", rank=6),
+    _view("maximise", "M", "maximise", "Maximise the focused pane, else the events; again: all panes", rank=7),
+    _view("copy", "c", "copy line", "Copy the chosen line of the event log to the clipboard", rank=17),
+    _view("picture", "f2", "screenshot", "Save a screenshot (SVG) in the output folder", rank=18),
+    _view(
+        "theme", "w", "theme", "Choose a theme, dark or light; it is remembered", rank=19, textual_action="change_theme"
+    ),
+    Action("palette", "o", "commands", "All commands, by name", "Program", rank=6, textual_action="command_palette"),
+    Action("help", "question_mark", "help", "Keys, glyphs and what the metrics mean", "Program", rank=0),
+    Action("quit", "q", "quit", "Stop, clean up and quit; twice: quit at once", "Program", rank=0),
 )
 
 ACTIONS_BY_ID: dict[str, Action] = {action.id: action for action in ACTIONS}

@@ -197,7 +197,7 @@ def test_a_worker_that_sends_invalid_messages_is_dropped_alone(port, server, mon
         # one user each, so that the local worker has one too
         the_plan = replace(plan(users=len(BAD) + 2, seconds=None, wait_s=(0.001, 0.002)), workers=len(BAD) + 2)
         memory = psutil.Process().memory_info().rss
-        future = port.engine.run(the_plan, on_sample=samples.append, observer=book)
+        future = port.engine.run(the_plan, on_sample=samples.append, history=book)
         wait_until(lambda: all(fake.began for fake in fakes))
         for fake, bad in zip(fakes, BAD.values(), strict=False):
             assert fake.prepared is not None
@@ -248,7 +248,7 @@ def test_a_message_of_endless_parts_costs_its_sender_the_place_and_the_master_no
         port.engine.set_targets(server.url, (server.url,))
         the_plan = replace(plan(users=2, seconds=2.0, wait_s=(0.001, 0.002)), workers=2)
         book = Book()
-        future = port.engine.run(the_plan, on_sample=lambda sample: None, observer=book)
+        future = port.engine.run(the_plan, on_sample=lambda sample: None, history=book)
         wait_until(lambda: fake.began)
         with highest_memory() as highest:
             # 500 MB, of which the sender, in this process too, has one copy
@@ -361,7 +361,7 @@ def fuzz(port, server, drawn):
         )
         book = Book()
         memory = psutil.Process().memory_info().rss
-        future = port.engine.run(the_plan, on_sample=lambda sample: None, observer=book)
+        future = port.engine.run(the_plan, on_sample=lambda sample: None, history=book)
         wait_until(lambda: all(fake.began for fake in fakes))
         for fake, mutation in zip(fakes, drawn, strict=True):
             data = mutated(mutation, fake, server.url)

@@ -95,7 +95,7 @@ def test_samples_totals_files_writes_and_the_server_agree(workers, server, tmp_p
         replace(
             plan(users=5, seconds=2, write_share=0.4, target=Target.ANY, csv_prefix=tmp_path / "small-mixed"), workers=2
         ),
-        observer=book,
+        history=book,
         samples=samples,
     )
     check_totals(outcome, samples, server)
@@ -195,7 +195,7 @@ def test_writers_move_to_a_new_leader_at_once(engine, server):
         future = engine.run(
             replace(plan(users=4, seconds=None, wait_s=(0.001, 0.002)), workers=2),
             on_sample=lambda _: None,
-            observer=book,
+            history=book,
         )
         wait_until(lambda: len(book.ends) > 50)
         engine.set_targets(other.url, (server.url, other.url))
@@ -231,7 +231,7 @@ def test_an_open_loop_is_one_schedule_over_all_workers(engine, server):
     samples: list[SecondSample] = []
     book = Book()
     open_loop = replace(plan(users=5, seconds=2, rate=100.0), workers=2)
-    future = engine.run(open_loop, on_sample=samples.append, observer=book)
+    future = engine.run(open_loop, on_sample=samples.append, history=book)
     wait_until(lambda: len(samples) >= 1)
     engine.set_rate(300.0)
     outcome = future.result(DEADLINE_S)
@@ -274,7 +274,7 @@ def test_failures_are_reported_by_cause(engine, server):
     server.control(mode="no_leader")
     engine.set_targets(server.url, (server.url,))
     book = Book()
-    outcome = run(engine, replace(plan(users=4, seconds=0.5), workers=2), observer=book)
+    outcome = run(engine, replace(plan(users=4, seconds=0.5), workers=2), history=book)
     assert outcome.requests == outcome.failures == outcome.writes_failed == server.control()["put"]
     assert outcome.error_texts == {"503 no leader": outcome.failures}
     assert book.outcomes() == {WriteOutcome.REFUSED}
@@ -486,7 +486,7 @@ def test_a_worker_from_elsewhere_gives_its_times_on_the_masters_clock(bare, serv
         book = Book()
         samples: list[SecondSample] = []
         begun = time.time()
-        outcome = run(bare, replace(plan(seconds=1, wait_s=(0.01, 0.01)), workers=1), observer=book, samples=samples)
+        outcome = run(bare, replace(plan(seconds=1, wait_s=(0.01, 0.01)), workers=1), history=book, samples=samples)
         ended = time.time()
         assert outcome.requests == len(book.ends) == server.control()["put"] > 0
         # half a round trip on loopback, on a busy machine
@@ -508,7 +508,7 @@ def test_requests_that_never_end_are_cut_off_and_counted(workers, server, tmp_pa
     outcome = run(
         workers.engine,
         replace(plan(users=2, seconds=0.2, csv_prefix=tmp_path / "drip"), workers=2),
-        observer=book,
+        history=book,
     )
     assert outcome.error_texts == {"timeout": 2}
     assert outcome.requests == server.control()["put"] == 2

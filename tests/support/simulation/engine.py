@@ -102,14 +102,14 @@ class _User:
 class _Run:
     """Does what `confman_tui.load.run.Run` does."""
 
-    def __init__(self, plan, board, on_sample, observer):
+    def __init__(self, plan, board, on_sample, history):
         assert not plan.workers, "workers and locustfiles need processes"
         self.began = simulated_now()
         self._plan = plan
         self._users = plan.users
         self._on_sample = on_sample
-        self._observer = observer
-        self._context = RunContext(plan, board, observer)
+        self._history = history
+        self._context = RunContext(plan, board, history)
         self._recorder = Recorder(self.began, simulated_now)
         self._totals = RunTotals(self.began, plan.warmup_s)
         self._seconds = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
@@ -177,7 +177,7 @@ class _Run:
             await asyncio.sleep(TICK_S)
             at = simulated_now()
             self._recorder.mark_reads(at)
-            self._observer.settle()
+            self._history.settle()
             if oldest_s(self._context.in_flight, at) > self._totals.stall_threshold_s:
                 self._context.report_trouble(at, "a request is stalled")
 
@@ -219,7 +219,7 @@ class _Run:
         context.stalls.on_request_sent(user.number, started)
         if is_write:
             prepared.started = started
-            self._observer.started(started)
+            self._history.started(started)
         failure = RequestFailure(Cause.OTHER, "cut off at the end of the run")
         try:
             failure = await user.send(node, prepared)
@@ -233,7 +233,7 @@ class _Run:
                 context.stalls.on_failure(user.number, ended, failure.cause)
                 context.report_trouble(ended, f"a request failed: {failure}")
             if is_write:
-                self._observer.ended(prepared.as_operation(ended, user.node, failure, due, user.number))
+                self._history.ended(prepared.as_operation(ended, user.node, failure, due, user.number))
             if context.value_check is not None:
                 context.value_check.on_response(prepared, user.body, failure, user.node, started, ended)
             self._recorder.on_request(LOCUST_ROWS[kind][0], (ended - started) * 1000, failure, late_us, node)
@@ -246,7 +246,7 @@ class SimulatedEngine(Engine):
     def start(self):
         """There is no thread."""
 
-    def run(self, plan, *, on_sample, observer=None):
+    def run(self, plan, *, on_sample, history=None):
         future = Future()
 
         def end(task):
@@ -257,7 +257,7 @@ class SimulatedEngine(Engine):
                 future.set_exception(task.exception())
 
         assert self._run is None, "a run is already in progress"
-        self._run = _Run(plan, self._target_board, on_sample, observer)
+        self._run = _Run(plan, self._target_board, on_sample, history)
         self._task = asyncio.create_task(self._run.execute())
         self._task.add_done_callback(end)
         return future

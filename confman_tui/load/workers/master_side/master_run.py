@@ -58,15 +58,15 @@ class DistributedRun(BaseRun):
         plan: RunPlan,
         target_board: TargetBoard,
         on_sample: Callable[[SecondSample], None],
-        observer: OperationSink | None,
+        history: OperationSink | None,
         master: Master,
     ) -> None:
         super().__init__()
         self._plan = plan
         self._board = target_board
         self._on_sample = on_sample
-        self._observer = observer
-        self._report_trouble: Callable[[str], None] = getattr(observer, "trouble", lambda what: None)
+        self._history = history
+        self._report_trouble: Callable[[str], None] = getattr(history, "trouble", lambda what: None)
         self._master = master
         master.clear_wait_cancellation()
         self._workers: list[WorkerRecord] = []
@@ -120,9 +120,9 @@ class DistributedRun(BaseRun):
                 checker.check_second(message, emitter.started, now(), nodes)
                 emitter.add(worker.name, message.number, message.counts, last=message.last)
                 emitter.emit_complete()
-            case WritesReported() if self._observer is not None and emitter is not None and checker is not None:
+            case WritesReported() if self._history is not None and emitter is not None and checker is not None:
                 checker.check_writes(message, emitter.started, now(), nodes)
-                message.replay(self._observer)
+                message.replay(self._history)
             case Pulse(oldest_s=oldest_s):
                 worker.latest_status = message
                 if self._emitter is not None and oldest_s > self._emitter.totals.stall_threshold_s:
@@ -205,7 +205,7 @@ class DistributedRun(BaseRun):
         for index, (worker, users) in enumerate(zip(workers, self._users_per_worker(workers), strict=True)):
             part = replace(plan, rate=self._rate_for_users(plan.rate, users)) if plan.rate is not None else plan
             share = WorkerShare(index, len(workers), first_user, new_key_token(plan.keys), worker.name)
-            observed = self._observer is not None
+            observed = self._history is not None
             self._report_checkers[worker.id] = WorkerReportChecker(share, plan)
             local = worker.local is not None
             master.send(

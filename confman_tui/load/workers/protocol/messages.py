@@ -117,11 +117,11 @@ class WritesReported(msgspec.Struct, frozen=True, tag=True):
     started: Annotated[list[Timestamp], Meta(max_length=MAX_WRITES_PER_REPORT)]
     ended: Annotated[list[Operation], Meta(max_length=MAX_WRITES_PER_REPORT)]
 
-    def replay(self, observer: OperationSink) -> None:
+    def replay(self, history: OperationSink) -> None:
         for at in self.started:
-            observer.started(at)
+            history.started(at)
         for write in self.ended:
-            observer.ended(write)
+            history.ended(write)
 
 
 class Pulse(msgspec.Struct, frozen=True, tag=True):

@@ -1,0 +1,155 @@
+"""Turns the settings and a scenario into a `RunPlan`, and estimates how much that run will write."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, replace
+
+from confman_tui.clients.bounds import transfer_time_s
+from confman_tui.clients.tls import TlsOptions
+from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.load.schedule import default_open_loop_users
+from confman_tui.results.model import SeriesKind
+from confman_tui.results.thresholds.grammar import Threshold
+from confman_tui.session.cluster_access.connection import ClusterConnection
+from confman_tui.session.running.fault_plan import planned_duration_s
+from confman_tui.session.running.seeded_keys import value_check_mode
+from confman_tui.session.saving.quota_guard import MAX_STOP_DELAY_S
+from confman_tui.session.session import Session
+from confman_tui.settings import Settings
+from confman_tui.settings.scenarios import ReadRouting, Routing, Scenario
+from confman_tui.workloads.streams.calls import stream_connections
+
+_MAX_WRITES_PER_USER_PER_S = 200
+_MAX_BYTES_PER_S = 100 * 1024**2
+"""Throughput that hardly any cluster exceeds, used to estimate how much a run will write."""
+
+
+@dataclass(frozen=True)
+class SeriesStep:
+    """The settings of one step of a series (runs of a scenario with varying users, rate, payload or key count).
+    ``users``, ``payload_bytes``, ``rate`` and ``warmup_s`` are None if the usual value applies."""
+
+    label: str
+    """For example ``step 3 of 4``."""
+    stem: str
+    """The base name of the step's files, without the tier prefix."""
+    duration_s: float
+    users: int | None = None
+    payload_bytes: int | None = None
+    prepare: Callable[[], Awaitable[None]] | None = None
+    """Prepares the data before each of the step's runs."""
+    faults: bool = True
+    """Whether ``--faults`` applies to the step."""
+    rate: float | None = None
+    warmup_s: float | None = None
+    objective: tuple[Threshold, ...] = ()
+    """For a capacity search's trial, which is never repeated: the thresholds that replace the configured ones."""
+    kind: SeriesKind | None = None
+    planned_steps: int | None = None
+    """The runs of the whole series, without their repeats; None in a capacity search."""
+
+
+def effective_settings(session: Session) -> Settings:
+    """Return the settings with the tier, demo flag and request timeout that are actually in use."""
+    cluster = session.cluster
+    return replace(
+        session.settings,
+        tier=cluster.dataset.tier.name,
+        demo=cluster.demo is not None,
+        request_timeout_s=cluster.request_timeout_s,
+    )
+
+
+def _routing(settings: Settings, scenario: Scenario) -> Routing:
+    """Return ``--routing`` if given, else the workload's routing, else ``healthy``. The workload's routing is ignored
+    if ``--reads`` or ``--writes`` selects nodes, because those options need ``healthy`` routing."""
+    directed = {settings.reads, settings.writes} - {ReadRouting.ALL, None}
+    return Routing(settings.routing or (None if directed else scenario.workload.routing) or Routing.HEALTHY)
+
+
+def _read_routing(session: Session) -> ReadRouting:
+    """Return ``--reads``; by default only the leader of a store whose followers serve nothing."""
+    reads = ReadRouting(session.settings.reads)
+    return ReadRouting.LEADER if reads is ReadRouting.ALL and session.cluster.system.facts.leader_only else reads
+
+
+def _with_step(settings: Settings, step: SeriesStep) -> Settings:
+    return replace(
+        settings,
+        users=step.users,
+        payload_bytes=step.payload_bytes or settings.payload_bytes,
+        rate=settings.rate if step.rate is None else step.rate,
+        warmup_s=step.warmup_s or settings.warmup_s,
+    )
+
+
+def _default_users(cluster: ClusterConnection, scenario: Scenario, rate: float | None, timeout_s: float) -> int:
+    """Return the scenario's users or, in an open loop, as many as the rate needs and the nodes' limit allows."""
+    if rate is None:
+        return scenario.users
+    users = default_open_loop_users(rate, scenario.users, timeout_s)
+    if cluster.connection_limit is None:
+        return users
+    streams = stream_connections(scenario.workload.watchers, scenario.workload.leases)
+    return min(users, cluster.connection_limit.safe_users(timeout_s, streams))
+
+
+def plan_for(session: Session, scenario: Scenario, step: SeriesStep | None = None) -> RunPlan:
+    """Plan one run. A step's values take precedence over the settings, and those over the scenario's."""
+    settings = session.settings if step is None else _with_step(session.settings, step)
+    dataset = session.cluster.dataset
+    payload_bytes = max(scenario.workload.size_weights(settings.payload_bytes))
+    rate = settings.rate
+    if rate is None and not settings.user_steps:
+        rate = scenario.rate
+    timeout_s = session.cluster.request_timeout_s
+    if settings.request_timeout_s is None:
+        # large values take their time: 50 MB took a real cluster up to 7 s
+        timeout_s += int(transfer_time_s(max(payload_bytes, dataset.seeded_value_bytes)))
+    parameters = settings.run_parameters()
+    parameters |= {
+        "users": settings.users or _default_users(session.cluster, scenario, rate, timeout_s),
+        "duration_s": planned_duration_s(settings, scenario.duration_s) if step is None else step.duration_s,
+        "payload_bytes": payload_bytes,
+        "rate": rate,
+        "routing": _routing(settings, scenario),
+        "reads": _read_routing(session),
+    }
+    return RunPlan(
+        **parameters,
+        scenario=scenario.name,
+        target=scenario.target,
+        workload=scenario.workload,
+        namespaces=dataset.namespaces,
+        keys=dataset.keys,
+        api_key=session.cluster.api_key,
+        access=replace(session.cluster.found.access_for(scenario.workload), account=session.cluster.client.account),
+        workers=max(settings.workers + settings.expect_workers, 1 if scenario.workload.locustfile else 0),
+        request_timeout_s=timeout_s,
+        full_history=settings.full_history,
+        seeded_bytes=dataset.seeded_value_bytes,
+        tls=TlsOptions.of(settings),
+        check_values=value_check_mode(session, scenario.workload),
+    )
+
+
+def max_write_rate(plan: RunPlan) -> float:
+    """Estimate how many writes per second a run makes at most."""
+    fastest = min(
+        plan.users * _MAX_WRITES_PER_USER_PER_S, _MAX_BYTES_PER_S / plan.workload.mean_value_bytes(plan.payload_bytes)
+    )
+    return plan.write_share * (_paced_rate(plan) or fastest)
+
+
+def _paced_rate(plan: RunPlan) -> float:
+    """Return the requests per second that the run's rate or think time allows; 0 if it has neither."""
+    pause_s = sum(plan.wait_s) / 2
+    return plan.rate or (plan.users / pause_s if pause_s else 0.0)
+
+
+def planned_writes(plan: RunPlan) -> float:
+    """Estimate how many writes a run makes at most, from its rate or think time. A run with neither has no known speed,
+    so count only the writes that it could make at full speed between being told to stop and stopping."""
+    seconds = plan.warmup_s + (plan.duration_s or MAX_STOP_DELAY_S) if _paced_rate(plan) else MAX_STOP_DELAY_S
+    return max_write_rate(plan) * seconds
