@@ -150,13 +150,15 @@ async def run_and_close(session: Session, task: SessionTask, printer: Printer) -
         is_open_ended = session.settings.traits.streams_events and session.settings.watch_s is None
         if session.stops.user_quit.is_set() and not is_open_ended:
             session.tree.add_finding(INTERRUPTION)
-        session.tree.result, report_lines = _save_and_report(session.settings, began, session.result)
+        saved, report_lines = _save_and_report(session.settings, began, session.result)
+        session.tree.conclude(saved)
         try:
             _print_result(session, task, printer)
         except errors.ConfmanTuiError as error:
             error_lines.append(f"confman-tui: {error}")
             session.tree.add_finding(Finding.of_reason(error.exit_code, Reason.ABORTED, str(error)))
-            session.tree.result, report_lines = _save_and_report(session.settings, began, session.result)
+            saved, report_lines = _save_and_report(session.settings, began, session.result)
+            session.tree.conclude(saved)
         # after the cluster's last events, which come until the session is closed
         for line in (*error_lines, *report_lines):
             printer.print_line(line)

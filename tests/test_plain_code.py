@@ -45,6 +45,29 @@ def test_other_products_are_allowed(code):
     assert problems_in(code) == []
 
 
+@pytest.mark.parametrize(
+    "code",
+    [
+        "self.cluster.monitor.recorder.stream.wait_s = 1",
+        "session.cluster.dataset.count += 1",
+        "self.log.cycles[-1].limit = 1",
+        "first, self.run.load.users = 1, 2",
+        "self.timeline.lanes.styles = None",
+    ],
+)
+def test_an_assignment_through_a_chain_is_found(code):
+    ((line, message),) = problems_in(code)
+    assert line == 1
+    assert "set through a chain" in message
+
+
+@pytest.mark.parametrize(
+    "code", ["self.state.phase = 1", "self.cards.styles.height = 3", "wait_s = self.cluster.monitor.recorder.wait_s"]
+)
+def test_an_own_part_a_library_and_reading_through_a_chain_are_allowed(code):
+    assert problems_in(code) == []
+
+
 def test_the_command_fails_and_names_the_place(tmp_path, capsys):
     path = tmp_path / "module.py"
     path.write_text(function_with_complexity(2))

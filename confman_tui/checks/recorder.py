@@ -10,7 +10,6 @@ from threading import RLock
 
 from confman_tui.checks.stalled_writes import SlowWrite
 from confman_tui.cluster.downtime.causes import DowntimeExplainer
-from confman_tui.cluster.downtime.write_record import IDLE_S
 from confman_tui.cluster.downtime.write_stream import WriteActivity, WriteStream, take_all
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.core.shared_times import SharedWriteTimes
@@ -90,7 +89,7 @@ class HistoryRecorder:
     def set_request_timeout(self, timeout_s: float) -> None:
         """Say how long the load's requests wait before they fail."""
         self.downtime_explainer.request_timeout_s = timeout_s
-        self.stream.record.longest_write_s = max(IDLE_S, 2 * timeout_s)
+        self.stream.record.set_request_timeout(timeout_s)
 
     def drain(self, now: float, *, everything: bool = False) -> WriteActivity:
         """Process the queued operations, and return the write activity since the last call; see `WriteStream.drain`."""

@@ -11,7 +11,7 @@ from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import NO_RESPONSE_STATES, ClusterView, NodeState, Poll
 from confman_tui.core.silence import DOWN_AFTER_SILENCE_S
 from confman_tui.elections.tracking.meter import POLL_TOLERANCE_S
-from confman_tui.faults.lifecycle import FaultCycle, FaultTimeLimits, FaultTransition
+from confman_tui.faults.lifecycle import FaultCycle, FaultDuration, FaultTimeLimits, FaultTransition
 from confman_tui.settings.faults.kinds import (
     UNDONE_BY,
     FaultKind,
@@ -76,6 +76,12 @@ class FaultLog:
                 *(tracked for tracked in self._tracked_cycles if tracked.open or tracked.node != node),
                 self.cycles[-1],
             ]
+
+    def set_terms_of_latest(self, *, may_lose_quorum: bool, time_limit: FaultDuration | None) -> None:
+        """Note what the user has allowed the fault that was just recorded."""
+        cycle = self.cycles[-1]
+        cycle.may_lose_quorum = may_lose_quorum
+        cycle.time_limit = time_limit
 
     def record_poll(self, poll: Poll) -> None:
         """Record the node's applied index and the leader's commit index, on systems that report them."""

@@ -237,8 +237,7 @@ class FaultInjector:
                     self.log.record(Fault(kind, node, self.clock(), by), str(error))
                 raise
             if kind in UNDONE_BY:
-                self.log.cycles[-1].may_lose_quorum = not keep_quorum
-                self.log.cycles[-1].time_limit = time_limit
+                self.log.set_terms_of_latest(may_lose_quorum=not keep_quorum, time_limit=time_limit)
             return request
 
     def record_overdue_undo(self, cycle: FaultCycle, at: float) -> None:

@@ -86,6 +86,9 @@ class TargetBoard:
         self.current = current or Targets()
         """The latest snapshot. It is replaced atomically, so a reader sees either the old or the new snapshot."""
 
+    def replace(self, targets: Targets) -> None:
+        self.current = targets
+
     def publish(
         self,
         leader: str | None,

@@ -64,8 +64,8 @@ class Observer:
     probe_writes = 0
     scrapes = 0
     polling_fast = False
-    run_probe_s = 0.0
-    """Seconds between probe writes during the next run, if that run reports no writes itself; 0 for no probe."""
+    _run_probe_s = 0.0
+    """Seconds between probe writes during this run, if it reports no writes itself; 0 for no probe."""
     _began = False
     """Whether `start` has succeeded. From then on, the process is restarted if it ends."""
     _closed = False
@@ -178,7 +178,7 @@ class Observer:
                 break
             except ClusterError as error:
                 self._on_trouble(str(error))
-        self._send(SetWriteLogging(self._logging_writes, self.run_probe_s))
+        self._send(SetWriteLogging(self._logging_writes, self._run_probe_s))
         if self._probing:
             self._send(StartProbe())
         # Registers are not started again: the new process would repeat values that the old one wrote.
@@ -232,12 +232,13 @@ class Observer:
         self._probing = True
         self._send(StartProbe())
 
-    def set_write_logging(self, enabled: bool) -> None:
+    def set_write_logging(self, enabled: bool, run_probe_s: float = 0.0) -> None:
         """Set whether the probe's writes get unique keys and are logged for verification, as during a run."""
         if enabled and not self._logging_writes:
             self._logging_since = self._clock()
         self._logging_writes = enabled
-        self._send(SetWriteLogging(enabled, self.run_probe_s))
+        self._run_probe_s = run_probe_s
+        self._send(SetWriteLogging(enabled, run_probe_s))
 
     async def stop_probe(self, within_s: float | None = None) -> None:
         """Stop the probe, and wait for its writes in flight until they time out, or for at most ``within_s``."""

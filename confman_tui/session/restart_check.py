@@ -172,7 +172,7 @@ class RestartCheck:
         if verification.passed:
             self._identity = self._cluster.monitor.membership.identity
         if verification.conclusive:
-            dataset.seeds_checked_until = began
+            dataset.note_seeds_checked(began)
         return was_emptied
 
     async def _read_back(self, log: OperationLog, renewals: Sequence[Entry], wait_s: float) -> Verification:

@@ -66,6 +66,10 @@ class ResultTree:
         self.result = self.result.with_part(part)
         self.update_incidents()
 
+    def conclude(self, saved: CommandResult) -> None:
+        """Replace the result by the one that was saved, which also has the findings of the saving."""
+        self.result = saved
+
     def add_finding(self, finding: Finding) -> None:
         self.result = self.result.with_finding(finding)
 

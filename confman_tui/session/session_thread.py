@@ -136,7 +136,7 @@ class SessionThread:
         saved = self.result if self._command is None else self.result.with_finding(*findings)
         result = save_command_findings(self._settings.output_dir, saved).with_finding(*findings)
         if self._session is not None:
-            self._session.tree.result = result
+            self._session.tree.conclude(result)
         return result
 
     # -- the life of the thread

@@ -105,7 +105,7 @@ def run(
 
 def run_until_written(engine: Engine, the_plan: RunPlan, least: int, *, history: Book | None = None) -> RunOutcome:
     """Run it, however long that takes, until at least ``least`` writes have ended in any way."""
-    book = history if observer is not None else Book()
+    book = history if history is not None else Book()
     future = engine.run(replace(the_plan, duration_s=None), on_sample=lambda _: None, history=book)
     wait_for(lambda: len(book.ends) >= least, f"{least} writes")
     engine.stop_run()

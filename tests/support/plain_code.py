@@ -1,7 +1,8 @@
-"""A linter for two rules of this project that ruff does not have: ``python -m tests.support.plain_code [PATH...]``.
+"""A linter for three rules of this project that ruff does not have: ``python -m tests.support.plain_code [PATH...]``.
 
 - No function has a cyclomatic complexity above 20, as radon counts it (with each ``and``, ``or`` and comprehension).
 - No text, list or tuple is multiplied by a boolean.
+- Nothing is set through a chain of objects, as in ``a.b.c.d = 1``, except for the attributes of a library's objects.
 """
 
 from __future__ import annotations
@@ -17,12 +18,15 @@ from radon.visitors import ComplexityVisitor
 MAX_COMPLEXITY = 20
 _PACKAGE = Path(__file__).parents[2] / "confman_tui"
 _BOOLEAN_FUNCTIONS = ("bool", "any", "all", "isinstance")
+_MAX_DOTS_IN_TARGET = 2
+_OBJECTS_OF_LIBRARIES = {"styles", "conf", "environment", "_environment"}
+"""The attributes that hold Textual's styles, PySyncObj's configuration and Locust's environment."""
 
 
 def problems_in(source: str) -> list[tuple[int, str]]:
     """Return (line, message) for each breach of a rule."""
     tree = ast.parse(source)
-    return sorted([*_complex_functions(tree), *_boolean_factors(tree)])
+    return sorted([*_complex_functions(tree), *_boolean_factors(tree), *_chained_targets(tree)])
 
 
 def _complex_functions(tree: ast.AST) -> Iterator[tuple[int, str]]:
@@ -55,6 +59,23 @@ def _is_boolean(node: ast.expr) -> bool:
         case ast.BoolOp(values=values):  # but not a default, as in ``count or 0``
             return _is_boolean(values[-1])
     return False
+
+
+def _chained_targets(tree: ast.AST) -> Iterator[tuple[int, str]]:
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store):
+            names = _attribute_names(node)
+            if len(names) > _MAX_DOTS_IN_TARGET and _OBJECTS_OF_LIBRARIES.isdisjoint(names[:-1]):
+                yield node.lineno, f"set through a chain; pass it as an argument, or ask the owner: {ast.unparse(node)}"
+
+
+def _attribute_names(node: ast.expr) -> list[str]:
+    match node:
+        case ast.Attribute(value=owner, attr=name):
+            return [*_attribute_names(owner), name]
+        case ast.Subscript(value=container):
+            return _attribute_names(container)
+    return []
 
 
 def main(argv: list[str] | None = None) -> int:

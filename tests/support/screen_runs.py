@@ -9,6 +9,7 @@ from typing import Any
 
 from hdrh.histogram import HdrHistogram
 
+from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.load.metrics.histogram import encode
 from confman_tui.results.manifest import (
@@ -132,7 +133,7 @@ def keep_watch(output_dir: Path) -> Manifest:
     events: list[tuple[float, Event]] = []
     for at, states in ((START, "Lff"), (START + 10, "Lfx")):
         found: list[Event] = [ClusterChanged(view_of(states, at), 0.0)]
-        HealthMonitor(LIMITS, found.append).refresh(view_of(states, at))
+        HealthMonitor(HealthTracker(LIMITS), found.append).refresh(view_of(states, at))
         events += [(at, event) for event in found]
     return keep(
         output_dir, None, events, name="watch", kind="watch", ended=START + 30, metrics=ManifestMetrics(state="passed")

@@ -7,6 +7,7 @@ import pytest
 
 from confman_tui.clients.metrics.activity import HealthMetrics, NodeScrape
 from confman_tui.cluster.health.record import HealthRecord
+from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.states import Fact, FactKind
 from confman_tui.presentation.tables.health_tables import findings_history_table
 from confman_tui.session.events import ClusterChanged, Event, FactObserved
@@ -23,7 +24,7 @@ from tests.support.screen import open_screen
 def assessed(now, alarms=()):
     """The events of three seconds of an etcd cluster with 100 commits a second."""
     events: list[Event] = []
-    monitor = HealthMonitor(LIMITS, events.append)
+    monitor = HealthMonitor(HealthTracker(LIMITS), events.append)
     for second in range(3):
         at = now - 2 + second
         for place in range(3):
@@ -94,7 +95,7 @@ def test_a_watch_fits_every_screen():
 @pytest.mark.parametrize(("members", "cleared"), [("Lff", True), ("Lfx", False)])
 def test_a_slow_disk_is_not_called_cleared_when_its_member_goes_down(members, cleared):
     events: list[Event] = []
-    monitor, state = HealthMonitor(LIMITS, events.append), initial_state([])
+    monitor, state = HealthMonitor(HealthTracker(LIMITS), events.append), initial_state([])
     record = HealthRecord()
     for at, fsync_ms, view in ((100.0, 40.0, "Lff"), (101.0, 2.0 if cleared else 40.0, members)):
         monitor.tracker.record_scrape(NodeScrape(URLS[2], at, health=HealthMetrics(fsync_ms, 50, fsync_ms, 2**31)))

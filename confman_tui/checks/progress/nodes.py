@@ -36,6 +36,10 @@ class NodeProgress:
         self._last_faults: dict[str, str] = {}
         self._served_before_faults: set[str] = set()
 
+    def take_marker(self) -> int:
+        self.next_marker += 1
+        return self.next_marker - 1
+
     @property
     def needs_load_paused(self) -> bool:
         under_load_s = self._limits.recovery_s - self._limits.without_load_s

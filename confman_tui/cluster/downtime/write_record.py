@@ -35,6 +35,9 @@ class WriteRecord:
         """The send times of writes whose end was reported first."""
         self._changed_since = inf
 
+    def set_request_timeout(self, timeout_s: float) -> None:
+        self.longest_write_s = max(IDLE_S, 2 * timeout_s)
+
     def record_starts(self, sent_times: Sequence[float]) -> None:
         self._in_flight.update(sent_times)
         if ended := self._ended_before_start & self._in_flight:

@@ -46,8 +46,8 @@ class Reachability:
 class LeaderContacts:
     """The leader's latest report on its followers."""
 
-    def __init__(self) -> None:
-        self.is_offered = False
+    def __init__(self, *, is_offered: bool) -> None:
+        self.is_offered = is_offered
         """Whether the system has such reports, so that a follower needs one to count as working."""
         self._report = ContactReport(-inf)
         self._problem_since: dict[str, float] = {}

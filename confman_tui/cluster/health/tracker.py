@@ -69,21 +69,31 @@ class _ServiceAfterFailure(NamedTuple):
 class HealthTracker:
     """Stores the evidence about the members and assesses their health. Thread-safe; only `assess` is costly."""
 
-    def __init__(self, limits: HealthLimits, *, checks: bool = False, links: bool = False) -> None:
+    def __init__(
+        self,
+        limits: HealthLimits,
+        *,
+        checks: bool = False,
+        links: bool = False,
+        reports_contacts: bool = False,
+        advice_on: Callable[[str], str] = lambda reason: "",
+        chosen_names: Mapping[str, str] | None = None,
+        command_with_node: CommandWithNode | None = None,
+    ) -> None:
         """``checks``: whether the `MemberCheck` of polls is a linearizable read. ``links``: whether scrapes list the
         connected peers."""
         self.cut_links: Callable[[], Iterable[tuple[str, str]]] = tuple
         """A callback that lists the endpoint pairs partitioned by an injected fault; overrides the members' reports."""
         self.agreement = ContradictionFinder()
         """Finds contradictions between the members, such as in their data or their member lists."""
-        self.leader_contacts = LeaderContacts()
+        self.leader_contacts = LeaderContacts(is_offered=reports_contacts)
         self.hash_comparison_text = ""
         """The progress or result of comparing the hashes of the members' data, as shown to the user."""
         self.certificate_expiries: Sequence[Expiry] = ()
-        self.advice_on: Callable[[str], str] = lambda reason: ""
+        self.advice_on = advice_on
         """Returns the system's advice for a node's reason for not being ready."""
-        self.command_with_node: CommandWithNode = lambda node: ("", ())
-        self.chosen_names: Mapping[str, str] = {}
+        self.command_with_node: CommandWithNode = command_with_node or (lambda node: ("", ()))
+        self.chosen_names = chosen_names or {}
         """By endpoint, the names that this program gave its own nodes. They replace any other name."""
         self._own_names: dict[str, str] = {}
         """By endpoint, the member's name, or else the address."""
@@ -109,6 +119,12 @@ class HealthTracker:
             if poll.response is not None:
                 self._balanced_members.add_response(poll.response, poll.check)
             return _alarms_and_check_results(reports) != before
+
+    def record_certificates(self, expiries: Sequence[Expiry]) -> None:
+        self.certificate_expiries = expiries
+
+    def record_hashes(self, hashes: Mapping[str, int]) -> None:
+        self.agreement.hashes = hashes
 
     def record_scrape(self, scrape: NodeScrape) -> None:
         with self._lock:

@@ -158,7 +158,7 @@ class LocustWorker(WorkerRunner):
                 self.run.begin(started)
             case UseTargets(targets) if self.run is not None:
                 if not self._refuse_unlisted_nodes(targets, self.run.number):
-                    self.run.board.current = targets
+                    self.run.board.replace(targets)
             case UseRate(rate) if self.run is not None:
                 self.run.set_rate(rate)
             case UseUsers(users) if self.run is not None:

@@ -25,7 +25,7 @@ class ExpiryReader:
     async def read_regularly(self) -> None:
         """Read the dates now, and again from time to time and whenever one is reached, until `stop`."""
         expiries = await read_expiries(self._monitor.nodes, self._options)
-        self._monitor.health.tracker.certificate_expiries = expiries
+        self._monitor.health.tracker.record_certificates(expiries)
         wait_s = min([REFRESH_INTERVAL_S, *(expiry.at - self._clock() for expiry in expiries)])
         loop = asyncio.get_running_loop()
         self._next_reading = loop.call_later(max(wait_s, EXPIRED_REFRESH_INTERVAL_S), self._read_again)

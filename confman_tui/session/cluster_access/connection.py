@@ -143,6 +143,10 @@ class ClusterConnection(MonitoredCluster):
         """When the youngest node's process started, in epoch seconds; None if that is known of no node."""
         return self.incidents.restarts.detector.nodes_started_at
 
+    def use_settings(self, settings: Settings) -> None:
+        """Take over the parameters that the user has changed for the next runs."""
+        self.dataset.settings = settings
+
     def make_cpu_meter(self) -> CpuMeter:
         demo = self.demo
         engine = self._engine
@@ -175,8 +179,7 @@ class ClusterConnection(MonitoredCluster):
         )
         in_process = means.demo and not means.commands
         log = FaultLog(monitor.view, limits, link_faults_end_with_process=in_process, health=monitor.health.tracker)
-        if demo is not None:
-            monitor.view_machine.is_powered_off = log.has_all_processes_down
+        monitor.account_for_faults(log, owns_nodes=demo is not None)
         if demo is not None and not means.commands:
             return FaultInjector(log, demo, means, clock=clock, local=demo)
         logs = paths.writable_folder_or_fallback(paths.state_dir())

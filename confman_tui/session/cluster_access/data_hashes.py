@@ -38,7 +38,8 @@ async def with_data_compared(
         member.name: member.endpoint for member in health.members if member.endpoint and member.works and member.voter
     }
     responses = await _hashes_at_one_revision(cluster, signs.data_hash, list(urls.values()))
-    compared = tracker.agreement.hashes = _comparable_hashes(dict(zip(urls, responses, strict=True)))
+    compared = _comparable_hashes(dict(zip(urls, responses, strict=True)))
+    tracker.record_hashes(compared)
     left_out = ", ".join(member.name for member in health.members if member.voter and member.name not in compared)
     why = next((f" ({response})" for response in responses if isinstance(response, str)), "")
     return replace(

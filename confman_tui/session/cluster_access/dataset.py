@@ -159,6 +159,9 @@ class Dataset:
             known += self.run_writes.as_seeds()
         return known
 
+    def note_seeds_checked(self, until: float) -> None:
+        self.seeds_checked_until = until
+
     def note_writing_run(self) -> None:
         self.has_keys_of_runs = True
 
@@ -171,7 +174,7 @@ class Dataset:
             return
         self.maybe_overwritten = False
         self._key_space = None
-        self._monitor.health.tracker.agreement.hashes = {}
+        self._monitor.health.tracker.record_hashes({})
         if isinstance(self._client, KeyByKeyClient):
             self._client.forget_written_keys((*self.namespaces, *workload_namespaces(self.tier.name)))
 

@@ -92,13 +92,16 @@ class MonitoredCluster:
         self.client = new_client(timeout_s=max(CONTROL_TIMEOUT_S, self.request_timeout_s))
         self.data_client = new_client(timeout_s=max(DATA_TIMEOUT_S, self.request_timeout_s))
         """The client for seeding, removal and hashing, with a longer timeout than `client`."""
-        has_workers = bool(settings.workers or settings.expect_workers)
         self.monitor = Monitor(
-            self._observer_options(), emit, self.on_view, clock, self.start_child, has_workers=has_workers
+            self._observer_options(),
+            emit,
+            self.on_view,
+            clock,
+            self.start_child,
+            has_workers=bool(settings.workers or settings.expect_workers),
+            chosen_names=chosen_node_names(settings, demo),
+            command_with_node=partial(command_with_node, settings, found.nodes) if demo is None else None,
         )
-        self.monitor.health.tracker.chosen_names = chosen_node_names(settings, demo)
-        if demo is None:
-            self.monitor.health.tracker.command_with_node = partial(command_with_node, settings, found.nodes)
         self._expiry_reader = ExpiryReader(self.monitor, tls_options, clock)
         if demo is not None and settings.sets_raft_timing:
             longest_s = max(self.monitor.facts.longest_election_timeout_s, settings.demo_election_timeout_ms[1] / 1000)

@@ -127,7 +127,7 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
         name = f"{self._side}{self._pair}"
         taker = SampleTaker(self._plan.experiment, settings, self._on_event, self._make_demo, folder.path / name)
         self._session = taker.session
-        taker.session.saver.run_fields = {"parent": folder.id, "sample": name}
+        taker.session.saver.add_run_fields(parent=folder.id, sample=name)
         self._report_progress()
         try:
             with PauseWatch() as watch:

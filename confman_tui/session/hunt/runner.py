@@ -166,8 +166,8 @@ class HuntRunner(StoppableRunner[HuntResult]):
         settings = self._plan.settings_of_trial(setup, folder.workload_file(setup))
         logs = folder.path / f"trial-{trial.number}"
         fresh = FreshRun(settings, self.event_sink, self._make_demo, logs, self._make_session)
-        fresh.session.saver.run_fields = {"parent": folder.id, "sample": f"{trial.number} {pattern or 'shrinking'}"}
-        fresh.session.saver.node_data.is_wanted = lambda run: keeps_data or self._shows_new_kind(run, fresh)
+        fresh.session.saver.add_run_fields(parent=folder.id, sample=f"{trial.number} {pattern or 'shrinking'}")
+        fresh.session.saver.node_data.keep_only_if(lambda run: keeps_data or self._shows_new_kind(run, fresh))
         self._session = fresh.session
         self._report(HuntProgress(self.result, trial))
         try:

@@ -7,7 +7,7 @@ engine, the session's `ChangeListener` (elections, faults), the front ends (`Clu
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING
 
 from confman_tui.checks.recorder import HistoryRecorder
@@ -17,6 +17,8 @@ from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.downtime.write_stream import WriteActivity
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.health.model import ClusterHealth
+from confman_tui.cluster.health.tracker import HealthTracker
+from confman_tui.cluster.health.unlisted_leader import CommandWithNode
 from confman_tui.cluster.member_changes import membership_changes
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.metrics.history import MetricsHistory
@@ -32,6 +34,7 @@ from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set, thr
 from confman_tui.core.machine.core_wait import StarvationWatch, cause_of_starvation, run_queue_wait_s
 from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.shared_times import SharedWriteTimes
+from confman_tui.faults.fault_log import FaultLog
 from confman_tui.history.log import OperationLog
 from confman_tui.history.operation import Operation
 from confman_tui.observer.client import Observer
@@ -114,6 +117,8 @@ class Monitor:
         start_child: StartChild = start,
         *,
         has_workers: bool = False,
+        chosen_names: Mapping[str, str] | None = None,
+        command_with_node: CommandWithNode | None = None,
     ) -> None:
         """Prepare to poll. ``on_view`` gets the view after each poll, before any other listener."""
         self.short_node_names = short_names(options.nodes)
@@ -134,10 +139,16 @@ class Monitor:
         self.downtime = DowntimeReporter(self.recorder, emit, clock)
         self.polling_intervals = options.pace
         self.metrics = MetricsHistory()
-        links = options.metrics and bool(system.metrics.health.peers)
-        self.health = HealthMonitor(self.facts.limits, emit, checks=signs_of(system) is not None, links=links)
-        self.health.tracker.advice_on = self.facts.advice_on
-        self.health.tracker.leader_contacts.is_offered = reports_contacts(system)
+        tracker = HealthTracker(
+            self.facts.limits,
+            checks=signs_of(system) is not None,
+            links=options.metrics and bool(system.metrics.health.peers),
+            reports_contacts=reports_contacts(system),
+            advice_on=self.facts.advice_on,
+            chosen_names=chosen_names,
+            command_with_node=command_with_node,
+        )
+        self.health = HealthMonitor(tracker, emit)
         self._starvation = StarvationWatch(self._observer_wait_s)
         self.machine: Callable[[], CpuUse | None] = lambda: None
         """Returns who has used this machine's CPU lately."""
@@ -159,6 +170,12 @@ class Monitor:
         self._tasks: list[asyncio.Task[None]] = []
         self._poll_processed = asyncio.Event()
         self._fast_polling_began = asyncio.Event()
+
+    def account_for_faults(self, log: FaultLog, *, owns_nodes: bool) -> None:
+        """Explain what the polls show by this program's faults. Only its own nodes can be known to be powered off."""
+        self.health.faults_in_effect = log.faults_in_effect
+        if owns_nodes:
+            self.view_machine.is_powered_off = log.has_all_processes_down
 
     # -- start and stop
 
@@ -319,18 +336,19 @@ class Monitor:
             if node.state is NodeState.NOT_CONFMAN:
                 raise UnknownSystemError(f"{node.node} is not a {self.facts.title} node: it {node.detail}")
 
-    def start_recording(self) -> None:
-        """Start recording writes, including the probe's, for a run that will be verified."""
-        self._set_recording(True)
+    def start_recording(self, probe_s: float = 0.0) -> None:
+        """Start recording writes, including the probe's, for a run that will be verified. ``probe_s`` is the time
+        between probe writes in a run that reports no writes itself."""
+        self._set_recording(True, probe_s)
         self.observer.scrape_all()
 
     def stop_recording(self) -> OperationLog:
         """Stop recording and return the recorded writes. Probe writes continue, but now all go to the same key."""
         return self._set_recording(False)
 
-    def _set_recording(self, recording: bool) -> OperationLog:
+    def _set_recording(self, recording: bool, probe_s: float = 0.0) -> OperationLog:
         self.recording_writes = recording
-        self.observer.set_write_logging(recording)
+        self.observer.set_write_logging(recording, probe_s)
         return self.recorder.take_log()
 
     # -- what comes in

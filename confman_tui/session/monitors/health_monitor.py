@@ -12,7 +12,6 @@ from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import ClusterView, NodeState, Poll
 from confman_tui.results.timeline.cluster_events import HealthChanged
-from confman_tui.systems.vitals import HealthLimits
 
 if TYPE_CHECKING:
     from confman_tui.session.events import Sink
@@ -27,9 +26,8 @@ UNDER_LOAD_EMIT_INTERVAL_S = 5.0
 class HealthMonitor:
     """Assesses the cluster's health from polls and emits `HealthChanged`. Used on the session's loop."""
 
-    def __init__(self, limits: HealthLimits, emit: Sink, *, checks: bool = False, links: bool = False) -> None:
-        """``checks``: whether polls include health checks. ``links``: whether metrics list a node's connected peers."""
-        self.tracker = HealthTracker(limits, checks=checks, links=links)
+    def __init__(self, tracker: HealthTracker, emit: Sink) -> None:
+        self.tracker = tracker
         self._first_poll_at = inf
         self._is_outdated = False
         self.current: ClusterHealth | None = None

@@ -97,7 +97,6 @@ class IncidentTracker(ChangeListener):
         monitor.listener = self
         monitor.register_listeners.append(self._on_register_operation)
         self.fault_tracker = FaultTracker(monitor, injector, self._recovery_timer, self.record_and_emit)
-        monitor.health.faults_in_effect = self.fault_tracker.log.faults_in_effect
         self.recoveries: list[NodeRecovery] = []
 
     @property

@@ -24,7 +24,7 @@ def configure(session: Session, chosen: NextRuns) -> None:
         del changes["routing"], changes["keepalive_s"]
     session.settings = replace(session.settings, **changes)
     if session.connection is not None:
-        session.connection.dataset.settings = session.settings
+        session.connection.use_settings(session.settings)
         session.announce_configuration()
 
 

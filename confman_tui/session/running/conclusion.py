@@ -87,7 +87,7 @@ async def verify_and_build_result(
         await verify_run(session, run, history, read_back, claim) if run.plan.write_share > 0 or seeds else None
     )
     if seeds and verification is not None and not verification.inconclusive:
-        cluster.dataset.seeds_checked_until = outcome.ended
+        cluster.dataset.note_seeds_checked(outcome.ended)
     if verification is not None and verification.passed:
         add_run = cluster.dataset.run_writes.add_run
         await _compute(session, lambda: add_run(log, run.plan.namespaces, run.plan.payload_bytes))

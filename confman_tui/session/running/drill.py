@@ -204,7 +204,7 @@ class SessionDrillHost:
         session, run = self._session, self._run
         await self.end_load()
         self._monitor.observer.scrape_all()
-        run.faults.skipped += skipped
+        run.faults.skipped.extend(skipped)
         result = run.save(await verify_and_build_result(session, run, open_ended=True))
         session.tree.add_part(result)
         session.emit(ScenarioEnded(result))

@@ -98,7 +98,7 @@ class FaultScheduler:
             if self._has_violation:
                 return
             if step.verb == END:
-                self._faults.has_ended_the_run = True
+                self._faults.note_end_of_run()
                 self._progress.cycles_by_step[self._number] = ()
                 self._undo_expired_faults()
                 return

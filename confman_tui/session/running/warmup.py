@@ -35,7 +35,7 @@ async def after_separate_warmup(session: Session, plan: RunPlan) -> RunPlan:
     start. Raises UsageError or ClusterError."""
     ends, has_written, dataset = session.clock() + plan.warmup_s, False, session.cluster.dataset
     if plan.warmup_s:
-        session.saver.run_fields = {**session.saver.run_fields, "warmup_s": plan.warmup_s}
+        session.saver.add_run_fields(warmup_s=plan.warmup_s)
     while (left_s := math.ceil(ends - session.clock())) > 0:
         lap = await with_locustfile_loaded(session, replace(plan, warmup_s=0.0, duration_s=left_s), is_step=True)
         if session.stopping():

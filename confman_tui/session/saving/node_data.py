@@ -57,6 +57,9 @@ class NodeDataKeeper:
         self._limit_bytes = limit_bytes
         self._used_bytes = 0
 
+    def keep_only_if(self, is_wanted: Callable[[ScenarioResult], bool]) -> None:
+        self.is_wanted = is_wanted
+
     def keep(self, nodes: DemoControl, run_folder: Path, should_stop: Callable[[], bool]) -> tuple[str, Finding]:
         """Copy the nodes' folders, without the files that this program wrote there. Return the copy's path, or "", and
         a note that says where it is or why there is none. Blocks for up to some seconds."""

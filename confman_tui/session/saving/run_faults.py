@@ -51,6 +51,9 @@ class RunFaults:
         """The run's faults, each with its progress from injection to the node's recovery."""
         return self._injector.log.cycles[self._first_cycle_index :]
 
+    def note_end_of_run(self) -> None:
+        self.has_ended_the_run = True
+
     def periods(self) -> list[tuple[float, float]]:
         """Return (request, recovery) of each fault that may have affected the run; infinite without a recovery."""
         cycles = (*self._inherited_cycles, *self.cycles)

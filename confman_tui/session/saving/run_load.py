@@ -47,6 +47,9 @@ class RunLoad:
     def decide_if_fixed(self, plan: RunPlan, *, is_step: bool, is_repeat: bool) -> None:
         self.why_fixed = why_load_is_fixed(plan, is_step=is_step, is_repeat=is_repeat)
 
+    def note_paused(self, is_paused: bool) -> None:
+        self.is_paused = is_paused
+
     def set_rate(self, rate: float) -> None:
         assert self.rate is not None
         event = RateChanged(self._scenario, self._clock(), rate, self.rate)

@@ -66,8 +66,7 @@ class RunSaver:
     """Manages the folders and event recordings of the runs in progress. Used on the session's loop."""
 
     def __init__(self, session: SavingSession) -> None:
-        self.run_fields: Mapping[str, Any] = {}
-        """Manifest fields for every run of this session, such as the experiment that it is a sample of."""
+        self._run_fields: dict[str, Any] = {}
         self.node_data = NodeDataKeeper()
         """Keeps the nodes' data after a failed run, unless its ``is_enabled`` is cleared."""
         self._session = session
@@ -80,6 +79,10 @@ class RunSaver:
         self._first_repeat_series_id = self._first_repeat_run_id = ""
         self._is_in_suite = False
         self._first_run_of_suite: Manifest | None = None
+
+    def add_run_fields(self, **fields: object) -> None:
+        """Add manifest fields to every later run of this session, such as the experiment that it is a sample of."""
+        self._run_fields |= fields
 
     async def collect_environment(self) -> None:
         """Collect facts about the machine and the program before the first run; reads some files."""
@@ -120,7 +123,7 @@ class RunSaver:
         # a step of a series has the scenario's plain name, without its number of users
         plan = run.plan
         name = name_with_users(plan.scenario, plan.users) if run.is_series_step and plan.rate is None else run.name
-        folder = self._new_folder(kind, name, run.settings, {**more, **self.run_fields}, run.report_write_error)
+        folder = self._new_folder(kind, name, run.settings, {**more, **self._run_fields}, run.report_write_error)
         if folder is not None and runs > 1 and number == 1:
             self._first_repeat_run_id = folder.id
             self._update_manifest(folder, group=folder.id)

@@ -12,6 +12,7 @@ from textual.content import Content
 from confman_tui.results.formatting import node_display_name
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
 from confman_tui.tui.charts.graphs import TimePlot
+from confman_tui.tui.charts.lanes import Lanes
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.charts.stack import MIN_GRAPH_ROWS
 from confman_tui.tui.colours import ThemeStyles
@@ -74,10 +75,9 @@ class NodeScreen(Dialog[None]):
         self._box = Box(id="node")
         self._facts = _Text()
         self._log = _Text()
-        self.timeline = ClusterTimeline(window, renderer, show_writes=False)
+        self._lanes = Lanes(writes=False, terms=False, reads=False)
+        self.timeline = ClusterTimeline(window, renderer, lanes=self._lanes)
         self.timeline.can_focus = False
-        self.timeline.lanes.terms = False
-        self.timeline.lanes.reads = False
         self._border_texts: object = None
         self.turn_to(node)
 
@@ -98,7 +98,7 @@ class NodeScreen(Dialog[None]):
         self.node = node
         self._load_plots: Sequence[TimePlot] = (NodeThroughputPlot(node), NodeLatencyPlot(node))
         self._idle_plots: Sequence[TimePlot] = (NodePingPlot(node),)
-        self.timeline.lanes.only_node = node
+        self._lanes.only_node = node
         self.timeline.reset_scales()
 
     def show(self, frame: Frame, live: Frame) -> None:

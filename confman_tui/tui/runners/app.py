@@ -166,7 +166,7 @@ class RunnerApp(AppWithRunner):
         self.state = self.initial_state()
         # the panes redraw when these counters change
         self.state.event_count = before.event_count
-        self.state.log.revision = before.log.revision
+        self.state.log.continue_revisions_of(before.log)
         for notice in message.notices:
             updates.apply(self.state, notice, notice.at)
         self.history = history

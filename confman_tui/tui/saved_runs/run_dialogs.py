@@ -30,6 +30,7 @@ from confman_tui.storage.runs.run_data import RunData, saved_verdict
 from confman_tui.storage.runs.run_store import StoredRun
 from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.graphs import LatencyPlot, StreamPlot, ThroughputPlot
+from confman_tui.tui.charts.lanes import Lanes
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election_messages import BandClicked, ElectionChosen
 from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
@@ -96,7 +97,7 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         self.graph_data: GraphData | None = None
         self._stop = Stop()
         self._timeline = ClusterTimeline(
-            self._window, renderer, show_writes=manifest.kind != "watch", id="kept-timeline"
+            self._window, renderer, lanes=Lanes(writes=manifest.kind != "watch"), id="kept-timeline"
         )
         self._timeline.display = False
 

@@ -13,6 +13,7 @@ from textual.message import Message
 from textual.widget import Widget
 
 from confman_tui.tui.charts.axis import TimeAxis, TimeWindow
+from confman_tui.tui.charts.lanes import Lanes
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys import hints
 from confman_tui.tui.keys.hints import KeyHint
@@ -71,7 +72,9 @@ class Dashboard(ScreenWithPanes):
         self._read_only = state.watch_summary is not None
         self.header = Header(id="header")
         self.cards = NodeCards(id="cards")
-        self.timeline = ClusterTimeline(window, renderer, show_writes=not self._read_only, id="timeline")
+        expects_reads = options.checks_reads and not self._read_only
+        self._lanes = Lanes(writes=not self._read_only, expects_reads=expects_reads, reads_borrow_lane=True)
+        self.timeline = ClusterTimeline(window, renderer, lanes=self._lanes, id="timeline")
         self.members = MembersPane(id="members")
         self.threshold_row = ThresholdRow(id="thresholds")
         self.graphs = GraphPages(read_only=self._read_only)
@@ -95,8 +98,6 @@ class Dashboard(ScreenWithPanes):
         self._body = Container(self._picture, self._table_and_log, id="body")
         self.plan: LayoutPlan | None = None
         self._contents = Contents(0, thresholds=bool(options.thresholds), read_only=self._read_only)
-        self.timeline.lanes.expects_reads = options.checks_reads and not self._read_only
-        self.timeline.lanes.reads_borrow_lane = True
         self._table_rows = 0
         self._borrows_threshold_row = False
         self._is_offline = False
@@ -237,8 +238,8 @@ class Dashboard(ScreenWithPanes):
         self.cards.styles.grid_rows = f"{layout.card_lines}" if layout.card_lines else None
         self.timeline.set_class(layout.framed, "framed")
         self.timeline.plots = self.graphs.current if layout.graph_count else ()
-        self.timeline.lanes.terms = layout.term_lane
-        self.timeline.lanes.reads = layout.graph_count > 0
+        self._lanes.terms = layout.term_lane
+        self._lanes.reads = layout.graph_count > 0
         self._body.set_class(layout.side_column > 0, "beside")
         self._table_and_log.set_class(layout.table_width > 0, "beside")
         self._table_and_log.styles.width = layout.side_column or "1fr"
@@ -295,7 +296,7 @@ class Dashboard(ScreenWithPanes):
         self._is_offline = offline.is_offline(state)
         if self._is_offline:
             self.maximised = None
-        self.timeline.lanes.expects_reads |= state.is_replay and history.reads.has_reads
+        self._lanes.expects_reads |= state.is_replay and history.reads.has_reads
         self._table_rows = state.table_row_count
         self._results_to_show = _results_to_show(state)
         # no pane moves while the cluster of the next trial or sample starts
@@ -304,7 +305,7 @@ class Dashboard(ScreenWithPanes):
             nodes=len(history.nodes) or earlier.nodes,
             step_line=state.is_step_of_runner,
             name_width=max(map(cell_len, state.names.values()), default=earlier.name_width),
-            reads_lane=self.timeline.lanes.expects_reads,
+            reads_lane=self._lanes.expects_reads,
             node_metrics=history.metrics.has_metrics or earlier.node_metrics,
             thresholds=self._contents.thresholds or (state.is_replay and bool(state.thresholds)),
             read_only=self._read_only,

@@ -130,6 +130,9 @@ class EventLog:
                 self.lines[place] = log_line_for(line.source_event, names, (), line.at) or line
         self.revision += 1
 
+    def continue_revisions_of(self, earlier: EventLog) -> None:
+        self.revision = earlier.revision
+
     def copy(self) -> EventLog:
         clone = EventLog()
         clone.lines.extend(self.lines)

@@ -2,6 +2,7 @@
 
 import pytest
 
+from confman_tui.cluster.health.tracker import HealthTracker
 from confman_tui.session.commands import READ_ONLY_TEXT
 from confman_tui.session.events import ClusterChanged
 from confman_tui.session.monitors.health_monitor import HealthMonitor
@@ -56,7 +57,7 @@ async def test_a_watch_selects_members_even_without_an_endpoint_and_injects_noth
     async with open_screen(tmp_path, read_only=True) as board:
         cluster = view_of("Lf?", board.clock.now)
         await board.emit(ClusterChanged(cluster, 0.0))
-        HealthMonitor(LIMITS, board.session.emit).refresh(cluster)
+        HealthMonitor(HealthTracker(LIMITS), board.session.emit).refresh(cluster)
         await board.emit()
         await board.press("tab", "down")
         assert "›n2" in board.text()

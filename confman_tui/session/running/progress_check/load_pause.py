@@ -26,7 +26,7 @@ class LoadPause:
         if is_paused == self._run.load.is_paused:
             return
         cluster = self._session.cluster
-        self._run.load.is_paused = is_paused
+        self._run.load.note_paused(is_paused)
         if is_paused:
             await cluster.monitor.observer.stop_probe(within_s=0.0)
         else:
@@ -46,7 +46,7 @@ class LoadPause:
         self._rate = load.rate
         self._session.notice("the load is paused, so that a node can catch up")
         if self._run.plan.workload.locustfile:
-            self._run.faults.has_ended_the_run = True
+            self._run.faults.note_end_of_run()
             self._session.engine.stop_run()
         elif load.rate is None:
             load.set_users(0)

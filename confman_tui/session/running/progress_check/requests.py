@@ -89,8 +89,7 @@ class ProgressRequests:
 
     async def _write_marker(self, node: str, timeout_s: float) -> None:
         sent_at = self._clock()
-        value = f"{self._tracker.nodes.next_marker:0{_MARKER_DIGITS}}"
-        self._tracker.nodes.next_marker += 1
+        value = f"{self._tracker.nodes.take_marker():0{_MARKER_DIGITS}}"
         write = await self._client.attempt_put(node, PROBE_NAMESPACE, self._marker_key, value, timeout_s)
         if write.outcome is WriteOutcome.ACKNOWLEDGED:
             self._tracker.writes.record_acknowledgement(self._clock())

@@ -56,11 +56,11 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         """Posted when the user zooms or scrolls the timeline, so that the app redraws all graphs on that time axis."""
 
     def __init__(
-        self, window: TimeWindow, renderer: ChartRenderer, *, show_writes: bool = True, id: str | None = None
+        self, window: TimeWindow, renderer: ChartRenderer, *, lanes: Lanes | None = None, id: str | None = None
     ) -> None:
         super().__init__(renderer, id=id)
         self._window = window
-        self.lanes = Lanes(writes=show_writes)
+        self.lanes = lanes or Lanes()
         self._stack = TimeStack(self.lanes)
         self._period: _Period | None = None
         self._names: dict[str, str] = {}
