@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from types import MappingProxyType
 
 from confman_tui.cluster.membership import Membership, RaftMember
 from confman_tui.cluster.states import Fact, FactKind
@@ -45,7 +46,9 @@ def _differences(before: Membership, after: Membership) -> Iterator[tuple[FactKi
         yield FactKind.MEMBER_REMOVED, member, f"member {member.name} removed"
 
 
-def limitations(membership: Membership, *, discover: bool = False) -> Iterator[str]:
+def limitations(
+    membership: Membership, *, discover: bool = False, names: Mapping[str, str] = MappingProxyType({})
+) -> Iterator[str]:
     """Yield a sentence for each thing that can't be observed or used with the configured endpoints, such as a member
     without an endpoint. ``discover`` is whether ``--discover`` is already set, which changes the advice."""
     if membership.unreadable:
@@ -62,10 +65,11 @@ def limitations(membership: Membership, *, discover: bool = False) -> Iterator[s
             f"({', '.join(member.label for member in unlisted)}), so their state and data are not checked; {remedy}"
         )
     for url in membership.proxies:
+        name = names.get(url, url)
         if url in membership.balancers:
-            yield f"{url} is a load balancer or proxy, not a member: different members respond through it"
+            yield f"{name} is a load balancer or proxy, not a member: different members respond through it"
         else:
-            yield f"{url} is a client agent, not a server: it forwards requests and reports no term"
+            yield f"{name} is a client agent, not a server: it forwards requests and reports no term"
     for member in membership.members:
         if member.endpoint is not None and not member.voter:
-            yield f"{member.endpoint} is a learner: it has no vote and gets no load"
+            yield f"{names.get(member.endpoint, member.endpoint)} is a learner: it has no vote and gets no load"

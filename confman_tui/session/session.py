@@ -47,7 +47,7 @@ from confman_tui.session.stops import Stops
 from confman_tui.session.workers import WorkerWaiter, worker_plan
 from confman_tui.settings import Settings
 from confman_tui.settings.workload import Workload
-from confman_tui.wording.finding_text import finding_text, statements_text
+from confman_tui.wording.finding_text import notice_text, statements_text
 
 STOP_WITHIN_S = 3.5
 """How long to wait for requests in flight when a run is stopped: slightly longer than their timeouts."""
@@ -133,22 +133,23 @@ class Session:
         self.saver.record_event(event)
 
     def _with_chosen_names(self, event: Event) -> Event:
-        names = self.chosen_names
-        if names.by_url and isinstance(event, NoticeGiven):
-            worded = "" if event.statement is None else statements_text([event.statement], names)
-            return replace(event, text=names.in_quoted_text(worded or event.text))
-        if names.by_url and isinstance(event, PhaseChanged) and not event.nodes:
-            return replace(event, detail=names.in_quoted_text(event.detail))
+        """Word a notice's statement with `chosen_names`, which the code that found it need not know."""
+        if isinstance(event, NoticeGiven) and event.statement is not None and self.chosen_names.by_url:
+            return replace(event, text=statements_text([event.statement], self.chosen_names) or event.text)
         return event
+
+    def error_text(self, error: BaseException | str) -> str:
+        """Return an error's message with `chosen_names`, since clients and workers know only addresses."""
+        return self.chosen_names.in_quoted_text(str(error))
 
     @contextlib.contextmanager
     def naming_nodes_in_errors(self) -> Iterator[None]:
-        """Put `chosen_names` into the text of a ClusterError of the block, since clients know only addresses."""
+        """Give a ClusterError of the block its `error_text`."""
         try:
             yield
         except ClusterError as error:
             if self.chosen_names.by_url:
-                error.args = (self.chosen_names.in_quoted_text(str(error)),)
+                error.args = (self.error_text(error),)
             raise
 
     def _record_for_result(self, event: Event) -> None:
@@ -194,7 +195,8 @@ class Session:
         self.tree.add_finding(finding)
         level = Level.ERROR if finding.exit_code else Level.WARNING
         statement = finding.statements[0] if len(finding.statements) == 1 else None
-        self.emit(NoticeGiven(level, finding_text(finding), self.clock(), finding.exit_code, statement=statement))
+        text = notice_text(finding, self.chosen_names)
+        self.emit(NoticeGiven(level, text, self.clock(), finding.exit_code, statement=statement))
 
     def report_idle(self) -> None:
         if not self.stops.exiting.is_set():
@@ -221,7 +223,7 @@ class Session:
         return self.restart_check is not None and await self.restart_check.run_if_due()
 
     def start_engine(self) -> None:
-        self.engine.on_trouble = threadsafe(lambda message: self.notice(message, Level.WARNING))
+        self.engine.on_trouble = threadsafe(lambda message: self.notice(self.error_text(message), Level.WARNING))
         if self.starts_engine:
             self.engine.start()
 

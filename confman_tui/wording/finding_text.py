@@ -62,6 +62,11 @@ def finding_text(finding: Finding, names: NodeNames = NO_NAMES) -> str:
     return statements_text(finding.statements, names) or finding.summary
 
 
+def notice_text(finding: Finding, names: NodeNames) -> str:
+    """Return `finding_text`, with names also in a finding that only has an error's message."""
+    return statements_text(finding.statements, names) or names.in_quoted_text(finding.summary)
+
+
 def worded(finding: Finding, names: NodeNames = NO_NAMES) -> Finding:
     """Return the finding with its text as its ``summary``."""
     return replace(finding, summary=finding_text(finding, names))

@@ -36,6 +36,14 @@ async def test_log_summary_reports_check_and_dashboard_have_the_name(tmp_path):
         assert lines_with_an_address(text) == []
 
 
+async def test_the_reason_for_a_delayed_fault_has_the_name():
+    faults = "--faults 'kill node:1 @1s for 1s; kill node:1 @2.2s for 1s'"
+    async with SimulatedCluster(return_s=1000) as cluster:
+        ended = await run_command(f"--scenario write-1u --duration 4 --wait 1 {faults} --demo-ports auto", cluster)
+    assert "is waiting: node-1 is still recovering from an earlier fault" in ended.stderr
+    assert lines_with_an_address(ended.stderr) == []
+
+
 @pytest.mark.parametrize("ports", ["", "--demo-ports 6100,6200,6300"])
 async def test_a_port_that_the_user_knows_stays_the_name(ports):
     async with SimulatedCluster() as cluster:

@@ -51,7 +51,7 @@ class RelayedCluster(ProcessCluster):
         self._relay_end_reported = True
         status = self._links.relay.exit_status_text()
         why = f"is cut off because the {self.title}'s relay has ended ({status}); start the program again"
-        return [EndedNode(url, "relay ended", f"{url} {why}", f"{url} {why}") for url in self.urls]
+        return [EndedNode(url, "relay ended", f"{self._name_of(url)} {why}", f"{url} {why}") for url in self.urls]
 
     def check_links(self, *nodes: str) -> None:
         self._links_that_carry(*nodes)

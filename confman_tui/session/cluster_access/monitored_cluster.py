@@ -165,7 +165,8 @@ class MonitoredCluster:
         )
         await self._refuse_wrong_endpoints()
         if self.monitor.responding_nodes():
-            for text in limitations(self.monitor.membership, discover=self._settings.discover):
+            names = chosen_node_names(self._settings, self.demo)
+            for text in limitations(self.monitor.membership, discover=self._settings.discover, names=names):
                 self._emit(NoticeGiven(Level.WARNING, text, self._clock()))
 
     async def _refuse_wrong_endpoints(self) -> None:

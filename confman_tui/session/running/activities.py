@@ -88,7 +88,7 @@ class ActivityRunner:
         try:
             self._session.require_writable()
         except UsageError as error:
-            self._emit_notice(str(error), Level.WARNING)
+            self._emit_notice(self._session.error_text(error), Level.WARNING)
             return False
         return True
 
@@ -190,7 +190,7 @@ class ActivityRunner:
         try:
             command(self._session)
         except (FaultRefusedError, ConfmanTuiError) as error:
-            self._emit_notice(str(error), Level.WARNING)
+            self._emit_notice(self._session.error_text(error), Level.WARNING)
         except Exception as error:
             self._report_crash(error)
 
@@ -210,7 +210,7 @@ class ActivityRunner:
             else:
                 tracker.inject(kind, node, BY_USER, keep_quorum=keep_quorum, peer=peer, by_key=True)
         except (FaultRefusedError, ConfmanTuiError) as error:
-            self._emit_notice(str(error), Level.WARNING)
+            self._emit_notice(self._session.error_text(error), Level.WARNING)
 
     # -- what went wrong
 
@@ -222,11 +222,11 @@ class ActivityRunner:
             self._sink(ConfirmationNeeded(error.volume, self._session.clock()))
         elif isinstance(error, ConfmanTuiError):
             if not session.is_open:
-                self._sink(PhaseChanged(Phase.OFFLINE, self._session.clock(), str(error)))
+                self._sink(PhaseChanged(Phase.OFFLINE, session.clock(), session.error_text(error)))
                 return
             # A failed preparation can be requested again, and wrong usage was reported: neither affects the exit code.
             if self._latest_activity.prepares_data or error.exit_code == EXIT_USAGE:
-                self._emit_notice(str(error), Level.ERROR)
+                self._emit_notice(session.error_text(error), Level.ERROR)
             else:
                 session.report_finding(Finding.of_reason(error.exit_code, Reason.ERROR, str(error)))
         else:

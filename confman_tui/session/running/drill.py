@@ -124,7 +124,7 @@ async def _plan_drill(session: Session) -> DrillPlan:
         raise UsageError(why)
     if preview.needs_confirmation and not session.interactive:  # the TUI has asked in a dialog
         if preview.warning:
-            session.notice(preview.warning, Level.WARNING)
+            session.notice(session.error_text(preview.warning), Level.WARNING)
         if injector.fault_methods.injects_by_command and not settings.yes:
             raise confirmation_required_error("This drill", preview.commands)
         session.notice("\n  ".join(("this drill runs, in this order:", *preview.commands)))

@@ -16,6 +16,7 @@ from confman_tui.core.clock import Clock
 from confman_tui.core.text.numbers import name_list
 from confman_tui.faults.control import FaultRefusedError
 from confman_tui.faults.lifecycle import MAX_HOLD_UP_S, FaultCycle, FaultDuration
+from confman_tui.results.shown_names import NodeNames
 from confman_tui.session.events import Level, Phase
 from confman_tui.session.monitors.fault_tracker import COMMAND_LIMIT_S, FaultTracker
 from confman_tui.session.running.schedule.progress import ActiveFault, ScheduleProgress
@@ -193,7 +194,7 @@ class FaultScheduler:
             if not obstacle:
                 break
             if not (self._wait_reason or step.after):
-                self._warn(f"--faults: '{step}' is waiting: {obstacle}")
+                self._warn_of(step, "is waiting", obstacle)
             self._wait_reason = obstacle
             await self._wait_until(self._now() + _CHECK_EVERY_S)
         self._wait_reason = ""
@@ -282,12 +283,17 @@ class FaultScheduler:
 
     def _report_missed_step(self, kind: FaultKind, node: str, step: FaultStep, planned_s: float, why: str) -> None:
         self._faults.record_missed_step(self._now(), kind, node, step, planned_s, why)
-        self._warn(f"--faults: '{step}' was {'skipped' if kind is step.kind else 'not undone'}: {why}")
+        self._warn_of(step, "was skipped" if kind is step.kind else "was not undone", why)
+
+    def _warn_of(self, step: FaultStep, what_happened: str, why: str) -> None:
+        """``why`` is a refusal's message, which the run saves with addresses."""
+        names = NodeNames(self._log.health.chosen_names)
+        self._warn(f"--faults: '{step}' {what_happened}: {names.in_quoted_text(why)}")
 
     def _report_missed_event(self, number: int, missed: MissedEvent) -> None:
-        text = f"'{self._faults.schedule[number - 1]}' gave up waiting: {missed.why}"
-        self._faults.record_missed_event(text, missed.without_writes_s)
-        self._warn(f"--faults: {text}")
+        step = self._faults.schedule[number - 1]
+        self._faults.record_missed_event(f"'{step}' gave up waiting: {missed.why}", missed.without_writes_s)
+        self._warn_of(step, "gave up waiting", missed.why)
 
     # -- undoing
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from confman_tui.results.command import CommandResult
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.session.events import NoticeGiven
-from confman_tui.wording.finding_text import finding_text
+from confman_tui.wording.finding_text import finding_text, notice_text
 
 
 def is_in_summary(notice: NoticeGiven, result: CommandResult) -> bool:
@@ -15,4 +15,4 @@ def is_in_summary(notice: NoticeGiven, result: CommandResult) -> bool:
     if notice.statement is not None:
         return any(notice.statement in finding.statements for finding in findings)
     names = NodeNames(result.node_names)
-    return names.in_quoted_text(notice.text) in (names.in_quoted_text(finding_text(finding)) for finding in findings)
+    return any(notice.text in (finding_text(finding), notice_text(finding, names)) for finding in findings)
