@@ -39,7 +39,10 @@ def experiment(tmp_path, monkeypatch):
             finished, is_measured, error, crashes, file_system, pause, found = True, True, None, (), "ext4", None, ()
 
             def __init__(self, *_):
-                self.session, self.log_mentions = SimpleNamespace(saver=SimpleNamespace(), result=None), {}
+                self.session, self.log_mentions = (
+                    SimpleNamespace(saver=SimpleNamespace(add_run_fields=dict), result=None),
+                    {},
+                )
                 taken.append(self)
                 vars(self).update(script.get(len(taken), {}))
 
