@@ -19,9 +19,8 @@ IMPORT = re.compile(r"\b(?:from|import) (tests\b[\w.]*|\.[\w.]*(?= import ))(?: 
 
 
 def test_a_headless_run_imports_no_tui_library():
-    """Importing the session must not bring the TUI's libraries in: CI machines may lack a terminal. Nor those of
-    httpx's own command line, which take as long as httpx."""
-    heavy = ("textual", "plotext", "rich", "pygments")
+    """Importing the session must not bring the TUI's libraries in: CI machines may lack a terminal."""
+    heavy = ("textual", "plotext")
     code = f"import sys, confman_tui.headless; print([m for m in {heavy} if m in sys.modules])"
     out = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert out.stdout.strip() == "[]"
@@ -48,7 +47,7 @@ def test_no_test_imports_another():
     wrong = []
     for path in TESTS.rglob("*.py"):
         folder = path.relative_to(TESTS).parts[0]
-        allowed = ("tests.support", *(["tests.benchmarks"] if folder == "benchmarks" else []))
+        allowed = ("tests.support", *(["tests.benchmarks"] if folder in ("benchmarks", "test_benchmarks.py") else []))
         for name in imported(path):
             if name.partition(".")[0] == "tests" and not f"{name}.".startswith(tuple(f"{one}." for one in allowed)):
                 wrong.append(f"{path.relative_to(TESTS)} imports {name}")

@@ -306,7 +306,9 @@ class ObserverService:
         last_start = self._probe_write_reporter.last_started() or 0.0
         last_acked_start = self._probe_write_reporter.last_acknowledged_start()
         switched = self._polling_mode.record_poll(poll, changed)
-        if not switched and not self._recovering_nodes:
+        # At the start, the health waits for each node's first check, whose result comes with a later poll.
+        needs_fast_polls = bool(self._recovering_nodes) or self._checker.expects_first_result(view.at)
+        if not switched and not needs_fast_polls:
             switched = self._polling_mode.tick(view.at, view, last_start, last_acked_start)
         if switched:
             self._on_polling_mode_changed()

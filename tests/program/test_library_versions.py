@@ -79,6 +79,7 @@ def test_no_other_module_patches_a_library_or_inspects_its_caller():
     for path in PACKAGE.rglob("*.py"):
         source = path.read_text()
         assert not re.search(r"currentframe|_getframe|inspect\.stack|\.f_back", source), path
+        assert not re.search(r"sys\.modules\)?\.(setdefault|update)|sys\.modules\)\[", source), path
         if not path.name.endswith("_hacks.py") and (patches := patched_imports(source) - settings_of_python):
             patching[str(path.relative_to(PACKAGE))] = patches
     assert patching == {
