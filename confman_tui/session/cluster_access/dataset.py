@@ -28,7 +28,6 @@ from confman_tui.storage.files.output_folder import os_error_text
 from confman_tui.workloads.data import key_registry, removal, seeding
 from confman_tui.workloads.data.known_keys import MAX_KEYS, LatestWrites, as_seed, tier_seeds
 from confman_tui.workloads.data.lease import RELEASE_TIMEOUT_AFTER_STOP_S, LeaseHeldError
-from confman_tui.workloads.data.round_trip import check_round_trip
 from confman_tui.workloads.data.space import check_value_size
 from confman_tui.workloads.keyspace import KeySpace
 from confman_tui.workloads.probe import key_prefix
@@ -134,22 +133,8 @@ class Dataset:
         return await self._client.count_entries(node, (*own, *(self.namespaces if uses_tier else ())))
 
     async def claim_tier(self) -> None:
-        """Reserve the tier on this cluster; raises ClusterError, naming the owner, if it is taken. These are the
-        first writes, so a plug-in is checked first, which may raise UsageError."""
-        if isinstance(self._client, KeyByKeyClient):
-            await check_round_trip(self._client, self._leader, self._unused_operations())
-        self.claim.hold(self.tier.name, await self.claim.acquire_lease(self.tier.name))
+        await self.claim.acquire_first(self.tier.name, self.settings)
         self.dirty = True
-
-    def _unused_operations(self) -> set[OperationKind]:
-        """Return what a trial's workload file leaves out: it may be skipped because the store is known to fail it."""
-        settings = self.settings
-        if not settings.as_trial or settings.workload is None or settings.demo_data is not None:
-            return set()
-        for scenario in settings.custom_scenarios:
-            if settings.scenario_names == (scenario.name,):
-                return set(OperationKind) - set(scenario.workload.mix)
-        return set()
 
     def known_keys(self) -> list[Operation]:
         """Return the claim, a sample of the seeded keys and the latest keys of runs, each as a `Kind.SEED`."""

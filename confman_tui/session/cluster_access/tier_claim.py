@@ -5,13 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from confman_tui.clients.client import ClusterClient
+from confman_tui.clients.key_by_key import KeyByKeyClient
 from confman_tui.core import paths
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import UsageError
 from confman_tui.session.events import Level, NoticeGiven, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
+from confman_tui.settings import Settings
+from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.files.output_folder import os_error_text
 from confman_tui.workloads.data.lease import ClaimRemoval, TierLease
+from confman_tui.workloads.data.round_trip import check_round_trip
 
 
 class TierClaim:
@@ -47,18 +51,21 @@ class TierClaim:
     def _notice(self, text: str, level: Level = Level.INFO) -> None:
         self._emit(NoticeGiven(level, text, self._clock()))
 
+    def _leader(self) -> str | None:
+        return self._monitor.view.write_endpoint
+
+    async def acquire_first(self, tier: str, settings: Settings) -> None:
+        """Reserve and hold a tier. These are the first writes, so a plug-in is checked, which may raise UsageError."""
+        if isinstance(self._client, KeyByKeyClient):
+            await check_round_trip(self._client, self._leader, _unused_operations(settings))
+        self.hold(tier, await self.acquire_lease(tier))
+
     async def acquire_lease(self, tier: str) -> TierLease:
         """Reserve a tier for `hold`. Raises ClusterError, naming the owner, if it is taken."""
         folder = paths.writable_folder_or_fallback(paths.runtime_dir())
         try:
             lease = await TierLease.acquire(
-                self._client,
-                lambda: self._monitor.view.write_endpoint,
-                self._monitor.nodes,
-                tier,
-                folder,
-                self._notice,
-                self._clock,
+                self._client, self._leader, self._monitor.nodes, tier, folder, self._notice, self._clock
             )
         except OSError as error:
             raise UsageError(f"the folder {folder} can't hold a lock: {os_error_text(error)}") from error
@@ -109,3 +116,13 @@ class TierClaim:
         self._lease = None
         if lease is not None:
             lease.release_local_lock()
+
+
+def _unused_operations(settings: Settings) -> set[OperationKind]:
+    """Return what a trial's workload file leaves out: it may be skipped because the store is known to fail it."""
+    if not settings.as_trial or settings.workload is None or settings.demo_data is not None:
+        return set()
+    for scenario in settings.custom_scenarios:
+        if settings.scenario_names == (scenario.name,):
+            return set(OperationKind) - set(scenario.workload.mix)
+    return set()
