@@ -19,8 +19,8 @@ READ_ONLY_TEXT = "`confman-tui watch` is read-only: start without `watch` to run
 
 
 class SessionCommands(Protocol):
-    """Thread-safe commands to the session. All but the previews and `join` return at once; effects are reported as
-    events, and a refusal as a `NoticeGiven`."""
+    """Thread-safe commands to the session. All but the previews return at once; effects are reported as events,
+    and a refusal as a `NoticeGiven`."""
 
     def start(self, sink: Sink) -> None:
         """Start the demo cluster if requested, find the cluster and seed it. Events go to ``sink``."""
@@ -108,9 +108,6 @@ class SessionCommands(Protocol):
     def leftover_data_text(self) -> str:
         """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""
 
-    def join(self, timeout_s: float) -> bool:
-        """Wait until the session has ended; False if it has not within the time."""
-
 
 class RefusingSession:
     """Implements `SessionCommands` for a dashboard that only looks on."""
@@ -150,6 +147,3 @@ class RefusingSession:
 
     def leftover_data_text(self) -> str:
         return ""
-
-    def join(self, timeout_s: float) -> bool:
-        return True

@@ -51,14 +51,9 @@ JOIN_TIMEOUT_S = 8.0
 """Longest wait for the thread after `quit`; more than the session's own shutdown timeouts."""
 
 _Arguments = TypeVarTuple("_Arguments")
-_FIND_CLUSTER_ACTIVITY = Activity(
-    "finding the cluster", lambda session: open_cluster(session), prepares_data=True, allowed_in_watch=True
-)
+_FIND_CLUSTER_ACTIVITY = Activity("finding the cluster", open_cluster, prepares_data=True, allowed_in_watch=True)
 _START_DEMO_ACTIVITY = Activity(
-    "starting the demo cluster",
-    lambda session: open_cluster(session, demo=True),
-    prepares_data=True,
-    allowed_in_watch=True,
+    "starting the demo cluster", partial(open_cluster, demo=True), prepares_data=True, allowed_in_watch=True
 )
 
 
@@ -192,11 +187,10 @@ class SessionThread:
         first = self._first_activity
         session = self._session = session_for(self._settings, self._emit, self._make_demo, interactive=command is None)
         session.confirmed_bytes = self._confirmed_bytes
-        if self._defers_engine:
-            session.starts_engine = False
+        session.starts_engine = not self._defers_engine
         if command is not None:
             first = Activity(self._settings.command, partial(self._run_command, command))
-        activities = self._activities = ActivityRunner(session, session.emit, first)
+        activities = self._activities = ActivityRunner(session, first)
         following = asyncio.create_task(follow_restarts(session, activities), name="restarts")
         ready_for_commands.set()
         if self._quit_requested.is_set():
@@ -220,6 +214,7 @@ class SessionThread:
             self.quit()
 
     def join(self, timeout_s: float) -> bool:
+        """Wait until the session has ended; False if it has not within the time."""
         if self._thread is None:
             return True
         self._thread.join(timeout_s)
@@ -240,8 +235,6 @@ class SessionThread:
         self._post(ActivityRunner.run_or_queue_scenarios, tuple(names))
 
     def drill(self, kind: str, rounds: int) -> None:
-        """Start an election drill: inject a fault of this ``kind`` ``rounds`` times under load."""
-
         def work(session: Session) -> Coroutine[Any, Any, object]:
             session.settings = replace(session.settings, fault=str(kind), rounds=rounds)
             return run_drill(session)
@@ -249,8 +242,6 @@ class SessionThread:
         self._post(ActivityRunner.begin, Activity("the drill", work))
 
     def sweep(self, sizes: tuple[int, ...]) -> None:
-        """Measure reads and writes at each of these key counts."""
-
         def work(session: Session) -> Coroutine[Any, Any, object]:
             session.settings = replace(session.settings, entries=sizes)
             return run_sweep(session)
@@ -266,38 +257,31 @@ class SessionThread:
         self._post(ActivityRunner.begin, Activity("the capacity search", search))
 
     def reset_data(self) -> None:
-        """Remove what runs have written, so that the benchmark's keys are as they were seeded."""
         self._post(ActivityRunner.begin, Activity("resetting the data", changes.reset_data, prepares_data=True))
 
     def choose_tier(self, tier: str) -> None:
-        """Replace the seeded keys with those of this tier (a named data set size)."""
         name = f"changing to tier {tier}"
         self._post(ActivityRunner.begin, Activity(name, partial(changes.choose_tier, tier=tier), prepares_data=True))
 
     def confirm_seeding(self, volume: SeedVolume) -> None:
-        """Accept this amount of data to seed, and restart the activity that needed the confirmation."""
         self._post(ActivityRunner.confirm_seeding, volume)
 
     def remove_leftovers(self) -> None:
-        """Remove the keys of earlier runs that did not clean up."""
         self._post(ActivityRunner.begin, Activity("removing leftovers", changes.remove_leftovers))
 
     def compare_data(self) -> None:
-        """Compare hashes of the members' data."""
         comparison = Activity(
             "comparing the data", lambda session: compare_and_publish_result(session.cluster), allowed_in_watch=True
         )
         self._post(ActivityRunner.begin, comparison)
 
     def retry(self) -> None:
-        """Try again to connect to the cluster."""
         self._post(ActivityRunner.begin, _FIND_CLUSTER_ACTIVITY)
 
     def start_demo(self) -> None:
         self._post(ActivityRunner.cancel_connect_and_begin, _START_DEMO_ACTIVITY)
 
     def stop(self) -> None:
-        """Stop the current activity, such as a run or a drill. The session itself goes on."""
         self._post(ActivityRunner.stop)
 
     # -- commands: beside an activity
@@ -321,8 +305,6 @@ class SessionThread:
         self._post(ActivityRunner.cause_fault, kind, node, not warned, peer)
 
     def revive(self, *, if_any: bool = False, confirmed: Sequence[str] = ()) -> None:
-        """Undo all injected faults."""
-
         def undo(session: Session) -> None:
             if session.connection is not None or not if_any:
                 session.cluster.incidents.fault_tracker.undo_all(by=BY_USER, if_any=if_any, confirmed=confirmed)
@@ -341,7 +323,6 @@ class SessionThread:
             cluster.generator_monitor.report_tui_lag(seconds)
 
     def preview_fault(self, kind: FaultKind, node: str, peer: str = "") -> FaultPlan:
-        """Return what a fault would do, without injecting it. Blocks; raises FaultRefusedError."""
         injector = self._injector()
         plan = preview_power_cut(injector, kind) if node == ALL else injector.preview(kind, node, peer, by_key=True)
         self._fault_previewed_as_losing_quorum = (kind, node) if plan.removes_quorum else None
@@ -364,7 +345,6 @@ class SessionThread:
         return self._session.what_stays_text if self._session is not None else ""
 
     def leftover_data_text(self) -> str:
-        """Return a sentence on the data that would stay on the cluster if the program ended now, or ""."""
         return leftover_data_text(self._connection)
 
     def impaired_nodes_text(self) -> str:

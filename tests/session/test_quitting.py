@@ -47,7 +47,7 @@ class SlowReads(Whole):
 
 
 async def start_a_run(session, recorded):
-    runner = ActivityRunner(session, session.emit, Activity("run", partial(run_scenarios_in_turn, names=["write-1u"])))
+    runner = ActivityRunner(session, Activity("run", partial(run_scenarios_in_turn, names=["write-1u"])))
     await recorded.until(lambda: len(recorded.of(SampleRecorded)) >= 2)
     return runner
 

@@ -45,7 +45,7 @@ class Dashboard:
     def __init__(self, session, recorded):
         self.session = session
         self.recorded = recorded
-        self.activities = ActivityRunner(session, session.emit, Activity("opening", lambda session: asyncio.sleep(0)))
+        self.activities = ActivityRunner(session, Activity("opening", lambda session: asyncio.sleep(0)))
 
     async def idle(self, after_s=0.0):
         await asyncio.sleep(after_s)

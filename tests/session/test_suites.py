@@ -93,7 +93,7 @@ async def test_no_cleanup_keeps_the_keys_and_the_refusal_says_what_to_do(store):
 async def test_a_queued_suite_keeps_its_order_beside_single_scenarios(store):
     async with SimulatedCluster() as cluster, open_session("--duration 1", cluster, interactive=True) as opened:
         session, recorded = opened
-        runner = ActivityRunner(session, recorded, Activity("waiting", lambda session: asyncio.sleep(1)))
+        runner = ActivityRunner(session, Activity("waiting", lambda session: asyncio.sleep(1)))
         for names in (("mixed-10u",), ("write-stress-10u",), ALL, ("read-1u",), ALL):
             runner.run_or_queue_scenarios(names)
         await recorded.until(lambda: len(recorded.of(ScenarioEnded)) == 6 and not runner.busy)
@@ -111,7 +111,7 @@ async def test_the_changes_are_from_the_last_comparable_suite_of_any_session(sto
         comparable = await suite_in_dashboard(cluster, "--duration 2")
         flags = "--duration 2 --payload 2KB" if mishap == "other settings" else "--duration 2"
         async with open_session(flags, cluster, interactive=True) as (session, recorded):
-            runner = ActivityRunner(session, recorded, Activity("waiting", lambda session: asyncio.sleep(0)))
+            runner = ActivityRunner(session, Activity("waiting", lambda session: asyncio.sleep(0)))
             runner.run_or_queue_scenarios(ALL)
             await recorded.until(lambda: len(recorded.of(ScenarioStarted)) == 2)
             await asyncio.sleep(0.5)
@@ -143,7 +143,7 @@ async def test_slower_writes_give_the_reads_a_change_with_both_key_counts_and_no
         await run_command(f"{flags} --label before", cluster)
         cluster.write_delay_s = SLOWER_BY_S
         async with open_session(flags, cluster, interactive=True) as (session, recorded):
-            runner = ActivityRunner(session, recorded, Activity("waiting", lambda session: asyncio.sleep(0)))
+            runner = ActivityRunner(session, Activity("waiting", lambda session: asyncio.sleep(0)))
             runner.run_or_queue_scenarios(ALL)
             await recorded.until(lambda: len(recorded.of(ScenarioEnded)) == 5 * repeat and not runner.busy)
     after = {result.name: result for result in session.result.scenarios}

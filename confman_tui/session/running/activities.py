@@ -18,11 +18,8 @@ from confman_tui.session.events import (
     ConfirmationNeeded,
     DeferredRunDropped,
     Level,
-    NoticeGiven,
     Phase,
-    PhaseChanged,
     RunDeferred,
-    Sink,
 )
 from confman_tui.session.running.series import run_scenarios_in_turn
 from confman_tui.session.session import Session
@@ -67,10 +64,9 @@ class ActivityRunner:
     """Runs one activity at a time, and short commands concurrently. Expected errors are shown as notices; the first
     unexpected exception is stored in `crash`."""
 
-    def __init__(self, session: Session, sink: Sink, first: Activity) -> None:
+    def __init__(self, session: Session, first: Activity) -> None:
         self.crash: BaseException | None = None
         self._session = session
-        self._sink = sink
         self._task: asyncio.Task[object] | None = None
         self._queued = _RequestedScenarios()
         self._replacement: Activity | None = None
@@ -88,7 +84,7 @@ class ActivityRunner:
         try:
             self._session.require_writable()
         except UsageError as error:
-            self._emit_notice(self._session.error_text(error), Level.WARNING)
+            self._session.notice(self._session.error_text(error), Level.WARNING)
             return False
         return True
 
@@ -96,7 +92,7 @@ class ActivityRunner:
         if not (activity.allowed_in_watch or self._may_change_cluster()):
             return
         if self.busy:
-            self._emit_notice(f"{self._latest_activity.name} is still in progress: stop it first", Level.WARNING)
+            self._session.notice(f"{self._latest_activity.name} is still in progress: stop it first", Level.WARNING)
             return
         self._latest_activity = activity
         self._task = asyncio.create_task(activity.coroutine_function(self._session), name=activity.name)
@@ -112,7 +108,7 @@ class ActivityRunner:
             return
         self._queued = self._queued.plus(names)
         after = "" if self._latest_activity.prepares_data else self._latest_activity.name
-        self._sink(RunDeferred(self._queued.names, self._session.clock(), after))
+        self._session.emit(RunDeferred(self._queued.names, self._session.clock(), after))
 
     def _take_queued(self) -> _RequestedScenarios:
         waiting = self._queued
@@ -147,7 +143,7 @@ class ActivityRunner:
     def stop(self) -> None:
         """Drop the queued scenarios, and stop the current activity unless it is preparing data for them."""
         if not self.busy:
-            self._emit_notice("there is nothing to stop")
+            self._session.notice("there is nothing to stop")
             return
         if not (self._queued.names and self._latest_activity.prepares_data):
             self._session.stop()
@@ -155,7 +151,7 @@ class ActivityRunner:
             self._drop_queued_scenarios("stopped")
 
     def _drop_queued_scenarios(self, why: str) -> None:
-        self._sink(DeferredRunDropped(self._take_queued().names, self._session.clock(), why))
+        self._session.emit(DeferredRunDropped(self._take_queued().names, self._session.clock(), why))
 
     def confirm_seeding(self, volume: SeedVolume) -> None:
         """Accept this amount of data to seed, and restart the activity that needed the confirmation."""
@@ -190,7 +186,7 @@ class ActivityRunner:
         try:
             command(self._session)
         except (FaultRefusedError, ConfmanTuiError) as error:
-            self._emit_notice(self._session.error_text(error), Level.WARNING)
+            self._session.notice(self._session.error_text(error), Level.WARNING)
         except Exception as error:
             self._report_crash(error)
 
@@ -210,7 +206,7 @@ class ActivityRunner:
             else:
                 tracker.inject(kind, node, BY_USER, keep_quorum=keep_quorum, peer=peer, by_key=True)
         except (FaultRefusedError, ConfmanTuiError) as error:
-            self._emit_notice(self._session.error_text(error), Level.WARNING)
+            self._session.notice(self._session.error_text(error), Level.WARNING)
 
     # -- what went wrong
 
@@ -219,14 +215,14 @@ class ActivityRunner:
         if isinstance(error, StoppedError):
             error = ClusterError("stopped while looking for the cluster")
         if isinstance(error, UnconfirmedVolumeError):
-            self._sink(ConfirmationNeeded(error.volume, self._session.clock()))
+            session.emit(ConfirmationNeeded(error.volume, session.clock()))
         elif isinstance(error, ConfmanTuiError):
             if not session.is_open:
-                self._sink(PhaseChanged(Phase.OFFLINE, session.clock(), session.error_text(error)))
+                session.report_phase(Phase.OFFLINE, session.error_text(error))
                 return
             # A failed preparation can be requested again, and wrong usage was reported: neither affects the exit code.
             if self._latest_activity.prepares_data or error.exit_code == EXIT_USAGE:
-                self._emit_notice(session.error_text(error), Level.ERROR)
+                session.notice(session.error_text(error), Level.ERROR)
             else:
                 session.report_finding(Finding.of_reason(error.exit_code, Reason.ERROR, str(error)))
         else:
@@ -235,7 +231,4 @@ class ActivityRunner:
 
     def _report_crash(self, error: BaseException) -> None:
         self.crash = self.crash or error
-        self._emit_notice(exit_reason_of(error, self._session.settings.output_dir).text, Level.ERROR)
-
-    def _emit_notice(self, text: str, level: Level = Level.INFO) -> None:
-        self._sink(NoticeGiven(level, text, self._session.clock()))
+        self._session.notice(exit_reason_of(error, self._session.settings.output_dir).text, Level.ERROR)

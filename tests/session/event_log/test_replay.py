@@ -161,6 +161,5 @@ def test_every_command_is_refused_by_a_notice(tmp_path):
         session.preview_revive()
     said.clear()
     session.quit()
-    assert session.join(0.0)
     assert session.leftover_data_text() == ""
     assert said == []

@@ -64,7 +64,7 @@ async def open_session(line, cluster, *, interactive=False):
 async def request_scenarios(session, recorded, *requests, queued=False):
     """Request each tuple of scenarios as a key does, and return the results."""
     known = len(recorded.of(ScenarioEnded))
-    runner = ActivityRunner(session, recorded, Activity("waiting", lambda session: asyncio.sleep(0)))
+    runner = ActivityRunner(session, Activity("waiting", lambda session: asyncio.sleep(0)))
     for names in requests:
         await recorded.until(lambda: queued or not runner.busy)
         runner.run_or_queue_scenarios(names)
