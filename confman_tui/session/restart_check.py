@@ -179,7 +179,7 @@ class RestartCheck:
         cluster = self._cluster
         dataset = cluster.dataset
         view = cluster.monitor.view
-        replicas = ReplicaReader(cluster.client, lambda: cluster.monitor.view.write_endpoint)
+        replicas = ReplicaReader(cluster.client, cluster.monitor.write_endpoint)
         behind = {node: why_behind(view, view.node(node)) for node in view.readable}
         if replicas.copies_may_lag:
             behind = _with_unknown_copies(behind, await replicas.request_indexes(view.responding))

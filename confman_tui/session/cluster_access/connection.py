@@ -122,7 +122,7 @@ class ClusterConnection(MonitoredCluster):
             last_absent_at=lambda: self.incidents.restarts.detector.last_absent_at,
             is_users_cluster=demo is None,
         )
-        self.leftovers = Leftovers(self.dataset, self.data_client, self.monitor, emit, stops.activity, clock)
+        self.leftovers = Leftovers(self.dataset, self.data_client, self.monitor, emit, stops.activity)
 
     def _remember_written_keys(self, written: WrittenKeys) -> None:
         """Note each key that is written, for a system that is read back and cleaned up key by key."""
@@ -135,8 +135,7 @@ class ClusterConnection(MonitoredCluster):
     @property
     def fsync(self) -> bool | None:
         """Whether the nodes of the Confman demo cluster fsync their writes; None for any other cluster."""
-        is_demo = self.demo is not None and self._settings.launch_spec is None
-        return self._settings.demo_fsync if is_demo and self.system is CONFMAN else None
+        return self._settings.demo_fsync if self.is_imitation else None
 
     @property
     def nodes_started_at(self) -> float | None:
@@ -229,9 +228,7 @@ class ClusterConnection(MonitoredCluster):
         if self._settings.traits.only_monitors:
             return
         if await self.wait_for_leader(Phase.FINDING) is not None:
-            requests = LeaderRequests(
-                lambda: self.monitor.view.write_endpoint, self._stop, stall_timeout_s=_FIRST_READ_RETRY_S
-            )
+            requests = LeaderRequests(self.monitor.write_endpoint, self._stop, stall_timeout_s=_FIRST_READ_RETRY_S)
             # a reader may have no access to the benchmark's keys
             if not self._settings.read_only:
                 await requests.run_on_leader(self.client.list_namespaces)
@@ -276,7 +273,7 @@ class ClusterConnection(MonitoredCluster):
         stop. Raises ClusterError if the cluster is unavailable."""
         if await self.wait_for_leader() is None:
             return None
-        requests = LeaderRequests(lambda: self.monitor.view.write_endpoint, self._stop)
+        requests = LeaderRequests(self.monitor.write_endpoint, self._stop)
 
         async def count(node: str) -> int:
             # The view may be some polls old, and name a leader that has just been restarted.

@@ -70,14 +70,15 @@ class Dataset:
         """Whether the cluster may have any of this program's data."""
         self._client = client
         self._monitor = monitor
+        self._leader = monitor.write_endpoint
         self._emit = emit
         self._stop = stops.activity
         self._program_exiting = stops.exiting
         self._clock = clock
         self._key_space: KeySpace | None = None
         self.claim = TierClaim(client, monitor, emit, clock, last_absent_at)
-        self.quota = StorageQuota(client, monitor, self._notice)
-        self.permanent_space = PermanentSpace(client.system.facts, self._notice, matters=is_users_cluster)
+        self.quota = StorageQuota(client, monitor, self.notice)
+        self.permanent_space = PermanentSpace(client.system.facts, self.notice, matters=is_users_cluster)
         self.registry_files: tuple[str, ...] = ()
         """The path of the JSON file that lists the seeded keys; empty until it is written."""
         self._before_removing: Callable[[], Awaitable[None]] | None = None
@@ -108,18 +109,13 @@ class Dataset:
     def namespaces(self) -> tuple[str, ...]:
         return namespaces_of(self.tier)
 
-    def _notice(self, text: str, level: Level = Level.INFO) -> None:
+    def notice(self, text: str, level: Level = Level.INFO) -> None:
         self._emit(NoticeGiven(level, text, self._clock()))
 
     def _announce_lag(self) -> None:
         if not self._has_announced_lag:
             self._has_announced_lag = True
-            self._notice(
-                f"waiting up to {self.settings.wait_s:g} s until the leader's reads show an acknowledged write"
-            )
-
-    def _leader(self) -> str | None:
-        return self._monitor.view.write_endpoint
+            self.notice(f"waiting up to {self.settings.wait_s:g} s until the leader's reads show an acknowledged write")
 
     @property
     def default_value_bytes(self) -> int:
@@ -349,7 +345,7 @@ class Dataset:
         try:
             await self._remove_seeded_and_workload_data((*self.namespaces, *SHARED_NAMESPACES), asyncio.Event())
         except LeaseHeldError:
-            self._notice(f"nothing is removed, because another program uses tier {self.tier.name} now", Level.WARNING)
+            self.notice(f"nothing is removed, because another program uses tier {self.tier.name} now", Level.WARNING)
             await self.claim.release()
             self.dirty = False
             return
@@ -357,5 +353,5 @@ class Dataset:
         self.dirty = False
         if note := self._client.system.facts.after_cleaning:
             removed = await self.removal_text((*self.namespaces, *workload_namespaces(self.tier.name)))
-            self._notice(f"the benchmark's keys are {removed}; {note}")
+            self.notice(f"the benchmark's keys are {removed}; {note}")
         self.permanent_space.report_what_stays()

@@ -57,7 +57,7 @@ class ExistingData(Dataset):
         async with contextlib.aclosing(self._client.each_entry(node, namespace, values=False)) as entries:
             async for entry in entries:
                 if len(found) >= max_keys:
-                    self._notice(f"--namespace {namespace}: only its first {max_keys:,} keys are read")
+                    self.notice(f"--namespace {namespace}: only its first {max_keys:,} keys are read")
                     break
                 found.append((namespace, entry.key))
         return found

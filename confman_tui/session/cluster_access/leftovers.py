@@ -8,10 +8,9 @@ from dataclasses import replace
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests
-from confman_tui.core.clock import Clock
 from confman_tui.core.errors import UsageError
 from confman_tui.session.cluster_access.dataset import Dataset
-from confman_tui.session.events import LeftoversFound, Level, NoticeGiven, Sink
+from confman_tui.session.events import LeftoversFound, Level, Sink
 from confman_tui.session.monitors.cluster_monitor import Monitor
 from confman_tui.settings import Settings
 from confman_tui.settings.tiers import SHARED_NAMESPACES, TIERS, is_of_tier, marks_namespace, owner_namespace
@@ -25,21 +24,16 @@ class Leftovers:
     """The namespaces that earlier runs have left on the cluster, and that no running program has claimed."""
 
     def __init__(
-        self, dataset: Dataset, client: ClusterClient, monitor: Monitor, emit: Sink, stop: asyncio.Event, clock: Clock
+        self, dataset: Dataset, client: ClusterClient, monitor: Monitor, emit: Sink, stop: asyncio.Event
     ) -> None:
         self._dataset = dataset
         self._client = client
         self._monitor = monitor
         self._emit = emit
         self._stop = stop
-        self._clock = clock
+        self._notice = dataset.notice
+        self._leader = monitor.write_endpoint
         self._namespaces: tuple[str, ...] = ()
-
-    def _notice(self, text: str, level: Level = Level.INFO) -> None:
-        self._emit(NoticeGiven(level, text, self._clock()))
-
-    def _leader(self) -> str | None:
-        return self._monitor.view.write_endpoint
 
     @property
     def _claim_namespace(self) -> str:

@@ -33,6 +33,7 @@ class TierClaim:
         """Returns whether a restart's read-back is still to decide what became of the claim and the keys."""
         self._client = client
         self._monitor = monitor
+        self._leader = monitor.write_endpoint
         self._emit = emit
         self._clock = clock
         self._last_absent_at = last_absent_at
@@ -50,9 +51,6 @@ class TierClaim:
 
     def _notice(self, text: str, level: Level = Level.INFO) -> None:
         self._emit(NoticeGiven(level, text, self._clock()))
-
-    def _leader(self) -> str | None:
-        return self._monitor.view.write_endpoint
 
     async def acquire_first(self, tier: str, settings: Settings) -> None:
         """Reserve and hold a tier. These are the first writes, so a plug-in is checked, which may raise UsageError."""

@@ -245,6 +245,9 @@ class Monitor:
     def view(self) -> ClusterView:
         return self.view_machine.view(self._clock())
 
+    def write_endpoint(self) -> str | None:
+        return self.view.write_endpoint
+
     def responding_or_all_nodes(self) -> tuple[str, ...]:
         """Return the responding nodes or, if there are none, all nodes, so that a recovery is noticed."""
         return self.responding_nodes() or self.nodes

@@ -105,7 +105,9 @@ class StreamMonitor:
         started = False
         try:
             if self.leases:  # those of a program that was killed, before their registration is overwritten
-                await revoke_registered(self._client, LeaderRequests(self._leader, stop), self._plan.namespaces[0])
+                await revoke_registered(
+                    self._client, LeaderRequests(self._monitor.write_endpoint, stop), self._plan.namespaces[0]
+                )
             self._spawn_process()
             await unless_stopped(self._ready.wait(), stop, 0.0)
             if self._ended.is_set():
@@ -167,7 +169,10 @@ class StreamMonitor:
         self.close()
         client, namespace = self._client, self._plan.namespaces[0]
         requests = LeaderRequests(
-            self._leader, stop, stall_timeout_s=_LEASE_REMOVAL_TIMEOUT_S, finish_s=_LEASE_REMOVAL_TIMEOUT_S
+            self._monitor.write_endpoint,
+            stop,
+            stall_timeout_s=_LEASE_REMOVAL_TIMEOUT_S,
+            finish_s=_LEASE_REMOVAL_TIMEOUT_S,
         )
         try:
             if self.leases:
@@ -177,9 +182,6 @@ class StreamMonitor:
         except (ClusterError, StoppedError):
             if self.leases:
                 self._emit_notice(Level.INFO, "not all leases are revoked yet: they go with the cleanup, or expire")
-
-    def _leader(self) -> str | None:
-        return self._monitor.view.write_endpoint
 
     def _ready_members(self) -> tuple[str, ...]:
         view = self._monitor.view

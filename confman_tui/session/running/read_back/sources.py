@@ -17,7 +17,7 @@ class RunReadBack:
     def __init__(self, session: Session, outcome: RunOutcome) -> None:
         cluster = session.cluster
         self._session = session
-        self.replicas = ReplicaReader(cluster.client, lambda: cluster.monitor.view.write_endpoint)
+        self.replicas = ReplicaReader(cluster.client, cluster.monitor.write_endpoint)
         self._status = MonitoredStatus(session, self.replicas, outcome.started)
         # The last faults are undone after the load.
         undisturbed_since = max([outcome.ended, *(fault.at for fault in cluster.incidents.faults)])
