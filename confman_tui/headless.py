@@ -340,12 +340,10 @@ def _run_until_signal(
 
 
 def report_experiment(plan: ExperimentPlan, result: ExperimentResult, printer: Printer) -> CommandResult:
-    """Write an experiment's reports and print its result."""
     return _report(plan, result, result.document(), experiment_page(result), printer)
 
 
 def report_hunt(plan: HuntPlan, result: HuntResult, printer: Printer) -> CommandResult:
-    """Write a hunt's reports and print its result."""
     return _report(plan, result, hunt_document(result), hunt_page(result), printer)
 
 

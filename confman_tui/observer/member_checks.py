@@ -122,14 +122,11 @@ class MemberChecker:
         is_balancer = poll.response is not None
         if is_balancer:
             member_count = len(view.membership.members)
-            every_s = (
-                0.0
-                if checks.started_count < _FIRST_CHECKS_PER_MEMBER * member_count
-                else every_s / max(1, member_count)
-            )
-        if view.at - checks.started_at >= (
-            AFTER_CHANGE_INTERVAL_S if view.last_change_at > checks.started_at else every_s
-        ):
+            is_new = checks.started_count < _FIRST_CHECKS_PER_MEMBER * member_count
+            every_s = 0.0 if is_new else every_s / max(1, member_count)
+        if view.last_change_at > checks.started_at:
+            every_s = AFTER_CHANGE_INTERVAL_S
+        if view.at - checks.started_at >= every_s:
             checks.started_at, checks.started_count = view.at, checks.started_count + 1
             checks.task = asyncio.create_task(self._check(poll.node, silent, is_balancer), name=f"check {poll.node}")
 

@@ -284,18 +284,13 @@ class VoterListReader:
 
     async def _read_voters(self, node: str, at: float) -> None:
         try:
-            listed = await _members_or_none(self._client, node)
+            async with asyncio.timeout(TIMEOUT_S):
+                listed = await self._client.members(node)
+        except (ClusterError, TimeoutError):
+            listed = None
         finally:
             del self._read_tasks[node]
         members = listed.members if listed else ()
         self._voters_by_node[node] = ListedVoters(
             at, tuple(sorted(member.raft_id for member in members if member.voter))
         )
-
-
-async def _members_or_none(client: ClusterClient, node: str) -> MemberList | None:
-    try:
-        async with asyncio.timeout(TIMEOUT_S):
-            return await client.members(node)
-    except (ClusterError, TimeoutError):
-        return None

@@ -275,7 +275,6 @@ class ObserverService:
             self._on_polling_mode_changed()
 
     def _on_polling_mode_changed(self) -> None:
-        """Report a switch between normal and fast polling, and adjust the register workload and the intervals."""
         self._report_polling_mode()
         self._registers.set_fast_polling(self._polling_mode.fast)
         self._update_intervals()

@@ -53,7 +53,6 @@ class RegisterWorkloads:
             self._running[_RUN_WORKLOAD_NAME][0].set_fast(fast)
 
     def set_paused(self, is_paused: bool) -> None:
-        """Pause the run's register workload, or let it go on."""
         if _RUN_WORKLOAD_NAME in self._running:
             self._running[_RUN_WORKLOAD_NAME][0].set_paused(is_paused)
 

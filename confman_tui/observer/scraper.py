@@ -6,6 +6,7 @@ from __future__ import annotations
 import asyncio
 import ssl
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from functools import partial
 from typing import Final
 
 import httpx
@@ -108,7 +109,7 @@ class _NodeScraper:
 
     async def _fetch_metrics(self) -> bytes:
         if not self._metrics.path:
-            raise _NoMetricsError("not read on this system", "")
+            raise _NoMetricsError("not read on this system")
         request = httpx.Request("GET", self.node + self._metrics.path, headers=self._headers)
         # A bare transport follows no redirects, and the key goes only to a node that asks for it.
         response = await self._transport.handle_async_request(request)
@@ -143,8 +144,8 @@ class Scraper:
     ) -> None:
         """``report`` gets each scrape and must return at once. With ``tls`` None, no certificate is accepted."""
         tls = tls if tls is not None else plain_context()
-        self._scraper_for: Callable[[str], _NodeScraper] = lambda node: _NodeScraper(
-            node, clock, tls, metrics, auth_headers or {}
+        self._scraper_for = partial(
+            _NodeScraper, clock=clock, tls=tls, metrics=metrics, auth_headers=auth_headers or {}
         )
         self.balancers: Collection[str] = ()
         """The endpoints that are load balancers, whose counters can't be compared from one scrape to the next."""
@@ -162,11 +163,8 @@ class Scraper:
         """Schedule a due scrape of the polled node halfway to its next poll, unless a scrape is scheduled."""
         scraper = self._nodes[node]
         # The next opportunity may be as late as this one is early.
-        if (
-            self._next_scrape_timer is None
-            and not scraper.busy
-            and self._clock() + poll_s >= scraper.next_scrape_at(polling_fast)
-        ):
+        is_due = self._clock() + poll_s >= scraper.next_scrape_at(polling_fast)
+        if is_due and self._next_scrape_timer is None and not scraper.busy:
             scraper.busy = True
             self._next_scrape_timer = asyncio.get_running_loop().call_later(poll_s / 2, self._on_timer, scraper)
 

@@ -127,14 +127,15 @@ def _election_line(
         case ElectionMeasured(election, freed=True):
             return EventLine(now, "…", stalled_writes_text(election, names), Topic.CLUSTER, Level.WARNING)
         case ElectionMeasured(election, explained=True):
-            return _later_finding_line(election, explanation_text(election, names), names, now)
+            return _later_finding_line(election, names, now)
         case ElectionMeasured(election) if election.origin in logged_election_starts:
             return _throughput_recovery_line(election)
     one = event.election
     return EventLine(shown_elected_at(one), "◔", election_text(one, names), Topic.CLUSTER, election_log_level(one))
 
 
-def _later_finding_line(election: Election, text: str, names: NodeNames, now: float) -> EventLine:
+def _later_finding_line(election: Election, names: NodeNames, now: float) -> EventLine:
+    text = explanation_text(election, names)
     return EventLine(now, "◔", f"election of {names(election.new_leader)}: {text}", Topic.CLUSTER)
 
 
@@ -164,7 +165,7 @@ def log_line_of(
         case ElectionMeasured():
             return _election_line(event, names, logged_election_starts, now)
         case ElectionEventsAdded(election, changes_explanation=True) if not election.stalled:
-            return _later_finding_line(election, explanation_text(election, names), names, now)
+            return _later_finding_line(election, names, now)
         case ReturnMeasured(recovery):
             return _node_recovery_line(recovery, names)
         case _:
@@ -196,7 +197,7 @@ def _notice_line(event: Event, now: float) -> EventLine | None:
         case PhaseChanged(phase=Phase.OFFLINE):
             return EventLine(event.at, "✗", event.detail or "no cluster", Topic.PROBLEMS, Level.ERROR)
         case LeftoversFound(namespaces) if namespaces:
-            some = "1 namespace" if len(namespaces) == 1 else f"{len(namespaces)} namespaces"
+            some = numbers.counted(len(namespaces), "namespace", grouped=False)
             return EventLine(now, "▲", f"leftovers of an earlier run: {some}", Topic.RUNS, Level.WARNING)
         case _:
             return None
@@ -245,13 +246,8 @@ def _run_event_line(event: Event, names: NodeNames, now: float) -> EventLine | N
         case ConfirmationNeeded(volume):
             return EventLine(event.at, "▲", f"not written unless confirmed: {volume}", Topic.PROBLEMS, Level.WARNING)
         case SeriesEnded(series):
-            return EventLine(
-                now,
-                "◆",
-                f"{series.title if series.capacity else 'series'} {headline_of(series).sentence}",
-                Topic.RUNS,
-                _verdict_level(series),
-            )
+            title = series.title if series.capacity else "series"
+            return EventLine(now, "◆", f"{title} {headline_of(series).sentence}", Topic.RUNS, _verdict_level(series))
         case _:
             return None
 
@@ -375,7 +371,7 @@ _ENDS = {
 
 
 def _scenario_started_text(event: ScenarioStarted) -> str:
-    people = "1 user" if event.users == 1 else f"{event.users} users"
+    people = numbers.counted(event.users, "user", grouped=False)
     if event.rate is not None:
         people += f", {numbers.format_target_rate(event.rate)}"
     span = _ENDS[event.ends_with] if event.duration_s is None else f"{round(event.duration_s, 1):g} s"

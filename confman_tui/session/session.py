@@ -203,7 +203,6 @@ class Session:
             self.report_phase(Phase.IDLE)
 
     def announce_configuration(self) -> None:
-        """Send the front end an event that describes the cluster in use and the current settings."""
         self.emit(self.cluster.configuration_event(self.settings))
 
     def cluster_summary(self) -> dict[str, object]:

@@ -9,6 +9,7 @@ from typing import Any
 from confman_tui.clients.addresses import is_loopback
 from confman_tui.core.clock import Clock
 from confman_tui.core.event_loop import threadsafe
+from confman_tui.core.text.numbers import counted
 from confman_tui.load.engine import Engine
 from confman_tui.load.workers.plan import WaitProgress, WorkerPlan
 from confman_tui.session.events import Level, NoticeGiven, Phase, PhaseChanged, ProgressMade, Sink
@@ -75,9 +76,7 @@ class WorkerWaiter:
     def _report_progress(self, progress: WaitProgress, plan: WorkerPlan) -> None:
         at = self._clock()
         if self._reported_at is None:
-            self._emit(
-                PhaseChanged(Phase.GATHERING, at, f"{progress.expected} worker{'s' if progress.expected > 1 else ''}")
-            )
+            self._emit(PhaseChanged(Phase.GATHERING, at, counted(progress.expected, "worker", grouped=False)))
             self._reported_at = at - PROGRESS_INTERVAL_S
         if plan.remote and progress.address != self._announced_address:
             self._announced_address = progress.address

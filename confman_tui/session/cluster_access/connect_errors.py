@@ -80,7 +80,7 @@ async def check_access(settings: Settings, client: ClusterClient, view: ClusterV
 
 async def why_no_leader(settings: Settings, system: System, view: ClusterView) -> str:
     """Return a clause ("; …") to append to "no leader" when no node reports its status; may be empty."""
-    if _any_node_reports_status(view):
+    if any(node.state not in NO_RESPONSE_STATES | REFUSAL_STATES for node in view.nodes):
         return ""
     for node in view.nodes:
         if node.state is NodeState.DENIED and (text := await _leadership_hint(settings, system, node.node)):
@@ -104,7 +104,3 @@ async def _leadership_hint(settings: Settings, system: System, node: str) -> str
         return ""
     text = await etcd_leadership(node, context_for([node], TlsOptions.of(settings)))
     return f"; by its metrics, {node} {text}" if text else ""
-
-
-def _any_node_reports_status(view: ClusterView) -> bool:
-    return any(node.state not in NO_RESPONSE_STATES | REFUSAL_STATES for node in view.nodes)

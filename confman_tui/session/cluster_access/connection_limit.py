@@ -54,11 +54,9 @@ class ConnectionLimit:
 
     def safe_users(self, request_timeout_s: float, stream_connections: int = 0) -> int:
         """Return how many users can send to one node without exceeding the limit, even while the leader hangs."""
-        return max(
-            1,
-            max(self.connections - RESERVED_IN_STALL - stream_connections, 30)
-            // ceil(LEADER_STALL_DURATION_S / request_timeout_s),
-        )
+        available = max(self.connections - RESERVED_IN_STALL - stream_connections, 30)
+        per_user = ceil(LEADER_STALL_DURATION_S / request_timeout_s)
+        return max(1, available // per_user)
 
     def check(self, plan: RunPlan, nodes: int, *, stalls: bool, stream_connections: int = 0) -> str:
         """Raise UsageError if the run exceeds the limit. Return a warning if it would exceed it only with a hung

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Sequence
-from contextlib import suppress
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.core.errors import ClusterError
@@ -41,19 +40,16 @@ async def expiry_warning(cluster: ClusterConnection, plans: Sequence[RunPlan]) -
 async def _token_ttl_s(client: ClusterClient, node: str) -> float | None:
     """Return the seconds until the token expires; None if it does not, or that is unknown."""
     system = client.system
-    with suppress(ValueError, TypeError, TimeoutError):
-        try:
-            async with asyncio.timeout(_TIMEOUT_S):
-                if isinstance(system, PluginSystem) and system.guard.supports("token_ttl"):
-                    return await client.run_plugin_method(
-                        node, "token_ttl", lambda ttl: ttl if ttl is None else float(ttl)
-                    )
-                if isinstance(system, ExpiresTokens):
-                    response = await client.invoke(node, system.token_request)
-                    expiry = system.token_expiry(response.body) if response.outcome.meaning is Meaning.DONE else None
-                    return None if expiry is None else expiry - time.time()
-        except PluginCallError:
-            raise
-        except ClusterError:  # the token may not look itself up
-            return None
+    try:
+        async with asyncio.timeout(_TIMEOUT_S):
+            if isinstance(system, PluginSystem) and system.guard.supports("token_ttl"):
+                return await client.run_plugin_method(node, "token_ttl", lambda ttl: ttl if ttl is None else float(ttl))
+            if isinstance(system, ExpiresTokens):
+                response = await client.invoke(node, system.token_request)
+                expiry = system.token_expiry(response.body) if response.outcome.meaning is Meaning.DONE else None
+                return None if expiry is None else expiry - time.time()
+    except PluginCallError:
+        raise
+    except (ClusterError, ValueError, TypeError, TimeoutError):  # the token may not look itself up
+        pass
     return None

@@ -106,11 +106,8 @@ class ExperimentRunner(StoppableRunner[ExperimentResult]):
     def _drop_pair(self) -> None:
         """Leave the samples that the present pair has so far out of the comparison."""
         samples = self.result.experiment.samples
-        self._change(
-            samples=tuple(
-                replace(sample, finished=False) if sample.pair == self._pair else sample for sample in samples
-            )
-        )
+        marked = (replace(sample, finished=False) if sample.pair == self._pair else sample for sample in samples)
+        self._change(samples=tuple(marked))
 
     def _has_changed(self, *sides: SideName) -> bool:
         """Return whether a file of one of these sides has changed, which ends the experiment."""

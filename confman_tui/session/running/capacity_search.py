@@ -90,9 +90,8 @@ class _CapacitySearch:
         await preflight(session, trials, scheduled=False, heaviest=last)
         await seed_if_needed(session)
         if not session.stopping():
-            self._quota_left_to_others_bytes = (1 - MAX_FREE_QUOTA_SHARE) * (
-                (await session.cluster.dataset.quota.fetch()).free_bytes or 0
-            )
+            space = await session.cluster.dataset.quota.fetch()
+            self._quota_left_to_others_bytes = (1 - MAX_FREE_QUOTA_SHARE) * (space.free_bytes or 0)
             self._idle_latency_s = median(await self._measure_single_latencies())
 
     async def run(self, repeat_number: int) -> bool:
@@ -117,9 +116,8 @@ class _CapacitySearch:
             finally:
                 found = replace(saver.series.capacity or found, next_rate=None, cut_short=cut_short)
                 if (best := found.best_trial_index) is not None:
-                    found = replace(
-                        found, unmet=self._objective.throughput_failures(saver.series.points[best].results[0])
-                    )
+                    best_result = saver.series.points[best].results[0]
+                    found = replace(found, unmet=self._objective.throughput_failures(best_result))
                 saver.series = replace(saver.series, capacity=found)
                 if not found.trials:
                     session.emit(SeriesStepEnded(saver.series))
@@ -144,12 +142,10 @@ class _CapacitySearch:
             points = (*series.points, SeriesPoint(rate, (result,)))
             idle_s = min(self._idle_latency_s, *((one.results[0].outcome.p50_us or inf) / 1e6 for one in points))
             new_term = term is not None and (session.cluster.monitor.view.term or 0) > term
-            found = replace(
-                found,
-                trials=(*found.trials, self._objective.classify_trial(result, self._step_s, idle_s, new_term=new_term)),
-            )
+            latest = self._objective.classify_trial(result, self._step_s, idle_s, new_term=new_term)
+            found = replace(found, trials=(*found.trials, latest))
             saver.series = replace(series, wanted=(*series.wanted, rate), points=points, capacity=found)
-            if found.trials[-1].on_busy_machine and not any(trial.on_busy_machine for trial in found.trials[:-1]):
+            if latest.on_busy_machine and not any(trial.on_busy_machine for trial in found.trials[:-1]):
                 title = Bottleneck.OTHER_PROGRAMS.label
                 session.notice(busy_machine_warning(result.machine), Level.WARNING, title=title)
             if session.stopping():
@@ -208,9 +204,8 @@ class _CapacitySearch:
         if self._scenario.write_share > 0:
             await reset_to_seeded(session)
         deadline = session.clock() + session.settings.wait_s
-        while (
-            max(await self._measure_single_latencies()) > 3 * self._idle_latency_s + self._objective.latency_limit_s / 2
-        ):
+        drained_latency_s = 3 * self._idle_latency_s + self._objective.latency_limit_s / 2
+        while max(await self._measure_single_latencies()) > drained_latency_s:
             if session.stopping():
                 raise StoppedError
             if session.clock() > deadline:

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
-from typing import TypeVar
 
 from confman_tui.checks.alarms import alarms_finding
 from confman_tui.checks.claim import have_keys_expired, without_accusations
@@ -55,7 +53,6 @@ from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.storage.files.history_file import save_history, truncation_finding
 from confman_tui.storage.files.output_folder import ResultsError, reporting_errors
 
-_Result = TypeVar("_Result")
 _LATE_ACK_S = 0.5
 """Writes that resume this soon after the load's end did so with its last requests."""
 
@@ -90,9 +87,9 @@ async def verify_and_build_result(
         cluster.dataset.note_seeds_checked(outcome.ended)
     if verification is not None and verification.passed:
         add_run = cluster.dataset.run_writes.add_run
-        await _compute(session, lambda: add_run(log, run.plan.namespaces, run.plan.payload_bytes))
+        await session.final_checks.compute(add_run, log, run.plan.namespaces, run.plan.payload_bytes)
     await read_counters_back(session, run, log, read_back)
-    findings = await _compute(session, lambda: run_checks(history))
+    findings = await session.final_checks.compute(run_checks, history)
     if not session.stops.verification.is_set():
         await UnlistedMembers().check(cluster)
         await cluster.monitor.wait_for_conclusive_health(session.stops.verification.is_set)
@@ -112,7 +109,7 @@ async def verify_and_build_result(
     if has_registers:
         promise = read_promise(cluster.system.facts, cluster.found.access.consistency, demo=cluster.is_imitation)
         strict = session.settings.check_reads == "strict"
-        reads, finding = await _compute(session, lambda: check_reads(history, strict=strict, promise=promise))
+        reads, finding = await session.final_checks.compute(check_reads, history, strict=strict, promise=promise)
         findings.append(finding)
     findings += await _save_history(session, run, history)
     findings += await _conclude_local_nodes(session, run, started)
@@ -157,17 +154,11 @@ async def _wait_for_evidence_of_restart(session: Session) -> None:
         )
 
 
-async def _compute(session: Session, work: Callable[[], _Result]) -> _Result:
-    """Do work that may take seconds on a thread, where it neither blocks the session nor counts as a stall."""
-    with session.final_checks.bounded_step():
-        return await asyncio.to_thread(work)
-
-
 async def _save_history(session: Session, run: ScenarioRun, history: RunHistory) -> list[Finding]:
     """Save the history in the run's folder, and return a finding if it was too long for that."""
     folder = run.folder
     try:
-        if folder is not None and not await _compute(session, lambda: save_history(folder.path, history)):
+        if folder is not None and not await session.final_checks.compute(save_history, folder.path, history):
             return [truncation_finding(FindingStatus.WARNING)]
     except ResultsError as error:
         run.report_write_error(str(error))

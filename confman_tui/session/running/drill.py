@@ -8,7 +8,6 @@ from dataclasses import replace
 
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
-from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import STATE_TEXT
@@ -162,10 +161,6 @@ class SessionDrillHost:
     # -- DrillHost
 
     @property
-    def writes(self) -> WriteStream:
-        return self._monitor.recorder.stream
-
-    @property
     def ongoing_downtime(self) -> WriteWindow | None:
         return self._monitor.ongoing_downtime
 
@@ -212,7 +207,7 @@ class SessionDrillHost:
 
 
 async def _drill_under_load(
-    cluster: SessionDrillHost, plan: DrillPlan, stop: asyncio.Event, warmup_s: float = 0.0
+    cluster: SessionDrillHost, plan: DrillPlan, stop: asyncio.Event, warmup_s: float
 ) -> DrillEnded:
     cluster.start_load()
     try:

@@ -11,7 +11,6 @@ from typing import Protocol
 
 from confman_tui.checks.client_stall import ClientStall
 from confman_tui.cluster.downtime.measured import NO_DOWNTIME, MeasuredDowntime, longest_of
-from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.states import STATE_TEXT
@@ -73,10 +72,6 @@ class DrillHost(Protocol):
     tracker: FaultTracker
 
     @property
-    def writes(self) -> WriteStream:
-        """The record of all writes, updated several times a second."""
-
-    @property
     def ongoing_downtime(self) -> WriteWindow | None: ...
 
     @property
@@ -109,7 +104,7 @@ async def run_rounds(host: DrillHost, plan: DrillPlan) -> DrillEnded:
     """Run the rounds and the checks. Every fault is undone, whatever happens. Raises ClusterError without a leader."""
     view = host.tracker.log.view
     if view.leader is None:
-        why = why_not_steady(view, host.writes, plan, host.now())
+        why = why_not_steady(view, host.tracker.writes, plan, host.now())
         raise ClusterError(f"no node leads, so there is no leader to {plan.kind}: {why}")
     drill = _RoundRunner(host, plan)
     while len(drill.results) < plan.rounds and not (host.stopping or drill.halted):
@@ -134,6 +129,7 @@ class _RoundRunner:
         """Number of rounds in which writes did not resume within the limit."""
         self._host = host
         self._log = host.tracker.log
+        self._writes = host.tracker.writes
         self._plan = plan
         self._downtime_counted_until: float | None = None
         """The end of the last write downtime that a round of the rolling restart has counted."""
@@ -162,7 +158,7 @@ class _RoundRunner:
         self.halted = harmful or any(injected.recovered_at is None for injected in cycles)
         still_down = await self._why_writes_are_down_again() if resumed else ""
         stall = await self._host.stall_since(cycle.fault.at, wait=not self.halted)
-        await self._wait_for(lambda: not self._host.writes.has_undecided_gap(cycle.fault.at), _HANGING_WRITES_WAIT_S)
+        await self._wait_for(lambda: not self._writes.has_undecided_gap(cycle.fault.at), _HANGING_WRITES_WAIT_S)
         result = self._round_result(number, cycle, resumed, back)
         if still_down:
             result = replace(result, judged=False, reason=still_down)
@@ -199,7 +195,7 @@ class _RoundRunner:
         return next((node for node in self._plan.members if node not in restarted and node != leader), leader)
 
     def _why_not_ready_to_inject(self) -> str:
-        unsteady = why_not_steady(self._log.view, self._host.writes, self._plan, self._host.now())
+        unsteady = why_not_steady(self._log.view, self._writes, self._plan, self._host.now())
         if unsteady or self._plan.power_cut:
             return unsteady
         return quorum_risk(self._log, self._plan.kind, self._next_target_node())
@@ -244,7 +240,7 @@ class _RoundRunner:
                 down_since = max(cycle.observed_fault.at, cycle.finished_at or host.now())
                 return (
                     host.current_election() is None
-                    and (host.writes.last_processed_ack or 0.0) > down_since + ROLLING_RESTART_DOWN_S
+                    and (self._writes.last_processed_ack or 0.0) > down_since + ROLLING_RESTART_DOWN_S
                 )
             return election_has("first_write_s")
 
@@ -269,7 +265,7 @@ class _RoundRunner:
             return not self._has_ended_early(cycle)
         self.unrecovered_rounds += (
             not (host.stopping or self._writes_are_refused())
-            and (host.writes.last_ack or 0.0) < host.now() - ROLLING_RESTART_DOWN_S
+            and (self._writes.last_ack or 0.0) < host.now() - ROLLING_RESTART_DOWN_S
         )
         return False
 
@@ -279,7 +275,7 @@ class _RoundRunner:
         host = self._host
         limit_s = self._plan.recovery_limit_s
         since = self._host.now()
-        if await self._wait_for(lambda: (host.writes.last_processed_ack or 0.0) > since, limit_s):
+        if await self._wait_for(lambda: (self._writes.last_processed_ack or 0.0) > since, limit_s):
             return ""
         if host.stopping:
             return "stopped" if host.ongoing_downtime else ""
@@ -345,7 +341,7 @@ class _RoundRunner:
             total_s, uncertainty_s = self._downtime_since_last_round(cycle)
             return replace(result, downtime=(total_s + unproven.seconds, uncertainty_s + unproven.margin))
         # Writes may stop again after the election, for example when the node returns.
-        longest_s, uncertainty_s = longest_of([unproven, *self._outages_since(cycle.fault.at)])
+        longest_s, uncertainty_s = longest_of([unproven, *self._outages_ended_since(cycle.fault.at)])
         of_election = NO_DOWNTIME
         if election is not None and election.without_writes_s:
             of_election = MeasuredDowntime(election.without_writes_s, election.write_uncertainty_s)
@@ -362,19 +358,18 @@ class _RoundRunner:
             origin = election.origin
             recovered_s = max(election.first_write_s or 0.0, election.recover90_s or 0.0)
         end = min(origin + min(recovered_s + _GRAPH_AFTER_RECOVERY_S, _MAX_GRAPH_S), self._host.now() - WRITES_LAG_S)
-        bins = self._host.writes.history.counts_per_bin(origin - _GRAPH_BEFORE_FAULT_S, end)
+        bins = self._writes.history.counts_per_bin(origin - _GRAPH_BEFORE_FAULT_S, end)
         return tuple((round(at - origin, 3), writes) for at, writes in bins)
 
-    def _outages_since(self, since: float) -> list[MeasuredDowntime]:
-        """Return the outages that have ended since this time."""
-        windows = [window for window in self._host.writes.windows if (window.end or 0.0) > since]
+    def _outages_ended_since(self, since: float) -> list[MeasuredDowntime]:
+        windows = [window for window in self._writes.windows if (window.end or 0.0) > since]
         return [MeasuredDowntime(window.seconds or 0.0, window.uncertainty_s) for window in windows]
 
     def _downtime_since_last_round(self, cycle: FaultCycle) -> tuple[float, float]:
         """Return a rolling restart's new write downtime and its uncertainty, in seconds. An outage between two rounds
         counts for the later one, so that the total misses none."""
         since = self._downtime_counted_until or cycle.fault.at
-        windows = [window for window in self._host.writes.windows if (window.end or 0.0) > since]
+        windows = [window for window in self._writes.windows if (window.end or 0.0) > since]
         self._downtime_counted_until = max([since, *(window.end or 0.0 for window in windows)])
         downtime_s = sum((window.seconds or 0.0 for window in windows), 0.0)
         return downtime_s, sum((window.uncertainty_s for window in windows), 0.0)
@@ -402,7 +397,7 @@ class _RoundRunner:
         return f"no {missing} within {plan.recovery_limit_s:g} s of the fault{_LONGER_WAIT_TEXT}"
 
     def _writes_are_refused(self) -> bool:
-        return self._host.writes.only_refused_since(self._host.now() - _ONLY_REFUSED_S)
+        return self._writes.only_refused_since(self._host.now() - _ONLY_REFUSED_S)
 
     async def _wait_for(self, condition: Callable[[], bool], timeout_s: float) -> bool:
         """Wait for the condition; return False on timeout or if the user stops the drill."""

@@ -3,7 +3,6 @@ dropped, what happened around its examples, and the nodes' data."""
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -68,8 +67,7 @@ async def _with_node_data(session: Session, run: ScenarioRun, result: ScenarioRe
         return replace(result, findings=(*result.findings, not_kept_finding("the run has no folder")))
     session.report_phase(Phase.VERIFYING, "keeping the nodes' data")
     checks = session.final_checks
-    with checks.bounded_step():
-        path, finding = await asyncio.to_thread(keeper.keep, nodes, run.folder.path, checks.stopped.is_set)
+    path, finding = await checks.compute(keeper.keep, nodes, run.folder.path, checks.stopped.is_set)
     return replace(result, node_data=path, findings=(*result.findings, finding))
 
 

@@ -126,15 +126,11 @@ def _unconfirmed_commands_error(session: Session, schedules: Sequence[Schedule])
     lines: list[str] = []
 
     def commands_of(step: FaultStep, kind: FaultKind) -> list[str]:
-        known = all(end.node_number is not None for end in step.both_directions) or (
-            step is schedules[0][0] and not lines
-        )
+        names_nodes = all(end.node_number is not None for end in step.both_directions)
+        if not names_nodes and (lines or step is not schedules[0][0]):
+            return []
         peer = peer_of_step(injector.log, step)
-        return (
-            [injector.confirmation_line(kind, node, peer=peer) for node in target_nodes_of_step(injector.log, step)]
-            if known
-            else []
-        )
+        return [injector.confirmation_line(kind, node, peer=peer) for node in target_nodes_of_step(injector.log, step)]
 
     for number, schedule in enumerate(schedules, 1):
         if len(schedules) > 1:

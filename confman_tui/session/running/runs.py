@@ -32,10 +32,10 @@ from confman_tui.session.running.read_back.canaries import write_canaries
 from confman_tui.session.running.seeded_keys import return_to_seeded_keys
 from confman_tui.session.running.seeding import reset_to_seeded, seed_if_needed
 from confman_tui.session.running.warmup import after_separate_warmup, recount_keys_after_warmup, with_warmup_keys_seeded
-from confman_tui.session.saving.run_recorder import ScenarioRun
+from confman_tui.session.saving.run_recorder import ScenarioRun, name_of_run
 from confman_tui.session.session import Session
 from confman_tui.settings.faults.schedule import Schedule, ends_the_run
-from confman_tui.settings.scenarios import DRILL_NAME, Scenario, Target, name_with_users
+from confman_tui.settings.scenarios import DRILL_NAME, Scenario, Target
 from confman_tui.storage.previous_run import PreviousRun
 from confman_tui.storage.previous_suite import PreviousSuite
 from confman_tui.workloads.data.space import QuotaSpace
@@ -59,10 +59,9 @@ async def run_scenario(
     starts from the seeded data. It is compared with its run in the ``baseline`` or else with its previous result. A
     series step is not compared with, and does not replace, that result. Raises ClusterError or UsageError."""
     plan = plan_for(session, scenario, step)
-    name = scenario.name if plan.rate is not None else name_with_users(scenario.name, plan.users)
     previous: PreviousSuite | PreviousRun | None = baseline
     if previous is None and step is None and not session.is_sample:
-        previous = PreviousRun(effective_settings(session), name)
+        previous = PreviousRun(effective_settings(session), name_of_run(plan))
     done: ScenarioResult | None = None  # all repeats so far
     for number in range(1, _repeat_count(session, step) + 1):
         run = await _prepare_run(session, scenario, step, number, fresh=fresh)

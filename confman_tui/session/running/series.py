@@ -85,7 +85,6 @@ class SeriesSaver:
         session.saver.close_series_recording()
 
     def skip_step(self, value: int) -> None:
-        """Remove the step with this value from the series' planned steps."""
         wanted = tuple(held for held in self.series.wanted if held != value)
         self.series = replace(self.series, wanted=wanted)
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from dataclasses import replace
 
 from confman_tui.checks.claim import have_keys_expired, were_keys_removed, without_losses
@@ -71,8 +70,9 @@ async def verify_run(
     finding = durability_finding(verification)
     if verification.failed:
         are_losses_excused = were_keys_removed(run.findings)
-        with session.final_checks.bounded_step():
-            finding = await asyncio.to_thread(violations.with_proof, finding, history, only_phantoms=are_losses_excused)
+        finding = await session.final_checks.compute(
+            violations.with_proof, finding, history, only_phantoms=are_losses_excused
+        )
     run.findings.append(finding)
     session.emit(VerificationEnded(run.name, verification))
     return verification

@@ -87,7 +87,6 @@ class RunFaults:
         return [left_down(cycle, advice) for cycle in self._inherited_cycles if cycle.open]
 
     def record_scheduled_request(self, request: Fault, step: FaultStep, planned_s: float) -> None:
-        """Record that the fault ``request`` was made for this ``step`` of the schedule."""
         self._step_and_offset_by_fault[request] = (step, planned_s)
 
     def record_missed_step(

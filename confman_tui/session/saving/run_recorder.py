@@ -117,7 +117,7 @@ class ScenarioRun:
         self.availability = ReadAvailability(cluster.monitor.view.readable, plan.request_timeout_s, settings.poll_s)
         self.is_series_step = bool(stem)
         self.is_trial = is_trial
-        self.name = plan.scenario if self.is_series_step else _name_of_run(plan)
+        self.name = plan.scenario if self.is_series_step else name_of_run(plan)
         self.stem = stem or self.name
         self.faults = RunFaults(cluster.incidents.injector, schedule)
         self.nodes = RunNodes(clock(), NodeNames(cluster.monitor.health.tracker.chosen_names))
@@ -282,7 +282,7 @@ class ScenarioRun:
             self.report_write_error,
         )
         self._cluster.generator_monitor.begin_run()
-        self._request_node_reading()
+        self._cluster.node_reader.request_reading()
         used_before = self._monitor.monitoring_overhead()
         self._thresholds.emit_initial_state()
         try:
@@ -290,15 +290,12 @@ class ScenarioRun:
                 yield replace(self.plan, csv_prefix=files.locust_csv_prefix)
             finally:
                 files.close()
-                self._request_node_reading()
+                self._cluster.node_reader.request_reading()
                 self._monitoring_overhead = self._monitor.monitoring_overhead().since(used_before)
             if self.outcome is not None:
                 self.outcome = files.publish(self.outcome)
         finally:
             files.remove_scratch()
-
-    def _request_node_reading(self) -> None:
-        self._cluster.node_reader.request_reading()
 
     def build_result(
         self,
@@ -422,7 +419,7 @@ class ScenarioRun:
         return self.writer.publish_scenario(result, self.stem if self.is_series_step else "")
 
 
-def _name_of_run(plan: RunPlan) -> str:
+def name_of_run(plan: RunPlan) -> str:
     # the number of users of an open loop follows from its rate, so it is not part of the name
     return name_with_users(plan.scenario, plan.users) if plan.rate is None else plan.scenario
 

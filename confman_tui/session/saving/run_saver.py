@@ -34,11 +34,11 @@ from confman_tui.session.cluster_access.connection import ClusterConnection
 from confman_tui.session.event_log.recording import Recording, StateEvents
 from confman_tui.session.events import Event, Level, Phase, PhaseChanged, ScenarioEnded
 from confman_tui.session.saving.node_data import NodeDataKeeper
-from confman_tui.session.saving.run_recorder import ScenarioRun, saved_parameters_of
+from confman_tui.session.saving.run_recorder import ScenarioRun, name_of_run, saved_parameters_of
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import WATCH
 from confman_tui.settings.faults.schedule import format_schedule
-from confman_tui.settings.scenarios import DRILL_NAME, name_with_users
+from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.storage.files.formats import to_json
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.runs.process_info import RunEnvironment, collect_environment
@@ -120,9 +120,7 @@ class RunSaver:
             self._first_repeat_run_id = ""
         more = manifest_fields_of_plan(run.plan, run.entries_before) | {"faults": format_schedule(run.faults.schedule)}
         more |= {"parent": parent, "repeat": number, "repeats": runs, "group": self._first_repeat_run_id}
-        # a step of a series has the scenario's plain name, without its number of users
-        plan = run.plan
-        name = name_with_users(plan.scenario, plan.users) if run.is_series_step and plan.rate is None else run.name
+        name = name_of_run(run.plan)  # for a step of a series, run.name lacks the number of users
         folder = self._new_folder(kind, name, run.settings, {**more, **self._run_fields}, run.report_write_error)
         if folder is not None and runs > 1 and number == 1:
             self._first_repeat_run_id = folder.id
@@ -285,6 +283,7 @@ def manifest_for(
     **overrides: Any,
 ) -> Manifest:
     """Return the manifest of a run that begins at ``started`` (epoch seconds). ``overrides`` replace its fields."""
+    sets_timing = cluster.demo is not None and settings.sets_raft_timing
     common = Manifest(
         id=id_for(started, name, settings.tier),
         kind=kind,
@@ -306,13 +305,11 @@ def manifest_for(
             context=(settings.context or "") if cluster.demo is None else "",
             demo=cluster.demo is not None,
             fsync=cluster.fsync,
-            heartbeat_ms=settings.demo_heartbeat_ms if cluster.demo and settings.sets_raft_timing else None,
+            heartbeat_ms=settings.demo_heartbeat_ms if sets_timing else None,
             rtt_ms=settings.demo_rtt_ms if cluster.demo is not None else 0,
             relay=cluster.demo is not None and settings.demo_relay,
             lose_unsynced=cluster.demo is not None and settings.lose_unsynced,
-            election_timeout_ms=settings.demo_election_timeout_ms
-            if cluster.demo and settings.sets_raft_timing
-            else None,
+            election_timeout_ms=settings.demo_election_timeout_ms if sets_timing else None,
             launch=settings.launch_name,
             launch_env=settings.redacted_launch_env,
             file_system=cluster.file_system.name,

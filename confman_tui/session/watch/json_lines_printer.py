@@ -26,10 +26,7 @@ class JsonLinesPrinter(Printer):
 
     def __call__(self, event: Event) -> None:
         for line in json_lines_of(event, now()):
-            self.print_json_line(line)
-
-    def print_json_line(self, line: dict[str, Any]) -> None:
-        self._lines.offer(json.dumps(line) + "\n")
+            self._lines.offer(json.dumps(line) + "\n")
 
     async def wait_until_closed(self) -> None:
         """Wait until the output can't be written any more."""

@@ -133,7 +133,7 @@ class TierLease:
         """Returns whether a missing claim is left as it is, because a read-back is to decide what became of it."""
         self._client, self._leader_of, self._tier, self._owner, self._lock = client, leader_of, tier, owner, lock
         self._key = _new_claim_key()
-        self._write: Operation | None = None
+        self.claim_write: Operation | None = None
         """The acknowledged write of `_key`."""
         self._missed_keys: list[str] = []
         self._is_missed = False
@@ -202,7 +202,7 @@ class TierLease:
         await requests.run_on_leader(client.put_entry, space, self._key, text)
         self._seen_at = self._clock()
         leader = self._leader_of() or ""
-        self._write = Operation(
+        self.claim_write = Operation(
             Kind.PUT, space, self._key, value_digest(text), start, self._seen_at, leader, WriteOutcome.ACKNOWLEDGED
         )
 
@@ -233,11 +233,6 @@ class TierLease:
         async with self._busy:
             if await self._look_for_claim(requests):
                 await self._write_renewal(requests)
-
-    @property
-    def claim_write(self) -> Operation | None:
-        """The acknowledged write of the claim."""
-        return self._write
 
     async def renew_now(self, say: Callable[[str], None]) -> Sequence[Entry]:
         """Write the renewal, even if the claim is missing. Return a live view of the latest renewals from this one on.
@@ -303,14 +298,14 @@ class TierLease:
     async def _record_removal(self, requests: LeaderRequests) -> None:
         was_cleaned = await is_marked(self._client, requests, self._tier, self._owner)
         has_expired = await requests.run_on_leader(self._client.has_expired, self.namespace, self._key)
-        removal = ClaimRemoval(self._seen_at, self._clock(), self._taken_by, was_cleaned, has_expired, self._write)
+        removal = ClaimRemoval(self._seen_at, self._clock(), self._taken_by, was_cleaned, has_expired, self.claim_write)
         if self._is_missed and not removal.is_explained:
             return  # reads that missed the first claim say nothing new by missing its replacement
         self._is_missed = True
         if not (was_cleaned or has_expired):
             self._missed_keys.append(self._key)
             self._key = _new_claim_key()
-            self._write = None
+            self.claim_write = None
         self.removals.append(removal)
         self.on_removal(removal)
 

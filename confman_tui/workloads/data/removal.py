@@ -105,8 +105,7 @@ async def require_visible_data(client: ClusterClient, node: str, tier: str | Non
 def tiers_in_use_lines(inventory: DataInventory) -> list[str]:
     lines = []
     for used in inventory.used_tiers:
-        count = len(used.namespaces)
-        some = "1 namespace" if count == 1 else f"{count} namespaces"
+        some = counted(len(used.namespaces), "namespace", grouped=False)
         names = f" ({', '.join(used.namespaces)})" if used.namespaces else ""
         is_known = used.owner.on_this_machine or used.owner.may_expire
         word = "in use" if is_known else "claimed from another machine by an earlier version, in use or not"
@@ -224,16 +223,14 @@ async def delete_keys(
         await requests.run_on_leader(client.delete_entry, namespace, key)
         on_deleted()
 
-    async def check_deleted(key: str) -> None:
-        # Without a listing, nothing else would notice a plug-in whose delete has no effect.
-        if not await wait_until_read_shows(client, requests, namespace, key, exists=False):
-            raise ClusterError(f"{namespace}/{key} is still there after it was deleted")
-
     for _ in range(_MAX_DELETE_BATCHES):
         keys = await requests.run_on_leader(lambda leader: _keys_to_delete(client, leader, namespace, to_delete))
         await requests.for_each(keys, delete, client.concurrency)
         if keys and client.key_by_key:
-            await check_deleted(keys[0])
+            # Without a listing, nothing else would notice a plug-in whose delete has no effect.
+            is_gone = await wait_until_read_shows(client, requests, namespace, keys[0], exists=False)
+            if not is_gone:
+                raise ClusterError(f"{namespace}/{keys[0]} is still there after it was deleted")
         if len(keys) < _MAX_KEYS_PER_DELETE_BATCH:
             break
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
+from functools import partial
 
 from confman_tui.clients.client import ClusterClient
 from confman_tui.clients.leader_requests import LeaderRequests
@@ -55,12 +56,9 @@ async def wait_for_marks_to_be_read(
         for tier in tiers:
             marked = {owner for owner in (await _marked_owners(client, requests, tier)).values() if owner}
             if marked:
-                marked -= {owner for _, owner in await requests.run_on_leader(list_claims_of, tier)}
+                marked -= {owner for _, owner in await requests.run_on_leader(partial(list_claims, client), tier)}
             found |= {owner for owner in marked if not owner.has_exited}
         return found
-
-    async def list_claims_of(leader: str, tier: str) -> list[claims.Claim]:
-        return await list_claims(client, leader, tier)
 
     wait_s = 2 * claims.RENEW_EVERY_S
     unaware = await unaware_owners()
