@@ -1,4 +1,4 @@
-"""The interface between the program and the processes of its demo cluster: options, commands and exit codes."""
+"""The interface between the program and the processes of its demo cluster: options and commands."""
 
 from __future__ import annotations
 
@@ -7,10 +7,6 @@ from dataclasses import dataclass
 import msgspec
 
 from confman_tui.core.link_impairment import Impair as Impair
-from confman_tui.launch.exit_codes import EXIT_DAMAGED as EXIT_DAMAGED
-from confman_tui.launch.exit_codes import EXIT_DISK as EXIT_DISK
-from confman_tui.launch.exit_codes import EXIT_FOLDER_TAKEN as EXIT_FOLDER_TAKEN
-from confman_tui.launch.exit_codes import EXIT_PORT_TAKEN as EXIT_PORT_TAKEN
 
 
 @dataclass(frozen=True, slots=True)

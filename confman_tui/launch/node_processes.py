@@ -54,7 +54,7 @@ class NodeProcesses:
     title = "demo cluster"
     """What messages call this cluster."""
     has_demo_exit_codes = True
-    """Whether the nodes are this program's own, with the exit codes of `node_contract`."""
+    """Whether the nodes are this program's own, with the codes of `exit_codes`."""
     marks: tuple[str, ...] = ()
     results_folder: Path | None = None
     """Where the nodes' logs are kept after a failed start or a crash; None: nowhere."""

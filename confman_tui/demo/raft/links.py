@@ -17,6 +17,9 @@ from typing import Any, cast
 from pysyncobj.node import Node
 from pysyncobj.transport import Transport
 
+from confman_tui.core.event_loop import sleep_or_until_set
+from confman_tui.core.link_impairment import Impair
+from confman_tui.demo.node_contract import Heal, Isolate, NodeCommand, Partition
 from confman_tui.demo.raft.impairment import Impairment
 from confman_tui.demo.raft.log_matching import Message, plain_loads
 
@@ -100,24 +103,23 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         self._tasks: list[asyncio.Task[None]] = []
         self._server: asyncio.AbstractServer | None = None
         self._blocked_peers: set[str] = set()
-        self.impairment = Impairment(rtt_s / 2)
+        self._impairment = Impairment(rtt_s / 2)
         """Simulates network delay and message loss on these links."""
-        self._loop: asyncio.AbstractEventLoop | None = None
 
     # -- lifecycle
 
     async def open(self) -> None:
-        self._loop = asyncio.get_running_loop()
+        loop = asyncio.get_running_loop()
         Path(SOCKET_NAME).unlink(missing_ok=True)  # noqa: ASYNC240  # once, before anything is served
-        self._server = await self._loop.create_unix_server(self._accept, SOCKET_NAME)
+        self._server = await loop.create_unix_server(self._accept, SOCKET_NAME)
         for name in self.peers:
             self._reconnect_events[name] = asyncio.Event()
-            self._tasks.append(self._loop.create_task(self._keep_connected(name)))
+            self._tasks.append(asyncio.create_task(self._keep_connected(name)))
 
     def destroy(self) -> None:
         for task in self._tasks:
             task.cancel()
-        self.impairment.close()
+        self._impairment.close()
         if self._server is not None:
             self._server.close()
         self._abort_all_connections()
@@ -126,29 +128,31 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         for link in (*self._outgoing.values(), *self._incoming):
             link.abort()
 
-    # -- isolation
+    # -- faults
 
-    def isolate(self) -> None:
-        self._blocked_peers.update(self.peers)
-        self._abort_all_connections()
-
-    def partition(self, peer: str) -> None:
-        self._blocked_peers.add(peer)
-        for link in (self._outgoing.get(peer), *(link for link in self._incoming if link.peer is self.peers[peer])):
-            if link is not None:
-                link.abort()
-
-    def heal(self) -> None:
-        self._blocked_peers.clear()
-        self.impairment.heal()
-        for event in self._reconnect_events.values():
-            event.set()
+    def apply_fault(self, command: NodeCommand) -> None:
+        match command:
+            case Isolate():
+                self._blocked_peers.update(self.peers)
+                self._abort_all_connections()
+            case Partition(peer):
+                self._blocked_peers.add(peer)
+                incoming = (link for link in self._incoming if link.peer is self.peers[peer])
+                for link in (self._outgoing.get(peer), *incoming):
+                    if link is not None:
+                        link.abort()
+            case Impair():
+                self._impairment.add(command)
+            case Heal():
+                self._blocked_peers.clear()
+                self._impairment.heal()
+                for event in self._reconnect_events.values():
+                    event.set()
 
     # -- outgoing
 
     async def _keep_connected(self, name: str) -> None:
-        assert self._loop is not None
-        loop = self._loop
+        loop = asyncio.get_running_loop()
         node, wake = self.peers[name], self._reconnect_events[name]
         path = f"../{name}/{SOCKET_NAME}"
         while True:
@@ -163,21 +167,17 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
                     frames.send(self.node.id)
                     await self._serve_link(name, node, frames, welcomed, lost)
             wake.clear()
-            try:
-                await asyncio.wait_for(wake.wait(), RECONNECT_INTERVAL_S)
-            except TimeoutError:
-                continue
+            await sleep_or_until_set(RECONNECT_INTERVAL_S, wake)
 
     async def _serve_link(
         self, name: str, node: Node, connection: _FramedConnection, handshake_done: asyncio.Event, lost: asyncio.Event
     ) -> None:
-        assert self._loop is not None
-        waiting = [self._loop.create_task(handshake_done.wait()), self._loop.create_task(lost.wait())]
+        waiting = [asyncio.create_task(handshake_done.wait()), asyncio.create_task(lost.wait())]
         try:
             await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
             if handshake_done.is_set() and not lost.is_set() and name not in self._blocked_peers:
                 self._outgoing[name] = connection
-                self._last_message_at[name] = self._loop.time()
+                self._last_message_at[name] = asyncio.get_running_loop().time()
                 self._set_connected(name, True)
                 await lost.wait()
         finally:
@@ -192,12 +192,9 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
     # -- incoming
 
     def _accept(self) -> _FramedConnection:
-        link = _FramedConnection(self._on_received, self._on_incoming_link_lost)
+        link = _FramedConnection(self._on_received, self._incoming.discard)
         self._incoming.add(link)
         return link
-
-    def _on_incoming_link_lost(self, link: _FramedConnection) -> None:
-        self._incoming.discard(link)
 
     def _on_received(self, link: _FramedConnection, message: Any) -> None:
         if link.peer is None:
@@ -209,10 +206,9 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
             self._reconnect_events[link.peer.id].set()  # the node is there: don't wait for the next attempt
             return
         name = link.peer.id
-        assert self._loop is not None
-        if name in self._blocked_peers or self.impairment.drops_incoming_message(message):
+        if name in self._blocked_peers or self._impairment.drops_incoming_message(message):
             return
-        self._last_message_at[name] = self._loop.time()
+        self._last_message_at[name] = asyncio.get_running_loop().time()
         if name in self._outgoing:
             self._set_connected(name, True)
         if message["type"] == "ping":
@@ -245,8 +241,7 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         """Count peers as disconnected after a long silence, which is needed because a paused node's sockets stay open.
         A node that sees no peer starts no elections, so terms don't rise while the others are paused. ``reset_timers``
         resets the silence timers instead; pass it when this process itself was paused."""
-        assert self._loop is not None
-        now = self._loop.time()
+        now = asyncio.get_running_loop().time()
         for name in tuple(self._connected):
             if reset_timers:
                 self._last_message_at[name] = now
@@ -260,9 +255,9 @@ class Links(Transport):  # type: ignore[misc]  # the library has no types
         link = self._outgoing.get(node.id)
         if link is None:
             return False
-        if (link.queued_bytes > MAX_QUEUED_BYTES or self.impairment.queue_full) and "prevLogIdx" in message:
+        if (link.queued_bytes > MAX_QUEUED_BYTES or self._impairment.queue_full) and "prevLogIdx" in message:
             return False
-        self.impairment.send(link.send, self.before_sending(node, message))
+        self._impairment.send(link.send, self.before_sending(node, message))
         return True
 
     def deliver(self, node: Node, message: Message) -> None:

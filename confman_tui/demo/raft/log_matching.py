@@ -36,9 +36,9 @@ class Log(Protocol):
 
 
 class MatchResult(NamedTuple):
-    """The message to deliver to PySyncObj, and the reply to send to the leader; None means no message."""
+    """The message to deliver to PySyncObj, and the reply to send to the leader, if any."""
 
-    deliver: Message | None
+    deliver: Message
     reply: Message | None = None
 
 

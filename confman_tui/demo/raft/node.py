@@ -19,7 +19,7 @@ from typing import Any
 from pysyncobj import SyncObj, SyncObjConf
 from pysyncobj.node import Node
 
-from confman_tui.demo.node_contract import EXIT_DISK, Impair, NodeOptions
+from confman_tui.demo.node_contract import NodeCommand, NodeOptions
 from confman_tui.demo.raft import log_matching, pysyncobj_hacks
 from confman_tui.demo.raft.election_log import ElectionLog
 from confman_tui.demo.raft.heap_trimmer import HeapTrimmer
@@ -36,6 +36,7 @@ from confman_tui.demo.raft.values import LogGapError, RaftStatus, WriteResult
 from confman_tui.demo.storage.journal import JOURNAL_FILE
 from confman_tui.demo.storage.startup import SNAPSHOT_FILE, open_storage
 from confman_tui.demo.storage.store import Store
+from confman_tui.launch.exit_codes import EXIT_DISK
 from confman_tui.systems.builtin import confman_metrics as names
 
 log = logging.getLogger(__name__)
@@ -53,7 +54,7 @@ STALL_THRESHOLD_S = 0.5
 class RaftNode:
     """Replicates the store's writes, and makes reads wait for fresh data.
 
-    Not thread-safe: it runs in the event loop that opens it. The working directory must be the node's folder. Raises
+    Not thread-safe: it runs in the event loop that makes it. The working directory must be the node's folder. Raises
     DamagedError if the stored data is damaged, and OSError if it can't be read or written.
     """
 
@@ -82,7 +83,7 @@ class RaftNode:
         self._next_ping = 0.0
         self._may_start_first_election = settings.first_election
         self._closed = False
-        self._loop: asyncio.AbstractEventLoop | None = None
+        self._loop = asyncio.get_running_loop()
 
         self._journal, self._snapshots = journal, snapshots = open_storage(Path(), store, fsync=settings.fsync)
         self._links.on_link_lost = snapshots.cancelTransmisstion
@@ -120,7 +121,6 @@ class RaftNode:
 
     async def open(self) -> None:
         """Start listening to the other nodes, and start ticking. Raises OSError."""
-        self._loop = asyncio.get_running_loop()
         await self._links.open()
         self._tick()
 
@@ -130,18 +130,8 @@ class RaftNode:
             self._timer.cancel()
         self._core.destroy()
 
-    def isolate(self) -> None:
-        self._links.isolate()
-
-    def partition(self, peer: str) -> None:
-        self._links.partition(peer)
-
-    def impair(self, command: Impair) -> None:
-        """Start delaying or dropping this node's Raft messages, as ``command`` specifies."""
-        self._links.impairment.add(command)
-
-    def heal(self) -> None:
-        self._links.heal()
+    def apply_fault(self, command: NodeCommand) -> None:
+        self._links.apply_fault(command)
 
     # -- state
 
@@ -180,7 +170,7 @@ class RaftNode:
 
     @property
     def has_leader_lease(self) -> bool:
-        """Whether this node serves writes and heard from a majority within the shortest election timeout."""
+        """Whether this node serves writes and heard from a majority so recently that no other node can lead."""
         if not self._accepts_writes:
             return False
         since = clock() - self._settings.election_timeout_s[0]
@@ -261,8 +251,7 @@ class RaftNode:
     def _on_append_entries(self, node: Node, message: Message) -> None:
         self._round_to_echo = message.get(ROUND_FIELD, 0)
         deliver, reply = log_matching.without_known_entries(self._internals.log, message)
-        if deliver is not None:
-            self._links.deliver(node, deliver)
+        self._links.deliver(node, deliver)
         if reply is not None:
             self._links.send(node, reply)
 
@@ -298,14 +287,12 @@ class RaftNode:
 
     def schedule_tick(self) -> None:
         if not self._tick_scheduled and not self._closed:
-            assert self._loop is not None
             self._tick_scheduled = True
             self._loop.call_soon(self._tick)
 
     def _tick(self) -> None:
         if self._closed:
             return
-        assert self._loop is not None
         if self._timer is not None:
             self._timer.cancel()
         try:

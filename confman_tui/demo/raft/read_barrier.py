@@ -20,15 +20,13 @@ _PendingRead = asyncio.Future[None]
 
 
 class RaftView(Protocol):
-    """What the barrier needs from the Raft node."""
+    """What the barrier needs from `RaftNode`, which describes these members."""
 
     @property
-    def leads(self) -> bool:
-        """Whether this node is the leader of its term, even if it does not accept writes yet."""
+    def leads(self) -> bool: ...
 
     @property
-    def has_leader_lease(self) -> bool:
-        """Whether this node serves writes and heard from a majority so recently that no other node can lead."""
+    def has_leader_lease(self) -> bool: ...
 
     @property
     def leader(self) -> str | None: ...
@@ -36,8 +34,7 @@ class RaftView(Protocol):
     @property
     def applied_index(self) -> int: ...
 
-    def send_commit_index(self) -> int:
-        """Send the followers the commit index ahead of any later message, and return the index. Leader only."""
+    def send_commit_index(self) -> int: ...
 
     def schedule_tick(self) -> None: ...
 

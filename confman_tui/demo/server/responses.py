@@ -49,8 +49,6 @@ def json_response(data: Any, status: int = 200) -> AsgiResponse:
 class StreamedList:
     """A JSON list sent in chunks: encoding 50 MB at once would block the node until its peers elect a new leader."""
 
-    status = 200
-
     def __init__(self, items: Iterable[Any]) -> None:
         self._items = iter(items)
 

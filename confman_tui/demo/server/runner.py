@@ -23,21 +23,11 @@ from confman_tui.core import event_loop
 from confman_tui.core.child_process.inside import EXIT_ORPHANED, STDIN
 from confman_tui.core.child_process.pipes import MessagePipe
 from confman_tui.core.machine.disk import DamagedError
-from confman_tui.demo.node_contract import (
-    EXIT_DAMAGED,
-    EXIT_DISK,
-    EXIT_FOLDER_TAKEN,
-    EXIT_PORT_TAKEN,
-    Heal,
-    Impair,
-    Isolate,
-    NodeCommand,
-    NodeOptions,
-    Partition,
-)
+from confman_tui.demo.node_contract import NodeCommand, NodeOptions
 from confman_tui.demo.raft.node import RaftNode
 from confman_tui.demo.server.api import Api
 from confman_tui.demo.storage.store import Store
+from confman_tui.launch.exit_codes import EXIT_DAMAGED, EXIT_DISK, EXIT_FOLDER_TAKEN, EXIT_PORT_TAKEN
 
 log = logging.getLogger(__name__)
 
@@ -133,18 +123,7 @@ async def _serve(options: NodeOptions, listening_socket: socket.socket) -> int:
     loop = asyncio.get_running_loop()
     loop.add_signal_handler(signal.SIGTERM, server.exit_now)
 
-    def on_command(command: NodeCommand) -> None:
-        match command:
-            case Isolate():
-                raft.isolate()
-            case Partition(peer):
-                raft.partition(peer)
-            case Impair():
-                raft.impair(command)
-            case Heal():
-                raft.heal()
-
-    MessagePipe(loop, STDIN, None, NodeCommand, on_command, _exit_because_parent_ended)
+    MessagePipe(loop, STDIN, None, NodeCommand, raft.apply_fault, _exit_because_parent_ended)
     # Objects loaded by now stay for good, so exclude them from garbage collection.
     gc.collect()
     gc.freeze()
