@@ -16,7 +16,7 @@ from confman_tui.settings import scenarios
 from confman_tui.settings.command_line import NON_SETTING_FLAGS, ParsedCommandLine, parse_unfinished
 from confman_tui.settings.command_table import COMMANDS, REPORT_FORMATS, SUBCOMMANDS, CommandTraits
 from confman_tui.settings.help import short_flag_row
-from confman_tui.settings.options import BY_NAME, SETTINGS
+from confman_tui.settings.options import BY_FLAG, BY_NAME
 from confman_tui.settings.options.cluster import AUTO
 from confman_tui.settings.setting import Setting
 from confman_tui.settings.values.strings import ChoiceParser
@@ -25,12 +25,7 @@ from confman_tui.systems import SYSTEMS, registry
 _FILES = CompletionItem("", type="file")
 _FOLDERS = CompletionItem("", type="dir")
 _HELP = "help"
-_BY_FLAG = {
-    flag: setting
-    for setting in SETTINGS
-    for flag in (setting.flag, setting.short, setting.alias)
-    if flag and not setting.env_only
-}
+_BY_FLAG = {flag: setting for flag, setting in BY_FLAG.items() if not setting.env_only}
 _METAVARS_OF_FILES = {"FILE", "SPEC", "SYSTEM"}
 
 

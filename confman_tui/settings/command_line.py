@@ -17,7 +17,7 @@ from confman_tui import __version__
 from confman_tui.core.errors import UsageError
 from confman_tui.core.streams import write_result
 from confman_tui.settings.command_table import BENCH, COMMANDS, DOCS, SUBCOMMANDS
-from confman_tui.settings.options import BY_NAME, SETTINGS
+from confman_tui.settings.options import BY_FLAG, BY_NAME, SETTINGS
 from confman_tui.settings.resolution import Flags
 from confman_tui.settings.setting import PROGRAM, Setting
 from confman_tui.settings.values import boolean, closest
@@ -37,10 +37,9 @@ class ParsedCommandLine:
 
 
 def _click_option(setting: Setting) -> click.Option:
-    flags = [flag for flag in (setting.flag, setting.short, setting.alias) if flag]
     if setting.bare:
-        return click.Option(flags, is_flag=False, flag_value=setting.bare)
-    return click.Option(flags, is_flag=setting.switch or None, multiple=setting.many)
+        return click.Option(setting.spellings, is_flag=False, flag_value=setting.bare)
+    return click.Option(setting.spellings, is_flag=setting.switch or None, multiple=setting.many)
 
 
 NON_SETTING_FLAGS = ("--help", "--help-all", "--help-keys", "--help-thresholds", "--version")
@@ -179,13 +178,7 @@ def _note_ignored_spawn_rate(command: str, value: str) -> None:
 
 def _refuse_long_flags_with_one_dash(argv: Sequence[str]) -> None:
     """Raise UsageError for a word such as ``-users``, which click would read as ``-u sers``."""
-    with_value = {
-        flag
-        for setting in SETTINGS
-        if not setting.switch
-        for flag in (setting.flag, setting.short, setting.alias)
-        if flag
-    }
+    with_value = {flag for flag, setting in BY_FLAG.items() if not setting.switch}
     for before, word in pairwise(["", *takewhile(lambda word: word != "--", argv)]):
         flag = word.partition("=")[0]
         is_long = re.match("-[rtu][a-z]", flag) or (flag.startswith("-") and flag[1:] in BY_NAME)
@@ -279,9 +272,7 @@ def _unknown_flag_message(option: str, argv: Sequence[str]) -> str:
 def _wrong_value_message(flag: str) -> str:
     if flag in _SPAWN_RATE_FLAGS:
         return f"{flag} is Locust's spawn rate, and needs a number"
-    setting = BY_NAME.get(flag.removeprefix("--")) or next(
-        (known for known in SETTINGS if flag in (known.short, known.alias)), None
-    )
+    setting = BY_FLAG.get(flag)
     return f"{flag} takes no value" if setting is None or setting.switch else f"{flag} needs a value: {setting.metavar}"
 
 

@@ -55,7 +55,7 @@ def make_consistent(draft: SettingsDraft) -> None:
     resolve_lose_unsynced(draft)
     resolve_as_trial(draft)
     _record_what_was_given(draft)
-    _add_url_schemes(draft)
+    draft.settings = with_url_schemes(draft.settings)
     _check_demo_system_and_set_defaults(draft)
     _match_demo_ports_to_node_count(draft)
     resolve_demo_timing(draft)
@@ -241,10 +241,6 @@ def _resolve_cluster(draft: SettingsDraft) -> None:
             return
     for name in ("nodes", "host"):
         draft.use_default(name, demo, "the demo cluster's own")
-
-
-def _add_url_schemes(draft: SettingsDraft) -> None:
-    draft.settings = with_url_schemes(draft.settings)
 
 
 def with_url_schemes(settings: Settings) -> Settings:

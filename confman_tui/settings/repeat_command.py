@@ -18,6 +18,7 @@ from confman_tui.settings.options import BY_NAME, SETTINGS, Settings
 from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.setting import PROGRAM, Setting
 from confman_tui.settings.setting_secrets import shown_assignment, shown_setting
+from confman_tui.settings.values import format_host_port
 from confman_tui.systems import ETCD
 
 _OUTPUT_GROUPS = ("results", "dashboard")
@@ -85,12 +86,11 @@ def _not_for_cluster(settings: Settings) -> Iterator[str]:
 
 
 def _not_for_load(settings: Settings) -> Iterator[str]:
-    is_series = settings.user_steps or settings.rate_steps or settings.payload_steps
     applies = {
         ("rounds", "fault", "max-unavailable"): not settings.traits.offers_every_run,
         ("max-rate", "entries"): not settings.traits.offers_every_run,
         ("rounds",): settings.fault != ROLLING_RESTART,
-        ("step",): settings.traits.searches_rate or (is_series and settings.duration_s is None),
+        ("step",): settings.traits.searches_rate or (settings.stepped_parameters and settings.duration_s is None),
         ("seed",): (settings.faults or "").startswith("random:"),
         ("master-bind",): settings.workers or settings.expect_workers,
         ("namespace",): settings.read_only,
@@ -164,8 +164,7 @@ def _text_of(setting: Setting, value: Any) -> str:
     if not isinstance(value, tuple):
         return str(value)
     if setting.metavar == "HOST:PORT":
-        host, port = value
-        return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+        return format_host_port(*value)
     return (", " if setting.listed else "-").join(_text_of(setting, item) for item in value)
 
 

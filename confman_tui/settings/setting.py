@@ -114,6 +114,11 @@ class Setting:
         return f"--{self.name}"
 
     @property
+    def spellings(self) -> list[str]:
+        """The flag, and its short form and alias if it has them."""
+        return [flag for flag in (self.flag, self.short, self.alias) if flag]
+
+    @property
     def env_variable(self) -> str | None:
         return None if self.flag_only else ENV_PREFIX + self.name.upper().replace("-", "_")
 

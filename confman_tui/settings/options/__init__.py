@@ -8,7 +8,6 @@ from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
 from typing import Any
 
-from confman_tui.core.secret import hide
 from confman_tui.core.text.secret_forms import shown_variable
 from confman_tui.settings import scenarios
 from confman_tui.settings.command_table import AB, COMMANDS, EXPORT_FORMATS, HUNT, REPORT_FORMATS, CommandTraits
@@ -33,7 +32,7 @@ from confman_tui.settings.setting import Setting
 from confman_tui.settings.setting_secrets import shown_setting
 from confman_tui.settings.values import VerifyMode
 
-__all__ = ["BY_NAME", "EXPORT_FORMATS", "MAX_WORKERS", "REPORT_FORMATS", "SETTINGS", "Settings"]
+__all__ = ["BY_FLAG", "BY_NAME", "EXPORT_FORMATS", "MAX_WORKERS", "REPORT_FORMATS", "SETTINGS", "Settings"]
 
 _NOT_STORED = (
     "api_key",
@@ -119,10 +118,6 @@ class Settings(
         """The load during a drill: the first custom scenario, or else `scenarios.DRILL_LOAD`."""
         return self.scenario(self.custom_scenarios[0].name if self.custom_scenarios else scenarios.DRILL_LOAD)
 
-    def redact(self, text: str) -> str:
-        """Replace the secrets in ``text`` with ``(hidden)``."""
-        return hide(text)
-
     @property
     def redacted_launch_env(self) -> tuple[str, ...]:
         """The variables of ``--launch-env`` as ``NAME=VALUE``, without the values that may be credentials."""
@@ -164,3 +159,4 @@ _GROUPS = [setting.group for setting in _DECLARED]
 SETTINGS: tuple[Setting, ...] = tuple(sorted(_DECLARED, key=lambda setting: _GROUPS.index(setting.group)))
 """All settings, in the order of ``--help``."""
 BY_NAME: dict[str, Setting] = {setting.name: setting for setting in SETTINGS}
+BY_FLAG: dict[str, Setting] = {flag: setting for setting in SETTINGS for flag in setting.spellings}

@@ -32,7 +32,6 @@ class DataOptions:
     )
     """The key count at each step of a sweep: ascending, at least one."""
     fresh: bool = _option("--fresh", BENCH_ONLY, "reset the data to the seeded state before each scenario")
-    """Whether to reset the data to the seeded state before each scenario."""
     no_cleanup: bool = _option("--no-cleanup", LOAD_COMMANDS, "keep the benchmark's data in the cluster")
     force: bool = _option(
         "--force",

@@ -75,7 +75,6 @@ class DemoOptions:
         "etcd binary for --demo --system etcd (default: the one on the PATH)",
         values.parse_file_path,
     )
-    """The etcd binary for the demo cluster; None: the one on the PATH."""
     demo_nodes: int = _option(
         "--demo-nodes N", POLLING_COMMANDS | {DEMO}, "number of demo nodes, 1 to 9", values.integer_parser(1, 9), "3"
     )

@@ -38,7 +38,6 @@ class GeneralOptions:
         "use the cluster defined under [contexts.NAME] in the settings file",
         values.parse_label,
     )
-    """The name of a cluster that the settings file defines under ``[contexts.NAME]``."""
     print_config: bool = _option(
         "--print-config", EVERY_COMMAND, "show the effective settings and where each comes from", flag_only=True
     )

@@ -13,7 +13,7 @@ from confman_tui.settings.scenarios import Scenario
 from confman_tui.settings.setting import setting
 
 CAPACITY_SCENARIO = "write-10u"
-"""Defaults of ``--scenario`` and ``--step`` in a capacity search."""
+"""The default of ``--scenario`` in a capacity search."""
 
 _option = partial(setting, "runs")
 

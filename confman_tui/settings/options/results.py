@@ -116,7 +116,6 @@ class ResultOptions:
         "compare runs even if the load or the measurement differs (machine, users …), and list the differences",
         flag_only=True,
     )
-    """Whether to compare runs even if their load or measurement differs."""
     fail_on: str | None = _option(
         "--fail-on WHAT",
         frozenset({COMPARE}),
