@@ -109,20 +109,16 @@ class BaseClient:
         bytes. A ``bulk`` request does not count towards the ``concurrency`` limit."""
         if limit is None:
             limit = bounds.value_response_limit(len(request.body or b""))
-        try:
+        with self._translate_transport_errors(node):
             return await self._sender.send(node, request, limit, bulk=bulk)
-        except (httpx.HTTPError, TimeoutError) as error:
-            raise self._transport_error(node, error) from None
 
     async def send_once(
         self, node: str, request: HttpRequest, is_success: Callable[[NodeResponse], bool]
     ) -> NodeResponse:
         """Send any request without repeating it, and raise the response's error unless it ``is_success``."""
         policy = self._sender.new_policy(node)
-        try:
+        with self._translate_transport_errors(node):
             response = await self._sender.send(node, request, bounds.MAX_BUFFERED_BYTES, once=policy)
-        except (httpx.HTTPError, TimeoutError) as error:
-            raise self._transport_error(node, error) from None
         if is_success(response):
             return response
         if response.outcome.meaning is Meaning.DONE:
@@ -155,14 +151,12 @@ class BaseClient:
         self, node: str, request: HttpRequest, max_line_bytes: int = bounds.MAX_BUFFERED_BYTES
     ) -> AsyncGenerator[bytes]:
         """Send a request and yield the lines of its response as they arrive, as for a watch."""
-        try:
+        with self._translate_transport_errors(node):
             async with self._sender.stream_lines(node, request, max_line_bytes) as (opened, lines):
                 if opened.response.status_code != 200:
                     raise self._error_from_response(await self._sender.read_error_response(opened))
                 async for line in lines:
                     yield line
-        except (httpx.HTTPError, TimeoutError) as error:
-            raise self._transport_error(node, error) from None
 
     async def _request(
         self, node: str, request: HttpRequest, *, missing_ok: bool = False, limit: int | None = None, bulk: bool = False
@@ -177,7 +171,7 @@ class BaseClient:
         self, node: str, request: HttpRequest, max_bytes: int
     ) -> AsyncGenerator[tuple[OpenResponse, AsyncGenerator[bytes, None] | None], None]:
         """Yield (response, iterator over its body's blocks or None if not found), holding one ``concurrency`` slot."""
-        try:
+        with self._translate_transport_errors(node):
             async with self._sender.stream(node, request, max_bytes) as (opened, blocks):
                 if opened.response.status_code != 200:
                     response = await self._sender.read_error_response(opened)
@@ -186,8 +180,6 @@ class BaseClient:
                     yield opened, None
                 else:
                     yield opened, blocks
-        except (httpx.HTTPError, TimeoutError) as error:
-            raise self._transport_error(node, error) from None
 
     async def _stream_list(self, node: str, listing: Listing[_T], max_bytes: int) -> AsyncGenerator[_T, None]:
         first, any_item = b"", False
@@ -233,12 +225,16 @@ class BaseClient:
     def _error_from_response(self, response: NodeResponse) -> ClusterError:
         return error_of(response, self._short_name(response.node), self.system)
 
-    def _transport_error(self, node: str, error: httpx.HTTPError | TimeoutError) -> ClusterError:
-        kind, detail = classify(error)
-        if kind is PollKind.NOT_CONFMAN:
-            title = self.system.facts.title
-            return UnknownSystemError(f"{node} answers with something that is not {title}'s: {detail}")
-        return UnreachableError(f"{self._short_name(node)} can't be reached: {detail}", kind)
+    @contextmanager
+    def _translate_transport_errors(self, node: str) -> Iterator[None]:
+        try:
+            yield
+        except (httpx.HTTPError, TimeoutError) as error:
+            kind, detail = classify(error)
+            if kind is PollKind.NOT_CONFMAN:
+                title = self.system.facts.title
+                raise UnknownSystemError(f"{node} answers with something that is not {title}'s: {detail}") from None
+            raise UnreachableError(f"{self._short_name(node)} can't be reached: {detail}", kind) from None
 
 
 @contextmanager

@@ -96,20 +96,21 @@ class DistributedRun(BaseRun):
         self._stop_requested.set()
         if self._stopping:
             # workers that are already waiting for their last requests now wait no longer than this
-            for worker in self._workers:
-                self._master.send(worker, self._end_message)
+            self._broadcast(self._end_message)
 
     def set_rate(self, rate: float) -> None:
         for worker, users in zip(self._workers, self._users_per_worker(self._workers), strict=True):
             self._master.send(worker, UseRate(self._rate_for_users(rate, users)))
 
     def set_users(self, users: int) -> None:
-        for worker in self._workers:
-            self._master.send(worker, UseUsers(users))
+        self._broadcast(UseUsers(users))
 
     def set_targets(self, targets: Targets) -> None:
+        self._broadcast(UseTargets(targets))
+
+    def _broadcast(self, message: EndRun | UseTargets | UseUsers) -> None:
         for worker in self._workers:
-            self._master.send(worker, UseTargets(targets))
+            self._master.send(worker, message)
 
     # -- RunListener
 
@@ -254,8 +255,7 @@ class DistributedRun(BaseRun):
         self._stopping = True
         # with a duration the workers end by themselves, all at the same moment
         if self._stop_requested.is_set():
-            for worker in self._workers:
-                master.send(worker, self._end_message)
+            self._broadcast(self._end_message)
         drain_s = longest_request_s(plan) + STOP_GRACE_S + FINAL_REPORT_TIMEOUT_S
         wait_until(
             drain_s,

@@ -56,7 +56,7 @@ class RunListener(Protocol):
 
 
 class MasterInterface(Protocol):
-    """The part of the master that `Intake`, the filter for incoming messages, uses."""
+    """The part of `Master` that `Intake`, the filter for incoming messages, uses."""
 
     plan: WorkerPlan
     runner: Any
@@ -69,14 +69,12 @@ class MasterInterface(Protocol):
     @property
     def remote_worker_count(self) -> int: ...
 
-    def local_worker_by_ticket(self, ticket: str) -> LocalWorker | None:
-        """Return the local worker that was started with the secret ``ticket`` and has not joined yet, or None."""
+    def local_worker_by_ticket(self, ticket: str) -> LocalWorker | None: ...
 
     def send(self, worker: WorkerRecord, message: FromMaster) -> None: ...
 
     def send_locust_message(self, client_id: str, kind: str, data: Any) -> None: ...
 
-    def drop_worker(self, worker: WorkerRecord, message: str, *, report_reason: bool = True) -> None:
-        """Remove a worker and tell it to quit. If ``report_reason`` is set, report ``message`` as the reason."""
+    def drop_worker(self, worker: WorkerRecord, message: str, *, report_reason: bool = True) -> None: ...
 
     def report_problem(self, message: str) -> None: ...
