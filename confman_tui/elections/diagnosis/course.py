@@ -102,9 +102,8 @@ class Course:
 
     @cached_property
     def logged_shutdown_s(self) -> float:
-        return min(
-            (event.at_s for event in self._logged_in_tenure(self.leader, ElectionEventKind.SHUTDOWN)), default=inf
-        )
+        shutdowns = self._logged_in_tenure(self.leader, ElectionEventKind.SHUTDOWN)
+        return min((event.at_s for event in shutdowns), default=inf)
 
     @cached_property
     def polled_step_down(self) -> Stretch | None:

@@ -87,10 +87,7 @@ class Strain:
         slowest_s = 0.0
         for quantity in self._of_disk:
             readings = self._readings(self._leader, quantity)
-            # A scrape that lacks a hanging operation may have others, from before it.
-            has_all = any(reading.until_s > self._course.rejoined_s for reading in readings)
-            has_all = has_all or any(reading.since_s > self._lost_s for reading in readings)
-            if not has_all or not self._has_written_after(readings):
+            if not self._has_written_after(readings):
                 return None
             slowest_s = max((slowest_s, *(reading.at_most for reading in readings if self._may_have_caused(reading))))
         # A p99 or a wide bucket says nothing about the slowest operation.
@@ -100,6 +97,9 @@ class Strain:
         """Return whether an operation ended after the loss, so that any that hung before it has been counted."""
         if any(reading.since_s > self._lost_s for reading in readings):
             return True
+        # A scrape that lacks a hanging operation may have others, from before it.
+        if not any(reading.until_s > self._course.rejoined_s for reading in readings):
+            return False
         rejoined = self._course.stretch_at(self._leader, max(reading.until_s for reading in readings))
         term = self._course.loss.term
         return rejoined is not None and term is not None and (rejoined.term or 0) > term

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 from itertools import islice, takewhile
 from math import isfinite
 from statistics import median
-from typing import NamedTuple, Protocol
+from typing import NamedTuple
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity
 from confman_tui.elections.evidence.recorded import Loss, Quantity, Reading
@@ -24,19 +24,6 @@ _MAX_IN_EVIDENCE = 60
 """Both limits are for one quantity and node. Beyond them, the readings in the middle are dropped."""
 
 
-class CpuSample(Protocol):
-    """What is needed of a `GeneratorSample`."""
-
-    @property
-    def at(self) -> float: ...
-    @property
-    def seconds(self) -> float: ...
-    @property
-    def machine_cpu(self) -> float | None: ...
-    @property
-    def node_cpu(self) -> Mapping[str, float]: ...
-
-
 class _Stored(NamedTuple):
     since: float
     until: float
@@ -49,12 +36,13 @@ class ReadingLog:
         self._stored: defaultdict[tuple[str, Quantity], list[_Stored]] = defaultdict(list)
         self._nodes_new_at = 0.0
 
-    def add_cpu(self, sample: CpuSample) -> None:
-        since = sample.at - sample.seconds
-        for node, cores in sample.node_cpu.items():
-            self._stored[node, Quantity.CPU].append(_Stored(since, sample.at, cores, cores))
-            if (share := sample.machine_cpu) is not None:
-                self._stored[node, Quantity.MACHINE_CPU].append(_Stored(since, sample.at, share, share))
+    def add_cpu(self, at: float, seconds: float, node_cpu: Mapping[str, float], machine_cpu: float | None) -> None:
+        """Add the fields of a `GeneratorSample`, which covers the ``seconds`` before ``at``."""
+        since = at - seconds
+        for node, cores in node_cpu.items():
+            self._stored[node, Quantity.CPU].append(_Stored(since, at, cores, cores))
+            if machine_cpu is not None:
+                self._stored[node, Quantity.MACHINE_CPU].append(_Stored(since, at, machine_cpu, machine_cpu))
 
     def add_metrics(self, node: str, span: NodeActivity) -> None:
         timings = {Quantity.FSYNC: span.flushes, Quantity.APPLY: span.applies, Quantity.HEARTBEAT: span.heartbeats}

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 from math import inf
 
-from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimeReason
 from confman_tui.elections.election import Election
 
 DIAGNOSED_DOWNTIME_S = 2.0
@@ -21,8 +20,3 @@ def election_behind(start: float, end: float, elections: Iterable[Election]) -> 
         if overlap_s > (end - start) / 2 or (overlap_s >= 0 and not election.stalled):
             return election
     return None
-
-
-def did_writes_wait(reason: DowntimeReason | None) -> bool:
-    """Return whether the downtime's writes waited for the leader, and were not refused or lost on their way."""
-    return reason is not None and reason.kind is DowntimeKind.SLOW

@@ -171,11 +171,8 @@ def _with_own_fault(election: Election, events: list[ElectionEvent]) -> list[Ele
             break
     # a poll that was sent just before the fault can be the first to fail, and a signal can act before it is recorded
     effects = _FAILURES | {ElectionEventKind.SHUTDOWN}
-    return [own, *(_not_before(own.at_s, event) if event.kind in effects else event for event in events)]
-
-
-def _not_before(earliest_s: float, event: ElectionEvent) -> ElectionEvent:
-    return replace(event, at_s=max(earliest_s, event.at_s))
+    dated = (replace(event, at_s=max(own.at_s, event.at_s)) if event.kind in effects else event for event in events)
+    return [own, *dated]
 
 
 def _events_of_steps(election: Election, events: Sequence[ElectionEvent]) -> Iterator[ElectionEvent]:

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from math import inf
 from operator import attrgetter
 
 from confman_tui.clients.metrics.activity import NodeScrape
-from confman_tui.cluster.downtime.write_window import DowntimeReason
+from confman_tui.cluster.downtime.write_window import DowntimeKind, DowntimeReason
 from confman_tui.cluster.injected_fault import Fault
 from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.node_logs import LogSource
@@ -29,9 +29,7 @@ from confman_tui.elections.events import (
     RaftLibrary,
 )
 from confman_tui.elections.evidence.log import LOOK_BACK_S, EvidenceLog
-from confman_tui.elections.evidence.readings import CpuSample
 from confman_tui.elections.evidence.recorded import EVIDENCE_DEADLINE_S, Loss, RecordedEvidence
-from confman_tui.elections.record.downtime import did_writes_wait
 from confman_tui.elections.record.limits import with_event_limit
 from confman_tui.elections.record.merging import without_duplicates
 from confman_tui.elections.record.old_leader_activity import old_leader_activity
@@ -155,9 +153,9 @@ class ElectionSources:
     def add_unobserved(self, interval: Unobserved) -> None:
         self._evidence.add_unobserved(interval)
 
-    def add_cpu(self, sample: CpuSample) -> None:
+    def add_cpu(self, at: float, seconds: float, node_cpu: Mapping[str, float], machine_cpu: float | None) -> None:
         self.revision += 1
-        self._evidence.readings.add_cpu(sample)
+        self._evidence.readings.add_cpu(at, seconds, node_cpu, machine_cpu)
 
     def _store(self, events: Iterable[ElectionEvent]) -> None:
         for event in events:
@@ -247,7 +245,7 @@ class ElectionSources:
     def evidence_of_downtime(self, start: float, end: float, reason: DowntimeReason | None) -> RecordedEvidence:
         leader, term = self._evidence.leader_at(start)
         loss = Loss(start, leader, term, round(end - start, 3), writes_stopped_s=0.0, is_downtime=True)
-        loss = replace(loss, did_writes_wait=did_writes_wait(reason))
+        loss = replace(loss, did_writes_wait=reason is not None and reason.kind is DowntimeKind.SLOW)
         return self._evidence.around(loss, self._logged_around(loss))
 
     def _logged_around(self, loss: Loss, now: float | None = None) -> list[ElectionEvent]:

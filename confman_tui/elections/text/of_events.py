@@ -20,7 +20,7 @@ from confman_tui.settings.faults.kinds import FaultKind
 
 DOTNEXT_VOTES_SETTING = "Serilog__MinimumLevel__Override__DotNext=Debug"
 
-_PLAIN_TEXTS = {
+_TEXTS = {
     ElectionEventKind.DOWN: "is down",
     ElectionEventKind.UNRESPONSIVE: "is unresponsive",
     ElectionEventKind.BACK: "is back",
@@ -29,6 +29,18 @@ _PLAIN_TEXTS = {
     ElectionEventKind.FIRST_WRITE: "first write acknowledged",
     ElectionEventKind.SNAPSHOT: "logs a snapshot",
     ElectionEventKind.SHUTDOWN: "is told to stop",
+    ElectionEventKind.PRE_VOTE: "holds a pre-vote{for_term}",
+    ElectionEventKind.CAMPAIGN: "campaigns{for_term}",
+    ElectionEventKind.VOTE: "votes for {peer}{in_term}",
+    ElectionEventKind.NO_REPLY: "gets no reply from {peer}",
+    ElectionEventKind.NEW_TERM: "is in term {term}",
+    ElectionEventKind.SLOW_FSYNC: "ends a WAL fsync of {seconds:.1f} s",
+    ElectionEventKind.FOLLOW: "follows {peer}",
+}
+_STEP_DOWN_TEXTS: dict[str, str] = {
+    StepDownReason.HIGHER_TERM: "steps down: {peer} has a higher term",
+    StepDownReason.NO_QUORUM: "steps down: it has no quorum",
+    StepDownReason.TRANSFER: "hands over to {peer}",
 }
 _FAULT_TEXTS = {kind.value: f"is {kind.traits.past_tense}" for kind in FaultKind}
 _REJECTION_TEXTS: dict[str, str] = {
@@ -59,29 +71,17 @@ def _action_text(event: ElectionEvent, election: Election, name_of: NodeNamer) -
             return _FAULT_TEXTS.get(event.reason, "gets a fault") + ("" if event.peer is None else f" (link to {peer})")
         case ElectionEventKind.LEADER_LOST:
             return "has no leader" if event.peer is None else f"stops following {peer}"
-        case ElectionEventKind.PRE_VOTE:
-            return f"holds a pre-vote{for_term}"
-        case ElectionEventKind.CAMPAIGN:
-            return f"campaigns{for_term}"
-        case ElectionEventKind.VOTE:
-            return f"votes for {peer}{in_term}"
         case ElectionEventKind.REJECTION:
             rejects = f"rejects {peer}'s pre-vote" if event.in_pre_vote else f"rejects {peer}{in_term}"
             return ": ".join(filter(None, (rejects, _REJECTION_TEXTS.get(event.reason))))
-        case ElectionEventKind.NO_REPLY:
-            return f"gets no reply from {peer}"
-        case ElectionEventKind.NEW_TERM:
-            return f"is in term {event.term}"
         case ElectionEventKind.WIN:
             return _win_text(event, election.context.voters)
         case ElectionEventKind.STEP_DOWN:
-            return _step_down_text(event.reason, peer)
-        case ElectionEventKind.SLOW_FSYNC:
-            return f"ends a WAL fsync of {event.seconds or 0.0:.1f} s"
-        case ElectionEventKind.FOLLOW:
-            return f"follows {peer}"
+            return _STEP_DOWN_TEXTS.get(event.reason, "is no longer the leader").format(peer=peer)
         case _:
-            return _PLAIN_TEXTS[event.kind]
+            return _TEXTS[event.kind].format(
+                peer=peer, term=event.term, in_term=in_term, for_term=for_term, seconds=event.seconds or 0.0
+            )
 
 
 def _win_text(win: ElectionEvent, voters: int) -> str:
@@ -89,18 +89,6 @@ def _win_text(win: ElectionEvent, voters: int) -> str:
     if win.votes is None:
         return text
     return f"{text} with {win.votes} of {voters} votes" if win.votes <= voters else f"{text} with {win.votes} votes"
-
-
-def _step_down_text(reason: str, peer: str) -> str:
-    match reason:
-        case StepDownReason.HIGHER_TERM:
-            return f"steps down: {peer} has a higher term"
-        case StepDownReason.NO_QUORUM:
-            return "steps down: it has no quorum"
-        case StepDownReason.TRANSFER:
-            return f"hands over to {peer}"
-        case _:
-            return "is no longer the leader"
 
 
 def hidden_votes_text(election: Election, name_of: Callable[[str], str] = full_name) -> str:

@@ -59,6 +59,5 @@ def symptom_text(symptom: Symptom, name_of: NodeNamer) -> str:
 def usual_text(symptom: Symptom) -> str:
     if symptom.usual is None:
         return ""
-    return (
-        f" (usually {f'{symptom.usual:.2f}' if symptom.kind is SymptomKind.BUSY_CPU else rough_seconds(symptom.usual)})"
-    )
+    usual = f"{symptom.usual:.2f}" if symptom.kind is SymptomKind.BUSY_CPU else rough_seconds(symptom.usual)
+    return f" (usually {usual})"

@@ -88,9 +88,9 @@ class ElectionMeter:
     def load_changed(self, at: float) -> None:
         """Record a change in the number of writers: throughput before and after can't be compared."""
         self._load_since = at
-        if self._open_election is not None and self._open_election.ended is not None:
+        if self._open_election is None or self._open_election.ended is not None:
             self._open_election = None
-        elif self._open_election is not None:
+        else:
             self._open_election.steady_load_since = at
 
     def add_reads(self, start: float, end: float, ok: int, failed: int) -> None:
@@ -136,29 +136,21 @@ class ElectionMeter:
     def on_fact(self, fact: Fact) -> tuple[Election, ...]:
         """Record a cluster change, such as a lost leader or a new term; return any elections that it ends."""
         seen = ElectionStep(fact.at, fact.uncertainty_s)
-        ended: tuple[Election, ...] = ()
+        opened = self._open_election
         if fact.kind is FactKind.LEADER_LOST and fact.node is not None:
-            ended = self._on_leader_lost(fact, fact.node, seen)
-        elif fact.kind is FactKind.TERM_ADVANCED and fact.term is not None:
+            return self._on_leader_lost(fact, fact.node, seen)
+        if fact.kind is FactKind.TERM_ADVANCED and fact.term is not None:
             self._term_increases.append((seen, fact.term))
             self._on_term_seen(seen, fact.term)
         elif fact.kind is FactKind.ELECTED:
             self._on_leadership_claim(seen, fact.term)
         elif fact.kind is FactKind.LEADER_SERVING:
             self._on_leader_serving(fact, seen)
-        elif (
-            fact.kind is FactKind.ALL_AGREE
-            and self._open_election is not None
-            and fact.node == self._open_election.new_leader
-        ):
-            self._open_election.agree = self._open_election.agree or seen
-        elif (
-            fact.kind is FactKind.MEMBER_REMOVED
-            and self._open_election is not None
-            and fact.node == self._open_election.old_leader
-        ):
-            self._open_election.on_old_leader_removed(fact.at)
-        return ended
+        elif fact.kind is FactKind.ALL_AGREE and opened is not None and fact.node == opened.new_leader:
+            opened.agree = opened.agree or seen
+        elif fact.kind is FactKind.MEMBER_REMOVED and opened is not None and fact.node == opened.old_leader:
+            opened.on_old_leader_removed(fact.at)
+        return ()
 
     def tick(self, now: float, *, may_end: bool = True) -> tuple[Election, ...]:
         """Update the measurement; call after each `WriteStream.drain`. Without ``may_end``, an election stays open."""
@@ -260,11 +252,8 @@ class ElectionMeter:
         if opened is None or self._agreed_leader is None or opened.new_leader is None or opened.serving is None:
             return
         on, since = self._agreed_leader
-        if on != opened.new_leader or since < opened.lost.at:
-            return
-        if opened.agree is None:
-            # Followers may have named it in responses before its own claim, but agreement counts from the claim
-            # on.
+        if on == opened.new_leader and since >= opened.lost.at and opened.agree is None:
+            # Followers may have named it before its own claim, but agreement counts from the claim on.
             claimed = opened.claim or opened.serving
             opened.agree = ElectionStep(max(since, claimed.at), opened.serving.uncertainty)
 

@@ -118,10 +118,6 @@ class OpenElection:
         until = writes.last_processed_ack
         return self.serving is not None and until is not None and until > self.serving.at
 
-    @property
-    def _terms_passed(self) -> int:
-        return 0 if self.term_before is None or self.term_after is None else max(0, self.term_after - self.term_before)
-
     def measure(self, writes: WriteStream, reads: Iterable[tuple[float, float, int, int]]) -> Election:
         """Return the election as known so far. ``reads`` holds intervals of (start, end, succeeded, failed); the reads
         of an interval count in proportion to its overlap with the election."""
@@ -132,7 +128,9 @@ class OpenElection:
             # A poll sent just before the fault can be the first to be affected.
             return None if step is None else max(0.0, step.at - self.origin)
 
-        rounds = self._terms_passed
+        rounds = 0
+        if self.term_before is not None and self.term_after is not None:
+            rounds = max(0, self.term_after - self.term_before)
         election = Election(
             origin=self.origin,
             fault=self.fault,

@@ -126,7 +126,7 @@ class IncidentTracker(ChangeListener):
             case FaultCaused(fault):
                 self._records.sources.add_fault(fault)
             case GeneratorWatched(sample):
-                self._records.sources.add_cpu(sample)
+                self._records.sources.add_cpu(sample.at, sample.seconds, sample.node_cpu, sample.machine_cpu)
         self._emit(event)
 
     def on_scrape(self, scrape: NodeScrape) -> None:

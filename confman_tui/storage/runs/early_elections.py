@@ -164,7 +164,7 @@ class EarlyElections:
                     case _SavedScrape(scrape):
                         sources.add_scrape(scrape)
                     case _SavedCpuUse(sample):
-                        sources.add_cpu(sample)
+                        sources.add_cpu(sample.at, sample.seconds, sample.node_cpu, sample.machine_cpu)
                         cpu.append(sample)
         with suppress(ResultsError, ValueError):
             node_by_name = {node_display_name(node): node for node in nodes}
