@@ -69,22 +69,20 @@ class KeysExpired(Statement, frozen=True):
     kind = "keys_expired"
 
 
-def claim_finding(
-    taken_by: str, *, is_marked: bool = False, has_expired: bool = False, is_loss_reported: bool = False
-) -> Finding:
+def claim_finding(taken_by: str, *, is_marked: bool = False, has_expired: bool = False) -> Finding:
     """Check the disappearance of the run's claim. The evidence that excuses it is a newer live claim (``taken_by``),
-    the mark of ``clean --force``, or the store's word that the key has expired. Otherwise the claim is a lost write,
-    which fails the run unless another finding does so (``is_loss_reported``)."""
+    the mark of ``clean --force``, or the store's word that the key has expired. Otherwise the claim is a lost write."""
     if taken_by:
         return Finding.of_check(CHECK, FindingStatus.INCONCLUSIVE, TierTaken(by=taken_by))
     if is_marked:
         return Finding.of_check(CHECK, FindingStatus.INCONCLUSIVE, ClaimGone())
     if has_expired:
         return Finding.of_check(CHECK, FindingStatus.INCONCLUSIVE, ClaimExpired())
-    return missed_claim_finding(ClaimLost(), is_loss_reported=is_loss_reported)
+    return Finding.of_check(CHECK, FindingStatus.FAILED, ClaimLost())
 
 
 def missed_claim_finding(found: Statement, *, is_loss_reported: bool) -> Finding:
+    """A missed claim only warns if another finding fails the run for lost writes (``is_loss_reported``)."""
     if is_loss_reported:
         return Finding.of_check(CHECK, FindingStatus.WARNING, found)
     status = FindingStatus.INCONCLUSIVE if isinstance(found, ClaimUndecided) else FindingStatus.FAILED

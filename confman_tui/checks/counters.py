@@ -176,11 +176,7 @@ def check_counters(history: RunHistory) -> Finding | None:
     tally = _UpdateCounts(history, finals, is_complete=complete)
     diverged = diverged_counters(history.log, any_swap.namespace, finals)
     swapped, conflicts, unknown = (tally.outcomes[outcome] for outcome in _OUTCOME_TEXT)
-    metrics: dict[str, int | float | str | None] = {
-        "swapped": swapped,
-        "conflicts": conflicts,
-        "indeterminate": unknown,
-    }
+    metrics = {"swapped": swapped, "conflicts": conflicts, "indeterminate": unknown}
     metrics |= {"lost": tally.lost, "doubled": tally.doubled}
     has_copies = any(history.log.of_kinds(Kind.VERIFY, namespace=any_swap.namespace))
     if has_copies:

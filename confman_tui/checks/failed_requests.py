@@ -42,10 +42,10 @@ class UnexplainedFailures(Statement, frozen=True):
 def election_periods(elections: Sequence[Election], last_begun_at: float | None = None) -> list[Period]:
     """Return the period of each finished election, and of the one that began at ``last_begun_at`` if it is still
     open. A leader that only stalled and then went on explains no failure."""
-    periods = []
+    periods = [(election.origin, _end_of(election)) for election in elections if not election.stalled]
     if last_begun_at is not None and all(_end_of(election) < last_begun_at for election in elections):
         periods.append((last_begun_at, inf))
-    return [*((election.origin, _end_of(election)) for election in elections if not election.stalled), *periods]
+    return periods
 
 
 def _end_of(election: Election) -> float:

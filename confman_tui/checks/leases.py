@@ -160,11 +160,10 @@ def check_leases(history: RunHistory) -> Finding | None:
         status = FindingStatus.WARNING
     else:
         status = FindingStatus.PASSED
-    ranks = (
-        [rank / BUCKETS_PER_MS for rank in histogram_percentiles(audit.latencies, (50, 99))]
-        if audit.latencies
-        else (None, None)
-    )
+    p50_ms = None
+    p99_ms = None
+    if audit.latencies:
+        p50_ms, p99_ms = (rank / BUCKETS_PER_MS for rank in histogram_percentiles(audit.latencies, (50, 99)))
     statement = LeasesHeld(
         subject=noun,
         leases=audit.expected_holder_count,
@@ -172,8 +171,8 @@ def check_leases(history: RunHistory) -> Finding | None:
         ttl_s=audit.ttl_s,
         renewals=audit.latencies.total(),
         renewals_failed=audit.failed_renewals,
-        renewal_p50_ms=ranks[0],
-        renewal_p99_ms=ranks[1],
+        renewal_p50_ms=p50_ms,
+        renewal_p99_ms=p99_ms,
         longest_renewal_gap_s=round(audit.longest_gap_s, 3),
         revoked_early=lost[LeaseLoss.REVOKED],
         unexplained=lost[LeaseLoss.UNEXPLAINED],

@@ -66,7 +66,7 @@ class HistoryRecorder:
     def log(self) -> OperationLog:
         """The current log, with everything reported so far."""
         with self._lock:
-            self.settle(wait=True)
+            self.settle()
             self._pack_all_but(0)
             return self._log
 
@@ -93,7 +93,7 @@ class HistoryRecorder:
 
     def drain(self, now: float, *, everything: bool = False) -> WriteActivity:
         """Process the queued operations, and return the write activity since the last call; see `WriteStream.drain`."""
-        self.settle(wait=True)
+        self.settle()
         drained = self.stream.drain(now, everything=everything)
         explain = self.downtime_explainer.explain
         return replace(
@@ -103,14 +103,11 @@ class HistoryRecorder:
             open_window=drained.open_window and explain(drained.open_window, now),
         )
 
-    def settle(self, *, wait: bool = False) -> None:
-        """Move the queued operations to the log; without ``wait``, do nothing if another thread holds the lock. The
-        load's thread calls this, since another thread would contend for the GIL."""
-        if self._lock.acquire(blocking=wait):
-            try:
-                self._process(take_all(self._queue))
-            finally:
-                self._lock.release()
+    def settle(self) -> None:
+        """Move the queued operations to the log. The load's thread calls this, since another thread would contend for
+        the GIL."""
+        with self._lock:
+            self._process(take_all(self._queue))
 
     def _process(self, operations: list[Operation]) -> None:
         usual = _LOGGED_WRITES

@@ -47,11 +47,9 @@ class WatchTimes:
         latency = operation.end - operation.start
         bucket = round(latency * (1000 * BUCKETS_PER_MS))
         self.latencies[""][bucket] += 1
-        if (
-            operation.start < self._opened_at_by_watcher.get(operation.client, 0.0)
-            or operation.value in self._failed_values
-        ):
-            return None  # the watcher is catching up, or the write was stalled: this member did not cause the delay
+        opened_at = self._opened_at_by_watcher.get(operation.client, 0.0)
+        if operation.start < opened_at or operation.value in self._failed_values:
+            return None
         self.latencies[operation.node][bucket] += 1
         return latency
 
@@ -131,9 +129,8 @@ class _DeliveryAudit:
         position = self._positions.setdefault(event.client, _WatcherPosition(0))
         self.violation_counts["events"] += 1
         if event.value != written:
-            self._add_violation(
-                "wrong", event, f"got value {event.value} for revision {revision}, which wrote {written}"
-            )
+            text = f"got value {event.value} for revision {revision}, which wrote {written}"
+            self._add_violation("wrong", event, text)
         elif self.every_event and (acknowledged := self._acked_revision_by_value.get(written, revision)) != revision:
             self._add_violation("wrong", event, f"got the value of revision {acknowledged} for revision {revision}")
         if revision > position.revision:

@@ -30,8 +30,6 @@ _OUTCOMES = tuple(WriteOutcome)
 
 @dataclass(frozen=True, slots=True)
 class SpilledBlock:
-    """A reference to a block in a `SpillFile`."""
-
     file: SpillFile
     offset: int
     length: int
@@ -184,10 +182,9 @@ class OperationLog:
             for record in RECORD.iter_unpack(data) if any(byte in column for byte in byte_values) else ():
                 if record[offset] in byte_values:
                     kind, outcome, prefix, digits, node, value, start, end, client, revision = record
-                    key = (
-                        keys[int.from_bytes(digits, "little")]
-                        if prefix == _LITERAL_KEY_PREFIX
-                        else prefixes[prefix] + digits.hex()
-                    )
+                    if prefix == _LITERAL_KEY_PREFIX:
+                        key = keys[int.from_bytes(digits, "little")]
+                    else:
+                        key = prefixes[prefix] + digits.hex()
                     kind, node, outcome = _KINDS[kind], nodes[node], _OUTCOMES[outcome]
                     yield Operation(kind, part[1], key, value, start, end, node, outcome, None, client, revision)

@@ -2,7 +2,14 @@
 
 import pytest
 
-from confman_tui.checks.claim import claim_finding, were_keys_removed, without_accusations, without_losses
+from confman_tui.checks.claim import (
+    ClaimLost,
+    claim_finding,
+    missed_claim_finding,
+    were_keys_removed,
+    without_accusations,
+    without_losses,
+)
 from confman_tui.checks.durability.finding import durability_finding
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
@@ -15,13 +22,17 @@ from confman_tui.history.write_verdict import Breach, BrokenKey, Verification
         ("", {"is_marked": True}, 11),
         ("", {"has_expired": True}, 11),
         ("", {}, 5),
-        ("", {"is_loss_reported": True}, 0),
     ],
 )
 def test_only_evidence_excuses_a_missing_claim(taken_by, evidence, code):
     finding = claim_finding(taken_by, **evidence)
     assert were_keys_removed([finding]) == (code == 11)
     assert finding.exit_code == code
+
+
+def test_a_lost_claim_only_warns_if_another_finding_reports_the_loss():
+    finding = missed_claim_finding(ClaimLost(), is_loss_reported=True)
+    assert (finding.exit_code, were_keys_removed([finding])) == (0, False)
 
 
 def test_losses_become_inconclusive_and_a_phantom_still_fails():

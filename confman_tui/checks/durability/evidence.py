@@ -9,11 +9,10 @@ from dataclasses import dataclass, replace
 from math import inf
 
 from confman_tui.checks.examples.clues import FaultPeriod, fault_periods
-from confman_tui.checks.examples.of_keys import ViolatingKeys
-from confman_tui.checks.examples.violating_key import ViolatingKey
+from confman_tui.checks.examples.of_keys import ViolatingKey, ViolatingKeys
 from confman_tui.checks.run_history import RunHistory, period_text
 from confman_tui.clients.node_names import full_name
-from confman_tui.core.text.numbers import plural_s
+from confman_tui.core.text.numbers import counted, name_list
 from confman_tui.history.finding import Bar, Evidence, Finding
 from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.write_verdict import Breach, WriteKind
@@ -58,7 +57,7 @@ class _ViolationPeriod:
     def label(self) -> str:
         if self.write is WriteKind.WRITE or self.was_interrupted:
             return f"{self.count:,} {self.breach}"
-        return f"{self.count:,} {_NOUNS[self.write]}{plural_s(self.count)} {self.breach}"
+        return f"{counted(self.count, _NOUNS[self.write])} {self.breach}"
 
 
 class Violations:
@@ -198,12 +197,11 @@ def _cause_texts(causes: Sequence[Bar], history: RunHistory) -> list[str]:
             groups[-1].append(cause)
         else:
             groups.append([cause])
-    return [f"{group[0].label} of {_nodes_text(group)} at {group[0].start - history.started:.2f} s" for group in groups]
-
-
-def _nodes_text(causes: Sequence[Bar]) -> str:
-    *others, last = (full_name(cause.lane) for cause in causes)
-    return f"{', '.join(others)} and {last}" if others else last
+    texts = []
+    for group in groups:
+        nodes = name_list(full_name(cause.lane) for cause in group)
+        texts.append(f"{group[0].label} of {nodes} at {group[0].start - history.started:.2f} s")
+    return texts
 
 
 def _time_from_cause_text(period: _ViolationPeriod, cause: Bar | None) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from confman_tui.clients.node_names import full_name
 from confman_tui.core.errors import Reason
-from confman_tui.core.text.numbers import counted, plural_s
+from confman_tui.core.text.numbers import counted
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.statement import SavedStatement, Statement, Value
 from confman_tui.history.write_verdict import Verification
@@ -57,7 +57,7 @@ def violations_text(result: Verification, name_of: Callable[[str], str] = full_n
     if phrases and (details := _kinds_of_lost_writes(result)):
         phrases[-1] += f" ({details})"
     if result.diverged:
-        differ = "1 key differs" if result.diverged == 1 else f"{result.diverged:,} keys differ"
+        differ = counted(result.diverged, "key differs", plural="keys differ")
         phrases.append(f"{differ} on {' and '.join(sorted(map(name_of, result.diverged_nodes))) or 'a node'}")
     if result.phantom:
         phrases.append(f"{counted(result.phantom, 'rejected write')} present")
@@ -71,7 +71,7 @@ def _kinds_of_lost_writes(result: Verification) -> str:
         (result.lost_interrupted, interrupted, interrupted),
         (result.lost_deletes, "deleted key came back", "deleted keys came back"),
     )
-    return ", ".join(f"{count:,} {single if count == 1 else several}" for count, single, several in kinds if count)
+    return ", ".join(counted(count, single, plural=several) for count, single, several in kinds if count)
 
 
 def _saved_word(result: Verification) -> Reason:
@@ -81,4 +81,4 @@ def _saved_word(result: Verification) -> Reason:
         (result.diverged, "write", "different"),
         (result.phantom, "refused write", "present"),
     ]
-    return next(Reason(f"{count:,} {what}{plural_s(count)} {how}") for count, what, how in found if count)
+    return next(Reason(f"{counted(count, what)} {how}") for count, what, how in found if count)

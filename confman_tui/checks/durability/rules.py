@@ -23,7 +23,7 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 
 from confman_tui.checks.durability.evidence import Violations, write_kind_of
-from confman_tui.checks.examples.violating_key import ViolatingKey
+from confman_tui.checks.examples.of_keys import ViolatingKey
 from confman_tui.core.quorum import quorum_of
 from confman_tui.history.operation import NO_VALUE, Kind, Operation
 from confman_tui.history.write_outcome import WriteOutcome

@@ -27,6 +27,7 @@ from confman_tui.clients.leader_requests import ProgressCallback
 from confman_tui.clients.node_names import short_names
 from confman_tui.cluster.caught_up import REREAD_S
 from confman_tui.core.clock import Clock, now
+from confman_tui.core.text.numbers import counted
 from confman_tui.history.log import MAX_SAVED_OPERATIONS, OperationLog
 from confman_tui.history.operation import Operation
 from confman_tui.history.write_verdict import UnreadNode, Verification
@@ -66,10 +67,13 @@ async def verify(
     """
     begun = clock()
     seeds = log.seeds()
-    if mode == "off" or not (log.read_back_write_count() or seeds):
-        return _unchecked_result(log, len(nodes) + len(skipped_nodes), asked=mode != "off")
     counts = log.outcome_counts()
     by_probe = log.outcome_counts(PROBE_NAMESPACE)[0]
+    unchecked = Verification(*counts, by_probe=by_probe, nodes=len(nodes) + len(skipped_nodes))
+    if mode == "off":
+        return replace(unchecked, note="not verified (--verify off)", asked=False)
+    if not (log.read_back_write_count() or seeds):
+        return replace(unchecked, note="nothing to check: no write was recorded")
     stop = stop or asyncio.Event()
     patience = patience or Patience(CatchUpStatus(), stop, reread_s=reread_s)
     run = _ReadBack(
@@ -85,12 +89,6 @@ async def verify(
     if phantoms is not None:
         phantoms |= run.counts.phantoms
     return replace(run.result(counts, clock() - begun), by_probe=by_probe)
-
-
-def _unchecked_result(log: OperationLog, node_count: int, *, asked: bool) -> Verification:
-    note = "nothing to check: no write was recorded" if asked else "not verified (--verify off)"
-    by_probe = log.outcome_counts(PROBE_NAMESPACE)[0]
-    return Verification(*log.outcome_counts(), note=note, asked=asked, by_probe=by_probe, nodes=node_count)
 
 
 class _ReadBack:
@@ -246,8 +244,7 @@ class _ReadBack:
         )
 
     def result(self, outcomes: tuple[int, int, int], seconds: float) -> Verification:
-        """Build the result. ``outcomes`` counts (acknowledged, refused, indeterminate) writes; ``seconds``:
-        duration."""
+        """``outcomes`` counts the (acknowledged, refused, indeterminate) writes."""
         counts = self.counts
         nodes = len(self.counts.configured_nodes)
         read = nodes - len(self.excluded_nodes) if counts.checked else 0
@@ -278,7 +275,7 @@ class _ReadBack:
         if result.not_caught_up:
             notes.append(f"{result.not_caught_up:,} acknowledged writes differ there and had not caught up")
         if result.read_errors:
-            keys = "1 key" if result.read_errors == 1 else f"{result.read_errors:,} keys"
+            keys = counted(result.read_errors, "key")
             notes.append(f"reads of {keys} keep failing on nodes that serve other keys ({self._example_error[1]})")
         notes += [f"{node} could not be read: {why}" for node, why in reader.unreadable.items()]
         if not reader.nodes:

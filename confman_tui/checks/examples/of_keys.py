@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 
 from confman_tui.checks.examples.clues import ClueFinder
 from confman_tui.checks.examples.operation_steps import operation_step, telling_writes, value_names
-from confman_tui.checks.examples.violating_key import ViolatingKey
 from confman_tui.checks.run_history import RunHistory
 from confman_tui.history.example import Clue, ClueKind, Example, ExampleKind, FinalResponse, FinalState
 from confman_tui.history.log import OperationLog
@@ -19,6 +19,25 @@ from confman_tui.settings.tiers import PROBE_NAMESPACE
 _MAX_CANDIDATES = 2000
 _CLUE_ORDER = (*ClueKind, None)
 _CAUSE_FOLLOWS = (ClueKind.RESTARTED_LATER, ClueKind.LEADER_LOST_LATER)
+
+
+@dataclass(frozen=True, slots=True)
+class ViolatingKey:
+    """What the read-back hands over of a key that is wrong."""
+
+    breach: Breach
+    write: Operation
+    """The key's last acknowledged write, or else its last one."""
+    allowed: Collection[int]
+    """The digests that a node may have."""
+    nodes: Sequence[str]
+    """All configured nodes, also those that were not read."""
+    wrong_nodes: tuple[str, ...]
+    lagging_nodes: Collection[str]
+    digests: Mapping[str, int]
+    """Each node's last response; negative for an error."""
+    errors: Mapping[str, str]
+    """The text of each node's error."""
 
 
 class ViolatingKeys:

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from enum import StrEnum
 
@@ -163,6 +163,7 @@ def _build_verdict(
     """Build the result. ``verdicts``: whether each register is linearizable; ``few``: how many had too few reads."""
     stale = [one for one in violations if ReadGuarantee.FRESH in one.broke]
     oldest = max(stale, key=lambda one: one.age_s or 0.0, default=None)
+    broken = Counter(guarantee for violation in violations for guarantee in violation.broke)
     refused = sum(not read.ok for read in reads)
     notes = _notes_on_undecided(verdicts, few, min_reads)
     acknowledged = sum(write.outcome is WriteOutcome.ACKNOWLEDGED for write in writes)
@@ -183,9 +184,9 @@ def _build_verdict(
         stale_unready=sum(not one.ready for one in stale),
         oldest_s=oldest.age_s if oldest is not None else None,
         oldest_uncertainty_s=oldest.uncertainty_s if oldest is not None else 0.0,
-        read_your_writes_broken=_count_violations(violations, ReadGuarantee.READ_YOUR_WRITES),
-        monotonic_broken=_count_violations(violations, ReadGuarantee.MONOTONIC),
-        wrong=_count_violations(violations, ReadGuarantee.WRITTEN),
+        read_your_writes_broken=broken[ReadGuarantee.READ_YOUR_WRITES],
+        monotonic_broken=broken[ReadGuarantee.MONOTONIC],
+        wrong=broken[ReadGuarantee.WRITTEN],
         broken=tuple(violations[:MAX_LISTED_READS]),
         enough=bool(verdicts) and not few and not had_no_value,
         note="; ".join(notes),
@@ -201,10 +202,6 @@ def _notes_on_undecided(verdicts: Sequence[bool | None], few: int, min_reads: in
     if undecided := sum(verdict is None for verdict in verdicts) - few:
         notes.append(f"the linearizability search gave up on {undecided} of {len(verdicts)} registers")
     return notes
-
-
-def _count_violations(violations: Iterable[StaleRead], guarantee: ReadGuarantee) -> int:
-    return sum(guarantee in one.broke for one in violations)
 
 
 class Register:

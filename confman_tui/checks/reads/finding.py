@@ -21,7 +21,6 @@ from confman_tui.history.statement import SavedStatement, Statement, Value
 from confman_tui.systems.interface import Facts
 
 CHECK = "reads"
-"""The name of this check in its `Finding`."""
 UNKNOWN_PROMISE = (None, "whether the system promises linearizable reads is not known")
 MAX_CHECKED_READS = 250_000
 """Reads beyond this number are not checked. It is enough for a run of some hours."""

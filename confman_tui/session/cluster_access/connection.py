@@ -129,7 +129,7 @@ class ClusterConnection(MonitoredCluster):
         recorder = self.monitor.recorder
         recorder.max_logged_refusals = MAX_REFUSED_WRITES_READ_BACK
         recorder.on_writes = written.add_all
-        written.flush = partial(recorder.settle, wait=True)
+        written.flush = recorder.settle
         self.monitor.register_listeners.append(lambda operation: written.add_all([operation]))
 
     @property
