@@ -41,10 +41,8 @@ def preview_drill(injector: FaultInjector, fault: str, rounds: int) -> FaultPlan
         raise FaultRefusedError(f"the drill was not started: {view.why_no_leader}")
     if fault == POWER_CUT:
         return preview_power_cut(injector, kind)
-    plans = [
-        injector.preview(kind, node)
-        for node in (restart_order(injector) if fault == ROLLING_RESTART else [view.leader])
-    ]
+    targets = restart_order(injector) if fault == ROLLING_RESTART else [view.leader]
+    plans = [injector.preview(kind, node) for node in targets]
     lines = [line for plan in plans for line in plan.commands]
     if fault == ROLLING_RESTART:
         lines.append("# if the leadership moves meanwhile, the new leader goes last")
@@ -101,11 +99,9 @@ def _command_template(fault_methods: FaultInjectionMethods, kind: FaultKind) -> 
     """Return the command line for a node that is not known yet, with its placeholders left in."""
     if why := fault_methods.why_unsupported(kind):
         return f"# no {kind}: {why}"
-    return (
-        shlex.join(redact_secrets(fault_methods.template(kind)))
-        if kind in fault_methods.commands
-        else f"{kind} that node"
-    )
+    if kind not in fault_methods.commands:
+        return f"{kind} that node"
+    return shlex.join(redact_secrets(fault_methods.template(kind)))
 
 
 def confirmation_required_error(activity: str, commands: Sequence[str], flags: str = "--yes") -> UsageError:

@@ -112,11 +112,8 @@ class ExternalNodes:
         if kind in self._methods.commands:
             return self._redacted_command(FaultKind(kind), node, peer)
         if kind == FaultKind.RESTART:
-            return (
-                printable_line(shlex.join(self._ended_processes[node].arguments), _MAX_COMMAND_LINE_CHARS)
-                if node in self._ended_processes
-                else ""
-            )
+            ended = self._ended_processes.get(node)
+            return "" if ended is None else printable_line(shlex.join(ended.arguments), _MAX_COMMAND_LINE_CHARS)
         with self._lock:
             self._shown_processes[node] = found = self._paused.get(node) or _find_process(node)
             return f"pid {found.pid}: {found.command}"

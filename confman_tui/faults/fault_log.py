@@ -91,16 +91,14 @@ class FaultLog:
         self.view = view
         if not self._tracked_cycles:
             return
-        removed = {
-            cycle.node for cycle in self.unrecovered() if cycle.ended_at is None and cycle.fault.kind.removes_node
-        }
-        if any(cycle.ended_at is None for cycle in self.unrecovered()):
+        in_effect = [cycle for cycle in self.unrecovered() if cycle.ended_at is None]
+        removed = {cycle.node for cycle in in_effect if cycle.fault.kind.removes_node}
+        if in_effect:
             self._restart_recovery_limits(view.at)
         for cycle in self._tracked_cycles:
             leaderless = bool(removed) and view.leader is None and cycle.node in view.responding
-            cycle.recovery_blocked = cycle.ended_at is not None and (
-                not removed.isdisjoint(cycle.fault.nodes) or leaderless
-            )
+            is_blocked = leaderless or not removed.isdisjoint(cycle.fault.nodes)
+            cycle.recovery_blocked = cycle.ended_at is not None and is_blocked
             if cycle.ended_at is None or cycle.node not in view.responding:
                 cycle.missed_index = self.log_positions.committed
             # A cluster that has lost its log counts anew. The read-back reports that loss.
@@ -220,6 +218,5 @@ def _may_have_deposed_leader(cycle: FaultCycle, at: float) -> bool:
         ended = (undo_command.seen or undo_command.returned) if undo_command else cycle.recovered_at
     if ended is not None and fault.kind.ends_process:
         ended += POLL_TOLERANCE_S  # a new process does not lead, however soon it was started
-    return any(start is not None and start <= at + POLL_TOLERANCE_S for start in starts) and (
-        ended is None or ended >= at
-    )
+    had_begun = any(start is not None and start <= at + POLL_TOLERANCE_S for start in starts)
+    return had_begun and (ended is None or ended >= at)

@@ -344,12 +344,11 @@ class FaultInjector:
             raise FaultRefusedError(f"{node} is not one of this cluster's nodes ({known})")
         if why := why_not_allowed(self.log, self.fault_methods, kind, node, by_key):
             raise FaultRefusedError(f"{self.short_name(node)}: {why}")
-        is_fault = kind in UNDONE_BY
-        if (
-            why := why_fault_refused(self.log, kind, node, self._own_silent_nodes(), may_take_last)
-            if is_fault
-            else why_undo_refused(self.log, kind, node, self._exited_nodes())
-        ):
+        if kind in UNDONE_BY:
+            why = why_fault_refused(self.log, kind, node, self._own_silent_nodes(), may_take_last)
+        else:
+            why = why_undo_refused(self.log, kind, node, self._exited_nodes())
+        if why:
             raise FaultRefusedError(f"{self.short_name(node)} {why}")
         if kind is FaultKind.PARTITION and (peer == node or peer not in view.responding):
             raise FaultRefusedError(f"{self.short_name(node)} can only be partitioned from another node that is up")

@@ -300,12 +300,9 @@ class FaultCycle:
 
     def _responds_again(self, view: ClusterView) -> bool:
         """Return whether a killed, stopped or paused node has responded to a later poll."""
-        if (
-            self.fault.kind.affects_links
-            or self.finished_at is None
-            or self.effect_at is None
-            or self._down_at is not None
-        ):
+        if self.fault.kind.affects_links or self._down_at is not None:
+            return False
+        if self.finished_at is None or self.effect_at is None:
             return False
         margin_s = 0.0 if self.confirmed_by == "polls" else FAULT_SILENCE_S
         down_from = self.effect_at + margin_s

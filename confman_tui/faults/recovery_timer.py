@@ -174,14 +174,12 @@ class RecoveryTimer:
                 if operation.outcome is WriteOutcome.ACKNOWLEDGED:
                     writes = timing.recent_writes.setdefault(operation.key, deque(maxlen=_MAX_RECENT_WRITES_PER_KEY))
                     writes.append((operation.end, operation.value))
-                continue
-            if operation.node == timing.recovery.node and not timing.steps_reported:
+            elif operation.node == timing.recovery.node and not timing.steps_reported:
                 self._on_read(timing, operation)
 
     def _on_read(self, timing: _RecoveryMeasurement, read: Operation) -> None:
         at = timing.recovery.at
-        answered = read.ok
-        if answered and at <= read.end < (timing.responded_at or float("inf")):
+        if read.ok and at <= read.end < (timing.responded_at or float("inf")):
             # A read waits for its response longer than a poll, which a node that is starting may miss.
             timing.responded_at = timing.record_step(read.end, timing.last_poll_sent_at)
         if read.start < at:
@@ -189,22 +187,17 @@ class RecoveryTimer:
         timing.reads_seen += 1
         known = (value for end, value in timing.recent_writes.get(read.key, ()) if end <= read.start)
         newest = max(known, default=0)
-        if answered and timing.fresh_read_at is None and 0 < newest <= read.value:
+        if read.ok and timing.fresh_read_at is None and 0 < newest <= read.value:
             timing.fresh_read_at = timing.record_step(read.end, timing.last_checked_read_at)
-        if newest or not answered:
+        if newest or not read.ok:
             timing.last_checked_read_at = read.start
 
     def partial_recovery(self, undo: Fault) -> NodeRecovery | None:
         """Return the step times measured so far for the recovery that began with ``undo``; None once it is complete."""
-        key = (undo.node, undo.at)
-        return next(
-            (
-                timing.with_timings()
-                for timing in self._open_recoveries
-                if (timing.recovery.node, timing.recovery.at) == key
-            ),
-            None,
-        )
+        for timing in self._open_recoveries:
+            if (timing.recovery.node, timing.recovery.at) == (undo.node, undo.at):
+                return timing.with_timings()
+        return None
 
     def tick(self, now: float) -> tuple[NodeRecovery, ...]:
         """Return the recoveries with new results; call after each `WriteStream.drain`."""

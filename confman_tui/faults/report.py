@@ -111,9 +111,8 @@ def faults_finding(
         return None
     left = {cycle.node: cycle for cycle in cycles if cycle.open and not cycle.effect_pending}.values()
     # Failures come first: they are usually why later faults were skipped.
-    problems = [
-        (FindingStatus.FAILED, failure) for failure in _failures(cycles, left, down_nodes, unresponsive, advice_for)
-    ]
+    failures = _failures(cycles, left, down_nodes, unresponsive, advice_for)
+    problems = [(FindingStatus.FAILED, failure) for failure in failures]
     if without_writes_s is not None:
         problems.append((FindingStatus.FAILED, WritesDidNotResume(seconds=without_writes_s, why=None)))
     missed = _missed_faults(cycles, [*missed_events, *skipped], load_ended_at)

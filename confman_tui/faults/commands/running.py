@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import partial
 from time import monotonic
 from typing import IO
 
@@ -21,8 +22,9 @@ def run_command(argv: Sequence[str], timeout_s: Callable[[], float], log_path: s
     """Run a command in its own process session, and return an error text; empty on success. It is ended after
     ``timeout_s``, which may change while it runs. Its output is appended to ``log_path``, if that is given."""
     began = monotonic()
+    owner_only = partial(os.open, mode=0o600)
     try:
-        with open(log_path, "ab+", opener=_open_owner_only) if log_path else tempfile.TemporaryFile() as output:
+        with open(log_path, "ab+", opener=owner_only) if log_path else tempfile.TemporaryFile() as output:
             process = subprocess.Popen(
                 argv, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True
             )
@@ -40,10 +42,6 @@ def run_command(argv: Sequence[str], timeout_s: Callable[[], float], log_path: s
             return how + _last_output_line(output) if code else ""
     except (OSError, ValueError) as error:
         return f"can't be run: {argv[0]}: {getattr(error, 'strerror', None) or error}"
-
-
-def _open_owner_only(path: str, flags: int) -> int:
-    return os.open(path, flags, 0o600)
 
 
 def _last_output_line(output: IO[bytes]) -> str:
