@@ -26,18 +26,15 @@ GIVE_UP_AFTER_DOWN_S = 5.0
 
 def why_behind(view: ClusterView, node: NodeView) -> str:
     """Return why a node has not caught up, such as ``not ready``; empty if it has caught up."""
-    if node.state in NO_RESPONSE_STATES | REFUSAL_STATES or node.state is NodeState.NOT_READY:
+    if node.state in NO_RESPONSE_STATES | REFUSAL_STATES:
         return STATE_TEXT[node.state]
     if not node.ready:
         return STATE_TEXT[NodeState.NOT_READY]
     if node.state not in HEALTHY_STATES:
         return STATE_TEXT[node.state]
     if view.leader is None:
-        return (
-            f"with a leader that is not among --nodes, {view.unconfigured_leader}"
-            if view.unconfigured_leader
-            else "without a leader"
-        )
+        elsewhere = view.unconfigured_leader
+        return f"with a leader that is not among --nodes, {elsewhere}" if elsewhere else "without a leader"
     if node.names_leader != view.leader:
         return "naming another leader"
     if view.leader_has_no_endpoint or view.leader_is_unreachable or node.term is None:
@@ -104,14 +101,12 @@ class CatchUpTracker:
             before, since = self._since.get(node.node, ("", view.at))
             if why != before:
                 # A follower's state may be older than its wrong leader or term, so the time is counted here.
-                known = node.state not in HEALTHY_STATES and node.since is not None
-                since = node.since if known and node.since is not None else view.at
+                since = view.at if node.state in HEALTHY_STATES or node.since is None else node.since
                 self._since[node.node] = (why, since)
             if why:
                 since = max(since, (restored_at or {}).get(node.node, since))
-                found.append(
-                    LaggingNode(node.node, why, since, node.state not in (*NO_RESPONSE_STATES, NodeState.DENIED))
-                )
+                responds = node.state not in (*NO_RESPONSE_STATES, NodeState.DENIED)
+                found.append(LaggingNode(node.node, why, since, responds))
         return tuple(found)
 
 

@@ -227,11 +227,9 @@ def _freshness_sort_key(report: _EndpointReport) -> tuple[int, ...]:
 
 def _refuse_mixed_clusters(reports: Sequence[_EndpointReport]) -> None:
     for first, second in combinations(reports, 2):
-        if (
-            first.cluster_identity
-            and second.cluster_identity
-            and first.cluster_identity.isdisjoint(second.cluster_identity)
-        ):
+        identities = first.cluster_identity
+        others = second.cluster_identity
+        if identities and others and identities.isdisjoint(others):
             raise MixedClustersError(f"{first} and {second} belong to different clusters: list members of one cluster")
         # etcd derives its IDs from the peer URLs, so separate nodes with the default configuration all share them.
         if first.raft_id is not None and first.raft_id == second.raft_id:

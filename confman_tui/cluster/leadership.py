@@ -12,6 +12,7 @@ A response is dated by its poll's send time. The rules:
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from confman_tui.clients.node_names import NodeAliases
@@ -41,6 +42,10 @@ class _Leader(NamedTuple):
     """The leader's URL, or its `Member.label` if it has no endpoint."""
     raft_id: str | None
     term: int
+
+
+def _others_in_term_of(node: NodeRecord, nodes: Iterable[NodeRecord]) -> list[NodeRecord]:
+    return [other for other in nodes if other is not node and other.responding and other.term == node.term]
 
 
 class LeaderTracker:
@@ -87,27 +92,20 @@ class LeaderTracker:
         """Admit a poll that was sent after its node's last one; count any other as dropped, and return False. Several
         drops in a row mean that the clock has jumped back: the poll is then admitted, and stored times are reset."""
         node = self.nodes[poll.node]
-        if node.last_sent is None or poll.sent > node.last_sent:
-            node.last_sent = poll.sent
-            node.last_dropped_poll = None
-            node.consecutive_drops = 0
-            return True
-        follows_last_drop = (
-            node.last_dropped_poll is not None
-            and poll.sent > node.last_dropped_poll.sent
-            and poll.sent >= node.last_dropped_poll.answered
-        )
-        node.consecutive_drops = node.consecutive_drops + 1 if follows_last_drop else 1
-        node.last_dropped_poll = poll
-        if node.consecutive_drops < _CLOCK_STEP_POLLS:
-            return False
+        if node.last_sent is not None and poll.sent <= node.last_sent:
+            last = node.last_dropped_poll
+            follows_last_drop = last is not None and poll.sent > last.sent and poll.sent >= last.answered
+            node.consecutive_drops = node.consecutive_drops + 1 if follows_last_drop else 1
+            node.last_dropped_poll = poll
+            if node.consecutive_drops < _CLOCK_STEP_POLLS:
+                return False
+            self.proven_since = min(self.proven_since, poll.sent)
+            self._proof_received_at = min(self._proof_received_at, poll.sent)
+            self.leader_since = min(self.leader_since, poll.sent)
+            node.named_since = min(node.named_since, poll.sent)
         node.last_sent = poll.sent
         node.last_dropped_poll = None
         node.consecutive_drops = 0
-        self.proven_since = min(self.proven_since, poll.sent)
-        self._proof_received_at = min(self._proof_received_at, poll.sent)
-        self.leader_since = min(self.leader_since, poll.sent)
-        node.named_since = min(node.named_since, poll.sent)
         return True
 
     def is_premature(self, poll: Poll) -> bool:
@@ -179,19 +177,13 @@ class LeaderTracker:
     def _terms_were_reset(self, poll: Poll) -> bool:
         """Return whether a majority, polled after a higher term was proven, reports lower terms."""
         servers = [node for node in self.nodes.values() if not node.proxy and node.url not in self.membership.removed]
-        lower = [
-            node
-            for node in servers
-            if node.term < self.proven_term
-            and node.responded_to_poll_after(self._proof_received_at)
-            and not node.lacks_status
-        ]
+        polled_since = [node for node in servers if node.responding and node.polled_after(self._proof_received_at)]
+        lower = [node for node in polled_since if node.term < self.proven_term and not node.lacks_status]
         if len(lower) < quorum_of(len(servers)):
             self._lower_terms_since = None
             return False
-        self._lower_terms_since = (
-            poll.sent if self._lower_terms_since is None else min(self._lower_terms_since, poll.sent)
-        )
+        if self._lower_terms_since is None or poll.sent < self._lower_terms_since:
+            self._lower_terms_since = poll.sent
         return len(lower) == len(servers) or poll.sent - self._lower_terms_since >= _TERM_RESET_AFTER_S
 
     def _forget_terms(self) -> None:
@@ -210,31 +202,19 @@ class LeaderTracker:
 
     # Who leads
 
-    def follower_count(self, node: NodeRecord) -> int:
-        return sum(
-            1
-            for other in self._voters
-            if other is not node and other.responding and other.term == node.term and other.named_leader == node.url
-        )
+    def _follower_count(self, node: NodeRecord) -> int:
+        return sum(other.named_leader == node.url for other in _others_in_term_of(node, self._voters))
 
-    def is_contested(self, node: NodeRecord) -> bool:
+    def _is_contested(self, node: NodeRecord) -> bool:
         """Return whether another node names a different leader in this node's term."""
-        return any(
-            other is not node
-            and other.responding
-            and other.term == node.term
-            and other.named_leader not in (None, node.url)
-            for other in self.nodes.values()
-        )
+        others = _others_in_term_of(node, self.nodes.values())
+        return any(other.named_leader not in (None, node.url) for other in others)
 
     def lacks_majority(self, node: NodeRecord) -> bool:
         """Return whether too many voters don't follow this node for it to have a quorum."""
         since = node.claim_since + _FIRST_HEARTBEATS_S
-        against = sum(
-            1
-            for other in self._voters
-            if other is not node and other.responding and other.named_leader != node.url and other.polled_after(since)
-        )
+        polled = [other for other in self._voters if other.responding and other.polled_after(since)]
+        against = sum(other is not node and other.named_leader != node.url for other in polled)
         return len(self._voters) + self._unlisted_votes - against < self._quorum
 
     def claims_to_lead(self, node: NodeRecord) -> bool:
@@ -244,12 +224,12 @@ class LeaderTracker:
     def _is_valid_leader(self, node: NodeRecord) -> bool:
         if not self.claims_to_lead(node) or node.term < self.proven_term or self.lacks_majority(node):
             return False
-        if node.term < (self.term or 0) and 1 + self.follower_count(node) + self._unlisted_votes < self._quorum:
+        if node.term < (self.term or 0) and 1 + self._follower_count(node) + self._unlisted_votes < self._quorum:
             return False
         if node.claim_jumped_term:
             # For some milliseconds, a resumed leader can say "leader" with the new leader's term. So the claim counts
             # only after a second poll, sent after the first response, if no node names another leader.
-            return node.polled_after(node.jump_seen_at) and not self.is_contested(node)
+            return node.polled_after(node.jump_seen_at) and not self._is_contested(node)
         return True
 
     def update_leader(self, polled_node: NodeRecord, poll: Poll) -> bool:
@@ -274,7 +254,7 @@ class LeaderTracker:
             return max(rivals, key=lambda node: node.claim_since)
         best = current if current is not None and current in rivals else rivals[0]
         for node in rivals:
-            if not node.claim_jumped_term and self.follower_count(node) > self.follower_count(best):
+            if not node.claim_jumped_term and self._follower_count(node) > self._follower_count(best):
                 best = node
         return best
 
@@ -369,12 +349,12 @@ class LeaderTracker:
         return NodeState.FOLLOWER_OF_DEAD if self._follows_dead_leader(node) else NodeState.FOLLOWER
 
     def _claim_is_refuted(self, node: NodeRecord) -> bool:
-        return node.named_leader not in (None, node.url) or self.is_contested(node) or self.lacks_majority(node)
+        return node.named_leader not in (None, node.url) or self._is_contested(node) or self.lacks_majority(node)
 
     def _led_before(self, node: NodeRecord) -> bool:
         """Return whether a node that names itself does so as an old leader. After a resume, it does that even in the
         new term, while others name the new leader."""
-        remnant = node.led_term is not None and node.led_term < node.term and self.is_contested(node)
+        remnant = node.led_term is not None and node.led_term < node.term and self._is_contested(node)
         return remnant or node.led_term == node.term
 
     def leads_or_is_elected(self, node: NodeRecord) -> bool:

@@ -74,9 +74,6 @@ class NodeRecord:
     def polled_after(self, at: float) -> bool:
         return self.poll is not None and self.poll.sent > at
 
-    def responded_to_poll_after(self, at: float) -> bool:
-        return self.responding and self.polled_after(at)
-
     @property
     def ready(self) -> bool:
         return self.poll is not None and self.poll.ready

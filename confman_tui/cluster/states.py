@@ -340,11 +340,8 @@ class ClusterView:
             return "the leader is unknown, because the nodes refuse the polls"
         if self.blindness is Blindness.UNREACHABLE:
             return NO_NODE_RESPONDS if self.is_away else "the cluster is unreachable from here"
-        return (
-            "no node leads"
-            if self.unconfigured_leader is None
-            else f"the leader, {self.unconfigured_leader}, is not among --nodes"
-        )
+        elsewhere = self.unconfigured_leader
+        return "no node leads" if elsewhere is None else f"the leader, {elsewhere}, is not among --nodes"
 
     @property
     def responding(self) -> tuple[str, ...]:

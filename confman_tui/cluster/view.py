@@ -252,12 +252,9 @@ class ViewMachine:
         tracker = self._tracker
         term = node.term
         named = tracker.nodes.get(node.named_leader or "")
-        if (
-            named is None
-            or not node.responding
-            or term != tracker.term
-            or (named.url, term) in self._reported_elections
-        ):
+        if named is None or not node.responding or term != tracker.term:
+            return
+        if (named.url, term) in self._reported_elections:
             return
         if named.led_term == term or (tracker.leader is not None and tracker.leader_term >= term):
             return

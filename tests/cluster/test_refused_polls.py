@@ -11,6 +11,7 @@ from confman_tui.cluster.polling_mode import PollingMode
 from confman_tui.cluster.states import FactKind, NodeState, Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.systems.vitals import HealthLimits
+from tests.support.acknowledging import acknowledge
 from tests.support.timelines import NODES, A, B, C, answer
 
 pytestmark = pytest.mark.parametrize("kind", [PollKind.THROTTLED, PollKind.DENIED])
@@ -91,7 +92,7 @@ def test_a_write_that_is_refused_late_begins_no_downtime(kind, is_refused):
     stream = WriteStream()
     for at in (number / 10 for number in range(100, 120)):
         stream.started(at)
-        stream.acknowledged(at + 0.01, at, node=A)
+        acknowledge(stream, at + 0.01, at, node=A)
     stream.started(12.0)
     stream.drain(12.5)
     if is_refused:
@@ -99,5 +100,5 @@ def test_a_write_that_is_refused_late_begins_no_downtime(kind, is_refused):
     drained = stream.drain(14.0)
     assert (drained.open_window is None, drained.retracted, stream.only_refused_since(11.95)) == (is_refused,) * 3
     stream.started(15.0)
-    stream.acknowledged(15.15, 15.0, node=A)
+    acknowledge(stream, 15.15, 15.0, node=A)
     assert (stream.drain(16.0).closed == ()) == is_refused

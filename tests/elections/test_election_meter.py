@@ -18,6 +18,7 @@ from confman_tui.elections.election import Election
 from confman_tui.elections.tracking.meter import ElectionMeter
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.settings.faults.kinds import FaultKind
+from tests.support.acknowledging import acknowledge
 from tests.support.replay import DATA, EPOCH, NODES, Replay, answer, cluster, led_by, timeline, trial
 
 A, B, C = NODES
@@ -306,7 +307,7 @@ def test_recovery_waits_for_nine_tenths_and_a_change_of_load_ends_the_waiting():
     replay.meter.load_changed(EPOCH + 20)
     for n in range(200):
         replay.stream.started(EPOCH + 20 + n * 0.02)
-        replay.stream.acknowledged(EPOCH + 20 + n * 0.02 + 0.001, EPOCH + 20 + n * 0.02)
+        acknowledge(replay.stream, EPOCH + 20 + n * 0.02 + 0.001, EPOCH + 20 + n * 0.02)
     replay.stream.drain(EPOCH + 25)
     assert replay.meter.tick(EPOCH + 25) == ()
 
@@ -388,7 +389,7 @@ def test_any_order_of_facts_and_faults_gives_consistent_elections(events, ordere
         now = EPOCH + n * 3
         stream.started(now)
         if n % 3:
-            stream.acknowledged(now + 0.01, now)
+            acknowledge(stream, now + 0.01, now)
         stream.drain(now + 0.1)
         measured += meter.on_fact(event) if isinstance(event, Fact) else ()
         if isinstance(event, Fault):

@@ -13,6 +13,7 @@ from confman_tui.faults.recovery_timer import ATTRIBUTION_WINDOW_S, STEPS_LIMIT_
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.settings.faults.kinds import FaultKind
 from confman_tui.systems.vitals import Vitals
+from tests.support.acknowledging import acknowledge
 from tests.support.operations import register_read, register_write
 from tests.support.timelines import FAST, NODES, answer
 
@@ -60,7 +61,7 @@ class Story:
             self.number += 1
             if not slow[0] <= self.at < slow[1] or self.number % 10 < 10 * share:
                 self.writes.started(self.at - 0.005)
-                self.writes.acknowledged(self.at, self.at - 0.005, node=B)
+                acknowledge(self.writes, self.at, self.at - 0.005, node=B)
             if self.number % 10 == 0 and self.at > AT:
                 self.tick(self.at)
 

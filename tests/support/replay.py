@@ -18,6 +18,7 @@ from confman_tui.elections.election import Election
 from confman_tui.elections.tracking.meter import ElectionMeter
 from confman_tui.faults.fault_log import FaultLog
 from confman_tui.settings.faults.kinds import FaultKind
+from tests.support.acknowledging import acknowledge
 
 DATA = Path(__file__).parent.parent / "data"
 NODES = ("http://127.0.0.1:6100", "http://127.0.0.1:6200", "http://127.0.0.1:6300")
@@ -64,7 +65,7 @@ class Replay:
             if kind == 0:
                 self.stream.started(what)
             elif kind == 1:
-                self.stream.acknowledged(what[0], what[1], node=self.taken_by)
+                acknowledge(self.stream, what[0], what[1], node=self.taken_by)
             elif kind == 2:
                 log.record(what)
             elif kind == 3:

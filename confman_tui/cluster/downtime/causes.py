@@ -121,10 +121,7 @@ class DowntimeExplainer:
         return None
 
     def _last_leader_by(self, until: float) -> str | None:
-        for at, leader in reversed(self._leaders):
-            if leader and at <= until:
-                return leader
-        return None
+        return next((leader for at, leader in reversed(self._leaders) if leader and at <= until), None)
 
     def _reason(self, start: float, end: float) -> DowntimeReason | None:
         if not self._leaders:

@@ -184,9 +184,8 @@ class _GapAnalysis:
         changed."""
         acked_at, _, _, node = ack
         first_attempt = attempts[0].first_at
-        if acked_at - first_attempt <= self._longest_normal_gap_s or not is_overdue(
-            acked_at - first_attempt, self._usual
-        ):
+        waited_s = acked_at - first_attempt
+        if waited_s <= self._longest_normal_gap_s or not is_overdue(waited_s, self._usual):
             return False
         has_timed_out = self._evidence.longest_failure_s(node, first_attempt, acked_at) > self._longest_normal_gap_s
         return has_timed_out or self._evidence.leader_changed_during(first_attempt, acked_at)
@@ -201,12 +200,7 @@ class _GapAnalysis:
         first_attempt = attempts[0].first_at
         busy_until = max(attempt.ended_at for attempt in attempts)
         is_open = self._ack is None and not self._is_idle_time(self._now - busy_until)
-        if is_open:
-            until = self._now
-            end_bounds = None
-        else:
-            until = busy_until
-            end_bounds = (busy_until, busy_until)
+        until = self._now if is_open else busy_until
         start = first_attempt if gap_start.from_poll else gap_start.start
         has_evidence = is_overdue(until - first_attempt, self._usual) or self._evidence.has_trouble(start, until)
         window = WriteWindow(
@@ -214,7 +208,7 @@ class _GapAnalysis:
             end=None,
             uncertainty_s=gap_start.latest - start,
             intended=sum(attempt.writes for attempt in attempts),
-            end_bounds=end_bounds,
+            end_bounds=None if is_open else (busy_until, busy_until),
         )
         next_ack_at = inf if self._ack is None else self._ack[0]
         is_downtime = until - start > self._longest_normal_gap_s and has_evidence

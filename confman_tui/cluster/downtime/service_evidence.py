@@ -34,9 +34,9 @@ class ServiceEvidence:
         """(sent at, node) of each poll to which the node responded as the leader, however late."""
         self._changed_since = inf
 
-    def record_failed_write(self, started: float, node: str, ended: float | None = None) -> None:
+    def record_failed_write(self, started: float, node: str, ended: float) -> None:
         """Record that a write sent to ``node`` at time ``started`` was not acknowledged."""
-        self._failed_writes[node].add(AttemptSummary.of_write(started, ended or started))
+        self._failed_writes[node].add(AttemptSummary.of_write(started, ended))
         self._changed_since = min(self._changed_since, started)
 
     def record_poll(self, sent: float, received: float, node: str, leads: bool) -> None:

@@ -6,7 +6,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right, insort
 from collections.abc import Iterator, Sequence
 from math import floor, isinf
-from typing import Generic, NamedTuple, Protocol, Self, TypeVar
+from typing import Generic, NamedTuple, TypeVar
 
 SLOT_S = 0.02
 """The length of a slot, and so the shortest gap between acknowledgements that is certain to be recorded."""
@@ -59,17 +59,7 @@ class AttemptSummary(NamedTuple):
         )
 
 
-class _Summary(Protocol):
-    @property
-    def first_at(self) -> float: ...
-
-    @property
-    def last_at(self) -> float: ...
-
-    def joined(self, other: Self) -> Self: ...
-
-
-_S = TypeVar("_S", bound=_Summary)
+_S = TypeVar("_S", AckSummary, AttemptSummary)
 
 
 def slot_of(at: float) -> float:

@@ -59,16 +59,12 @@ class WriteRecord:
             )
         if max(latencies, default=0.0) >= SLOT_S:
             self._record_attempts(sorted((sent_at, at) for at, sent_at, _, _ in acks if at - sent_at >= SLOT_S))
-        self._record_ends(sent_times)
+        self.record_ends(sent_times)
 
     def record_failure(self, sent_at: float, ended_at: float, node: str) -> None:
         self._attempts.add(AttemptSummary.of_write(sent_at, ended_at))
         self.evidence.record_failed_write(sent_at, node, ended_at)
-        self._record_ends([sent_at])
-
-    def withdraw(self, sent_times: Sequence[float]) -> None:
-        """Forget writes that turned out to say nothing about the cluster."""
-        self._record_ends(sent_times)
+        self.record_ends([sent_at])
 
     def _record_attempts(self, writes: Sequence[tuple[float, float]]) -> None:
         """Record writes as (sent at, ended at), which must be sorted."""
@@ -78,7 +74,8 @@ class WriteRecord:
             count = part.stop - part.start
             self._attempts.add(AttemptSummary(sent_times[part.start], sent_times[part.stop - 1], count, ended_at))
 
-    def _record_ends(self, sent_times: Iterable[float]) -> None:
+    def record_ends(self, sent_times: Iterable[float]) -> None:
+        """Take writes out of those in flight. If nothing else is recorded of them, they are forgotten."""
         ended = set(sent_times)
         self._ended_before_start |= ended - self._in_flight
         self._in_flight -= ended
@@ -111,7 +108,7 @@ class WriteRecord:
         """Bound the memory. What is needed for the gap that reaches into the last `DETAIL_S` stays."""
         lost = [at for at in self._in_flight if now - at > self.longest_write_s]
         self._record_attempts([(at, at) for at in sorted(lost)])
-        self._record_ends(lost)
+        self.record_ends(lost)
         self._ended_before_start = {at for at in self._ended_before_start if now - at <= self.longest_write_s}
         detail_since = now - DETAIL_S
         context = [*islice(self.acks.back_from(detail_since), _CONTEXT_SLOTS)]

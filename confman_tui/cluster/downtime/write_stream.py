@@ -83,7 +83,6 @@ class WriteStream:
         self._start_queue: list[float] = []
         self._report_start = self._start_queue.append
         self._ack_queue: list[Ack] = []
-        self._report_ack = self._ack_queue.append
         self._failure_queue: list[tuple[float, float, str]] = []
         self._withdrawn_queue: list[float] = []
         self._last_withdrawn_start = 0.0
@@ -101,15 +100,9 @@ class WriteStream:
         self.last_started = at
         self._report_start(at)
 
-    def acknowledged(self, at: float, started: float, intended: float | None = None, node: str = "") -> None:
-        """Report an acknowledged write. Downtime is measured from ``started``, the client's wait from ``intended``,
-        the write's scheduled time (earlier with an open loop's backlog). Without ``node``, all earlier attempts are
-        assumed to have gone to the acknowledging node."""
-        self.last_ack = at
-        self._report_ack((at, started, started if intended is None else intended, node))
-
     def record_acknowledgements(self, acks: Sequence[Ack]) -> None:
-        """Report several acknowledged writes at once, oldest first; see `acknowledged`."""
+        """Report acknowledged writes, oldest first. Downtime counts from when a write was sent, and the client's wait
+        from when it was scheduled, which is earlier with an open loop's backlog."""
         if acks:
             self.last_ack = acks[-1][0]
             self._ack_queue.extend(acks)
@@ -164,7 +157,7 @@ class WriteStream:
         failures = take_all(self._failure_queue)
         self.record.record_starts(take_all(self._start_queue))
         self.record.record_acks(acks)
-        self.record.withdraw(withdrawn)
+        self.record.record_ends(withdrawn)
         for failure in failures:
             self.record.record_failure(*failure)
         self.history.add(map(itemgetter(0), acks))

@@ -131,11 +131,8 @@ class ContradictionFinder:
                 self._revisions.pop((first.name, second.name), None)
             return False
         if still_s >= FAILURE_GRACE_S:
-            self._revisions[first.name, second.name] = RevisionMismatch(
-                first.vitals.applied_index,
-                first.vitals.revision,
-                second.vitals.revision,
-            )
+            mismatch = RevisionMismatch(first.vitals.applied_index, first.vitals.revision, second.vitals.revision)
+            self._revisions[first.name, second.name] = mismatch
         return 0 < still_s < FAILURE_GRACE_S
 
     def _data_conflicts(self) -> Conflicts:

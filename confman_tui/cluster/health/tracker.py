@@ -56,14 +56,10 @@ _STATES_WITHOUT_STATUS: Final = NO_RESPONSE_STATES | REFUSAL_STATES
 class _ServiceAfterFailure(NamedTuple):
     """Whether the cluster serves although a node has failed. Both are False if none has."""
 
-    is_proven: bool = False
-    """A request has succeeded since the leader or a node's state last changed."""
+    is_possible: bool = False
+    """A request has succeeded since the leader or a node's state last changed, or ``is_pending``."""
     is_pending: bool = False
     """The first linearizable read since then has not ended yet."""
-
-    @property
-    def is_possible(self) -> bool:
-        return self.is_proven or self.is_pending
 
 
 class HealthTracker:
@@ -308,12 +304,13 @@ class HealthTracker:
         all_reports = [self._reports[node.node] for node in view.nodes]
         changed_at = max(view.last_change_at, view.at - MAX_EVIDENCE_AGE_S)
         if any(reports.served_at >= max((changed_at, *reports.failed_checks)) for reports in all_reports):
-            return _ServiceAfterFailure(is_proven=True)
+            return _ServiceAfterFailure(is_possible=True)
         failed_at = max((changed_at, *(reports.failing_since for reports in all_reports)))
         if not self._has_linearizable_checks or view.at - failed_at >= FAILURE_GRACE_S:
             return _ServiceAfterFailure()
         checked = [self._reports[node.node] for node in view.nodes if node.ready or node.state is NodeState.SILENT]
-        return _ServiceAfterFailure(is_pending=any(reports.check.at < view.last_change_at for reports in checked))
+        is_pending = any(reports.check.at < view.last_change_at for reports in checked)
+        return _ServiceAfterFailure(is_possible=is_pending, is_pending=is_pending)
 
     def _name_endpoints(self, view: ClusterView) -> None:
         """Name each endpoint as its member is named. Without a member list, it keeps its name or gets its address."""

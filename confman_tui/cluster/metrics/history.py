@@ -80,17 +80,13 @@ class MetricsHistory:
         return NodeActivity(now, now, **values)
 
     def spans(self, node: str, since: float, until: float) -> list[NodeActivity]:
+        """Return the whole spans (1 to 5 s each) that overlap the period, the latest first."""
         return [span for span in self._spans_ending_after(node, since) if span.since < until]
-
-    def activity(self, node: str, since: float, until: float) -> NodeActivity | None:
-        """Sum the whole spans (1 to 5 s each) that overlap the period; None if there are none."""
-        return sum_of(self.spans(node, since, until))
 
     def activity_in_run(self, node: str, began: float, ended: float = inf) -> NodeActivity | None:
         """Sum the spans whose midpoint lies in the run, since scrapes don't align with its ends; None without any."""
-        return sum_of(
-            span for span in self._spans_ending_after(node, began) if began <= (span.since + span.until) / 2 < ended
-        )
+        spans = self._spans_ending_after(node, began)
+        return sum_of(span for span in spans if began <= (span.since + span.until) / 2 < ended)
 
     def _spans_ending_after(self, node: str, since: float) -> Iterable[NodeActivity]:
         return takewhile(lambda span: span.until > since, reversed(self._spans.get(node, ())))

@@ -13,6 +13,7 @@ from hypothesis import strategies as st
 
 from confman_tui.cluster.downtime.write_stream import WriteStream
 from confman_tui.cluster.downtime.write_window import WriteWindow
+from tests.support.acknowledging import acknowledge
 
 EPOCH = 1_700_000_000.0
 
@@ -49,7 +50,7 @@ def replay(writes, step=0.2):
             if write.ack is None:
                 stream.failed(at, at, write.node or "elsewhere")
         else:
-            stream.acknowledged(at, write.start, None, write.node)
+            acknowledge(stream, at, write.start, None, write.node)
     clock = (events[-1][0] if events else EPOCH) + 1.0
     drain()
     return stream, closed, slots
@@ -112,8 +113,8 @@ def test_waits_count_from_the_due_time_and_downtime_from_the_send_time():
     for at in [*attempts, *outage, EPOCH + 4.49]:
         stream.started(at)
     for at in attempts:
-        stream.acknowledged(at + 0.01, at, at)
-    stream.acknowledged(EPOCH + 4.5, EPOCH + 4.49, EPOCH + 2.1)
+        acknowledge(stream, at + 0.01, at, at)
+    acknowledge(stream, EPOCH + 4.5, EPOCH + 4.49, EPOCH + 2.1)
     [window] = stream.drain(EPOCH + 5).closed
     assert window.start == attempts[-1] + 0.01
     assert window.end == EPOCH + 4.5
@@ -124,8 +125,8 @@ def test_waits_count_from_the_due_time_and_downtime_from_the_send_time():
     for at in [*attempts, *outage, EPOCH + 4.49]:
         plain.started(at)
     for at in attempts:
-        plain.acknowledged(at + 0.01, at)
-    plain.acknowledged(EPOCH + 4.5, EPOCH + 4.49)
+        acknowledge(plain, at + 0.01, at)
+    acknowledge(plain, EPOCH + 4.5, EPOCH + 4.49)
     [expected] = plain.drain(EPOCH + 5).closed
     assert (window.uncertainty_s, window.start) == (expected.uncertainty_s, expected.start)
 
@@ -195,7 +196,7 @@ def test_another_clients_measurement_lies_within_the_interval(seed):
         if ack is None:
             stream.failed(started, started, node)
         else:
-            stream.acknowledged(ack, started, None, node)
+            acknowledge(stream, ack, started, None, node)
     for at, node, leads in outage.polls:
         stream.evidence.record_poll(at, at + 0.002, node, leads)
     [window] = stream.drain(EPOCH + 30).closed
@@ -215,7 +216,7 @@ def stream_with_lost_leader(failing_until, every_s):
         if write.ack is None:
             stream.failed(write.start, write.start, "a")
         else:
-            stream.acknowledged(write.ack, write.start, None, "a")
+            acknowledge(stream, write.ack, write.start, None, "a")
     return stream
 
 
@@ -225,7 +226,7 @@ def test_attempts_at_a_dead_node_prove_nothing_about_the_next_leader():
         if denied is not None:
             stream.evidence.record_poll(denied, denied + 0.002, "b", leads=False)
         stream.started(EPOCH + 12)
-        stream.acknowledged(EPOCH + 12.005, EPOCH + 12, None, "b")
+        acknowledge(stream, EPOCH + 12.005, EPOCH + 12, None, "b")
         return stream.drain(EPOCH + 13).closed
 
     [known] = window(EPOCH + 11.9)
@@ -238,9 +239,9 @@ def test_a_write_that_was_kept_waiting_shows_when_its_node_took_writes_again():
     for write in steady(EPOCH, EPOCH + 10, 0.02):
         stream.started(write.start)
         assert write.ack is not None
-        stream.acknowledged(write.ack, write.start, None, "a")
+        acknowledge(stream, write.ack, write.start, None, "a")
     stream.started(EPOCH + 10.01)
-    stream.acknowledged(EPOCH + 11.0, EPOCH + 10.01, None, "a")
+    acknowledge(stream, EPOCH + 11.0, EPOCH + 10.01, None, "a")
     [window] = stream.drain(EPOCH + 12).closed
     assert window.seconds is not None
     # from 9.985 (acknowledged) to 10.015 (it should have been), and at most 100 ms before 11.0
@@ -257,7 +258,7 @@ def earliest_end(*, sent, acknowledged, next_leader="b", poll_every_s=0.05):
             leads = node == "a" if at < 10 else node == next_leader and at > 11.02
             stream.evidence.record_poll(EPOCH + at, EPOCH + at + 0.002, node, leads)
     stream.started(EPOCH + sent)
-    stream.acknowledged(EPOCH + acknowledged, EPOCH + sent, None, "c" if next_leader == "b" else "a")
+    acknowledge(stream, EPOCH + acknowledged, EPOCH + sent, None, "c" if next_leader == "b" else "a")
     [window] = stream.drain(EPOCH + 14).closed
     return round(window.end_bounds[0] - EPOCH, 3)
 
@@ -282,7 +283,7 @@ def test_without_earlier_writes_it_starts_at_the_last_poll_of_a_healthy_leader()
         for write in steady(EPOCH, EPOCH + 1, 0.02):
             stream.started(write.start)
             assert write.ack is not None
-            stream.acknowledged(write.ack, write.start, None, "a")
+            acknowledge(stream, write.ack, write.start, None, "a")
         for turn in range(100):
             at = EPOCH + turn * 0.25
             stream.evidence.record_poll(at, at + 0.002, "a", leads=at < EPOCH + 20.1 or goes_on)
@@ -290,7 +291,7 @@ def test_without_earlier_writes_it_starts_at_the_last_poll_of_a_healthy_leader()
             stream.started(write.start)
             stream.failed(write.start, write.start, "b")
         stream.started(EPOCH + 21)
-        stream.acknowledged(EPOCH + 21.005, EPOCH + 21, None, "b")
+        acknowledge(stream, EPOCH + 21.005, EPOCH + 21, None, "b")
         [found] = stream.drain(EPOCH + 22).closed
         return found
 
@@ -315,7 +316,7 @@ def test_nothing_acknowledged_yet_is_an_open_window_from_the_first_attempt():
     assert drained.open_window is not None
     assert drained.open_window.start == EPOCH
     assert drained.open_window.end is None
-    stream.acknowledged(EPOCH + 1.05, EPOCH + 0.9)
+    acknowledge(stream, EPOCH + 1.05, EPOCH + 0.9)
     assert stream.drain(EPOCH + 1.06).open_window is None
     [window] = stream.drain(EPOCH + 1.2).closed
     assert (window.start, window.end) == (EPOCH, EPOCH + 1.05)
@@ -394,7 +395,7 @@ def test_two_threads_lose_nothing():
     def report():
         for n in range(each):
             stream.started(EPOCH + n * 1e-4)
-            stream.acknowledged(EPOCH + n * 1e-4 + 1e-5, EPOCH + n * 1e-4)
+            acknowledge(stream, EPOCH + n * 1e-4 + 1e-5, EPOCH + n * 1e-4)
 
     threads = [threading.Thread(target=report) for _ in range(2)]
     for thread in threads:
@@ -412,7 +413,7 @@ def test_writes_that_never_left_this_machine_are_no_time_without_writes():
     stream = WriteStream()
     for at in (1.0, 1.1, 1.2, 5.0):
         stream.started(at)
-        stream.acknowledged(at + 0.01, at)
+        acknowledge(stream, at + 0.01, at)
     for tenth in range(13, 49):
         stream.started(tenth / 10)
         stream.withdraw_start(tenth / 10)
@@ -481,7 +482,7 @@ def test_a_lost_leader_is_downtime_even_if_writes_usually_take_as_long(failed_po
     stream = WriteStream()
     for write in closed_loop(1, 20, lambda at: at + 1.49):
         stream.started(write.start)
-        stream.acknowledged(write.ack, write.start, None, "b")
+        acknowledge(stream, write.ack, write.start, None, "b")
     for tenth in range(200):
         at = EPOCH + tenth / 10
         stream.evidence.record_poll(at, at, "a", leads=not 151 <= tenth < 151 + failed_polls)
@@ -497,7 +498,7 @@ def test_an_election_is_downtime_even_if_its_polls_are_refused(next_leader, writ
     stream = WriteStream()
     for write in steady(EPOCH, EPOCH + 10, 0.02):
         stream.started(write.start)
-        stream.acknowledged(write.ack, write.start, None, "b")
+        acknowledge(stream, write.ack, write.start, None, "b")
     for write in failing(EPOCH + 10, EPOCH + 12, 0.02):
         stream.started(write.start)
         if writes_throttled:
@@ -506,7 +507,7 @@ def test_an_election_is_downtime_even_if_its_polls_are_refused(next_leader, writ
             stream.failed(write.start, write.start, "a")
     stream.evidence.record_poll(EPOCH + 8, EPOCH + 8, "a", leads=True)
     stream.started(EPOCH + 12)
-    stream.acknowledged(EPOCH + 12.005, EPOCH + 12, None, "b")
+    acknowledge(stream, EPOCH + 12.005, EPOCH + 12, None, "b")
     assert stream.drain(EPOCH + 13).closed == ()
     stream.evidence.record_poll(EPOCH + 14, EPOCH + 14, next_leader, leads=True)
     windows = stream.drain(EPOCH + 15).closed

@@ -13,6 +13,7 @@ from confman_tui.cluster.injected_fault import Fault
 from confman_tui.results.timeline.cluster_events import FaultCaused
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.settings.faults.kinds import FaultKind
+from tests.support.acknowledging import acknowledge
 
 EPOCH = 1_700_000_000.0
 TIMEOUT_S = 2.0
@@ -78,7 +79,7 @@ def reported(history, delay_of):
             if not has_ended:
                 stream.started(write.sent)
             elif write.is_acknowledged:
-                stream.acknowledged(write.ended, write.sent, None, "a")
+                acknowledge(stream, write.ended, write.sent, None, "a")
             else:
                 stream.failed(write.ended, write.sent, "a")
         drained = stream.drain(now)
@@ -158,7 +159,7 @@ def test_memory_is_bounded_and_a_long_outage_keeps_its_start(is_down):
         if fails:
             stream.failed(at + 0.01, at, "a")
         else:
-            stream.acknowledged(at + 0.01, at, None, "a")
+            acknowledge(stream, at + 0.01, at, None, "a")
         stream.evidence.record_poll(at, at, "a", leads=not fails)
         if tick % 8 == 7:
             stream.drain(at + 0.02)

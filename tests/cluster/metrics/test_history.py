@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape
+from confman_tui.clients.metrics.activity import Durations, NodeActivity, NodeScrape, sum_of
 from confman_tui.clients.metrics.totals import NodeTotals
 from confman_tui.cluster.metrics.history import SLOW_MS, MetricsHistory
 from tests.support.node_metrics import histogram, totals
@@ -49,25 +49,25 @@ def span(since, until, *heartbeats_ms, deleted_bytes=0):
 
 def test_it_knows_what_a_node_did_in_any_stretch_of_time():
     history = MetricsHistory()
-    assert history.activity("a", 0, 100) is None, "nothing is known"
+    assert sum_of(history.spans("a", 0, 100)) is None, "nothing is known"
     history.add(NodeScrape("a", 10.0))
     history.add(span(10, 15, 2, 3))
     history.add(NodeScrape("a", 20.0, "timed out"))
     history.add(span(15, 25, 4, 640))
     history.add(span(25, 30, 1, deleted_bytes=4096))
     assert history.last_span_end("a") == 30
-    assert history.activity("a", 30, 40) is None, "nothing is known of that time"
+    assert sum_of(history.spans("a", 30, 40)) is None, "nothing is known of that time"
 
-    assert history.activity("a", 11, 12).heartbeats.slowest_over_ms < SLOW_MS
-    slow = history.activity("a", 14, 16)
+    assert sum_of(history.spans("a", 11, 12)).heartbeats.slowest_over_ms < SLOW_MS
+    slow = sum_of(history.spans("a", 14, 16))
     assert 500 <= slow.heartbeats.slowest_over_ms <= 640 <= slow.heartbeats.slowest_at_most_ms
     assert not slow.flushes.count
-    cut = history.activity("a", 26, 27)
+    cut = sum_of(history.spans("a", 26, 27))
     assert (cut.deleted_bytes, cut.heartbeats.count) == (4096, 1)
-    whole = history.activity("a", 0, 100)
+    whole = sum_of(history.spans("a", 0, 100))
     assert whole is not None
     assert (whole.since, whole.until, whole.heartbeats.count) == (10, 30, 5)
-    assert history.activity("b", 0, 100) is None
+    assert sum_of(history.spans("b", 0, 100)) is None
 
 
 def test_sums_add_up():

@@ -27,6 +27,7 @@ from confman_tui.session.events import DrillRound, Event
 from confman_tui.session.monitors.fault_tracker import FaultTracker
 from confman_tui.settings.faults.injection import FaultInjectionMethods
 from tests.support import result_samples
+from tests.support.acknowledging import acknowledge
 from tests.support.operations import register_read, register_write
 from tests.support.simulation.model import NODES, ClusterModel
 
@@ -123,7 +124,7 @@ class SimulatedHost(ClusterModel):
         while self._next_write <= self.clock:
             self.writes.started(self._next_write)
             if self.leader is not None and self.clock >= self.writes_fail_until:
-                self.writes.acknowledged(self._next_write + 0.004, self._next_write)
+                acknowledge(self.writes, self._next_write + 0.004, self._next_write)
             self._next_write += self.write_s
         if self.steps % 10 == 0:
             for node in NODES:
