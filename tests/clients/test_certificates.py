@@ -20,11 +20,12 @@ async def test_client_server_and_the_ca_in_use(tmp_path):
     (tmp_path / "others.pem").write_bytes(trustme.CA().cert_pem.bytes() + trustme.CA().cert_pem.bytes())
     async with await asyncio.start_server(lambda _, writer: writer.close(), "127.0.0.1", ssl=context) as server:
         node = f"https://127.0.0.1:{server.sockets[0].getsockname()[1]}"
-        found = dict(await read_expiries([node], TlsOptions(str(tmp_path / "ca.pem"), False, str(tmp_path / "me.pem"))))
-        unrelated = dict(await read_expiries([node], TlsOptions(str(tmp_path / "others.pem"))))
+        expiries = await read_expiries([node], TlsOptions(str(tmp_path / "ca.pem"), False, str(tmp_path / "me.pem")))
+        found = {expiry.certificate: expiry.at for expiry in expiries}
+        unrelated = await read_expiries([node], TlsOptions(str(tmp_path / "others.pem")))
     assert found.pop("the CA certificate") > GENERALIZED_TIME.timestamp()
     assert found == {
         CLIENT_CERTIFICATE: GENERALIZED_TIME.timestamp(),
         f"the certificate of {node}": EXPIRED.timestamp(),
     }
-    assert list(unrelated) == [f"the certificate of {node}"]
+    assert [expiry.certificate for expiry in unrelated] == [f"the certificate of {node}"]

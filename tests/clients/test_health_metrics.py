@@ -29,7 +29,10 @@ def test_a_disk_that_turns_slow_is_not_hidden_by_its_past():
 def test_consuls_summary_without_recent_values_is_skipped():
     body = b'# TYPE x summary\nconsul_raft_leader_dispatchLog{quantile="0.99"} NaN'
     body += b'\nconsul_raft_rpc_appendEntries_storeLogs{quantile="0.99"} 4.5\n'
-    assert HealthReader(CONSUL.metrics).read(body, parse(body, CONSUL.metrics.series).flushes, 0).fsync_p99_ms == 4.5
+    assert (
+        HealthReader(CONSUL.metrics).read(body, parse(body, CONSUL.metrics.series).timing("flushes"), 0).fsync_p99_ms
+        == 4.5
+    )
 
 
 @pytest.mark.parametrize(
@@ -39,7 +42,7 @@ def test_consuls_per_peer_series_count_once(forms):
     names = ("consul_raft_replication_heartbeat", "consul_raft_replication_appendEntries_rpc")
     body = "# TYPE up gauge\n" + "".join(f"{name}{form} 7\n" for name in names for form in forms)
     totals = parse(body.encode(), CONSUL.metrics.series)
-    assert (totals.heartbeats.count, totals.appends.count) == (7, 7)
+    assert (totals.timing("heartbeats").count, totals.timing("appends").count) == (7, 7)
 
 
 @given(st.binary() | st.floats().map(lambda number: str(number).encode()))
