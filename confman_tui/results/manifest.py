@@ -241,13 +241,9 @@ def fix_legacy_drill_reason(manifest: Manifest) -> Manifest:
     return msgspec.structs.replace(manifest, metrics=metrics)
 
 
-def verdict_fields_of_result(result: ScenarioResult | DrillEnded | RunSeries) -> dict[str, Any]:
-    return verdict_fields(verdict_of(result))
-
-
 def with_verdict_of(metrics: ManifestMetrics, result: ScenarioResult | DrillEnded | RunSeries) -> ManifestMetrics:
     """Return a copy of ``metrics`` whose verdict fields are set from the verdict on ``result``."""
-    return msgspec.structs.replace(metrics, **verdict_fields_of_result(result))
+    return msgspec.structs.replace(metrics, **verdict_fields(verdict_of(result)))
 
 
 def verdict_fields(verdict: Verdict) -> dict[str, Any]:
@@ -285,7 +281,7 @@ def manifest_fields_of(result: ScenarioResult) -> dict[str, Any]:
 def scenario_run_metrics(result: ScenarioResult) -> ManifestMetrics:
     listed: dict[str, Any] = {row.listed_as: value for row, value in values_in(result, lambda row: row.listed_as)}
     unfinished = any(outage.lasting for outage in result.outages)
-    return ManifestMetrics(**listed, downtime_unfinished=unfinished, **verdict_fields_of_result(result))
+    return ManifestMetrics(**listed, downtime_unfinished=unfinished, **verdict_fields(verdict_of(result)))
 
 
 def series_run_metrics(series: RunSeries) -> ManifestMetrics:
@@ -304,5 +300,5 @@ def series_run_metrics(series: RunSeries) -> ManifestMetrics:
         downtime_unfinished=any(item.lasting for one in results for item in one.outages),
         client_stall_s=max((one.stall.seconds for one in results if one.stall), default=None),
         lost=sum(one.lost for one in verified) if verified else None,
-        **verdict_fields_of_result(series),
+        **verdict_fields(verdict_of(series)),
     )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from confman_tui.core.errors import Bottleneck
-from confman_tui.core.text.numbers import counted, name_list
+from confman_tui.core.text.numbers import counted, format_span, name_list
 from confman_tui.results.hunt.coverage import dropped_bytes_in
 from confman_tui.results.hunt.model import SKIPPED, Hunt, HuntTrial, ShrinkingEnd, TrialSetup, ViolationKind
 from confman_tui.results.hunt.result import HuntResult
@@ -38,8 +38,7 @@ def extent_text(result: HuntResult) -> str:
 
 
 def _time_until_end_of(trial: HuntTrial, hunt: Hunt) -> str:
-    seconds = trial.started + trial.seconds - hunt.started
-    return f"{seconds:.0f} s" if seconds < 120 else f"{seconds / 60:.0f} min"
+    return format_span(trial.started + trial.seconds - hunt.started)
 
 
 def tried_text(result: HuntResult) -> str:

@@ -11,9 +11,10 @@ from confman_tui.core.errors import EXIT_CODES, EXIT_SAVE_FAILED, EXIT_UNAVAILAB
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.results.command import CommandResult
-from confman_tui.results.manifest import manifest_fields_of, verdict_fields_of_result
+from confman_tui.results.manifest import manifest_fields_of, verdict_fields
 from confman_tui.results.model import DrillEnded, ScenarioResult, ThresholdOutcome, ThresholdState, Unit
 from confman_tui.results.reasons.own_findings import INTERRUPTION
+from confman_tui.results.verdict import verdict_of
 from confman_tui.storage.files.drill_files import save_drill
 from tests.support import result_samples
 from tests.support.kept_runs import kept
@@ -63,7 +64,7 @@ def test_a_drill_says_it_too(tmp_path):
     )
     run = kept(tmp_path, 0, GOOD, kind="drill", scenario="drill", of_scenario="drill", **manifest_fields_of(GOOD))
     save_drill(ended, run.path, "small", result_samples.CLUSTER)
-    run.update(metrics=type(run.manifest.metrics)(**verdict_fields_of_result(ended)))
+    run.update(metrics=type(run.manifest.metrics)(**verdict_fields(verdict_of(ended))))
     assert said_by_all(tmp_path) == ("failed: write downtime over the limit", EXIT_UNAVAILABLE)
 
 

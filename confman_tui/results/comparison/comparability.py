@@ -107,15 +107,9 @@ _PROPERTIES: dict[DifferenceKind, dict[str, _PropertyGetter]] = {
 }
 
 
-def blocking_differences(
-    old: Sequence[Manifest], new: Sequence[Manifest], old_side: Side, new_side: Side
-) -> tuple[str, ...]:
-    """Return the differences that make the runs not comparable, such as ``users: 10 against 50``. A property that is
-    unknown on one side counts as equal. The runs within one side must also have the same cluster settings."""
-    return (*setting_differences(old, new), *key_count_differences(old_side, new_side))
-
-
 def setting_differences(old: Sequence[Manifest], new: Sequence[Manifest]) -> list[str]:
+    """Return the settings that make the runs not comparable, such as ``users: 10 against 50``. A property that is
+    unknown on one side counts as equal. The runs within one side must also have the same cluster settings."""
     reasons = _load_differences(old, new)
     for name, describe in _PROPERTIES[DifferenceKind.CLUSTER].items():
         if any(len(_distinct_values(describe, side)) > 1 for side in (old, new)):

@@ -8,11 +8,6 @@ from confman_tui.settings.faults.kinds import FaultKind
 _UNDOING_KINDS = (FaultKind.RESTART, FaultKind.RESUME, FaultKind.HEAL)
 
 
-def interventions(result: ScenarioResult) -> set[str]:
-    """Return what the user did by key during the run: each kind of fault, and changes of the load."""
-    return faults_by_key(result) | load_changes(result)
-
-
 def faults_by_key(result: ScenarioResult) -> set[str]:
     faults = [fault for fault in result.faults if not fault.step and not fault.not_done]
     # a node that is only brought back was down when the run began
@@ -45,7 +40,7 @@ def ran_as_planned(result: ScenarioResult) -> bool:
     outcome = result.outcome
     measured = not (outcome.stopped_early or outcome.invalid) and outcome.requests > outcome.failures
     missed_fault = any(fault.not_done for fault in result.faults)
-    return measured and not (interventions(result) or missed_fault)
+    return measured and not (faults_by_key(result) or load_changes(result) or missed_fault)
 
 
 def can_be_baseline(result: ScenarioResult) -> bool:

@@ -62,9 +62,7 @@ def _centres(metrics: Sequence[ComparedMetric], runs: Sequence[Sample]) -> Metri
 
 def _untested(metric: ComparedMetric, old: tuple[float, ...], new: tuple[float, ...]) -> MetricComparison:
     before, after = centre_of(metric, old), centre_of(metric, new)
-    compared = MetricComparison(
-        metric, old, new, before, after, None, None, None, None, None, ComparisonVerdict.NOT_SEPARATED
-    )
+    compared = MetricComparison(metric, old, new, before, after, verdict=ComparisonVerdict.NOT_SEPARATED)
     if before is None or after is None:
         return compared
     compared = replace(compared, shift=after - before)

@@ -49,10 +49,6 @@ class ExperimentResult:
         """The kind of answer as the JSON spells it, such as ``worse``."""
         return self.decision.kind.value
 
-    @property
-    def beside_answer(self) -> list[MetricOfLoad]:
-        return answers.metrics_beside_answer(self.experiment, self.comparisons)
-
     def main_metric(self, load: MeasuredLoad) -> MetricComparison | None:
         return answers.main_metric_of(load, self.comparisons)
 
@@ -116,7 +112,8 @@ class ExperimentResult:
 
     @property
     def beside(self) -> str:
-        return words.beside_answer_text(self.experiment, self.beside_answer)
+        metrics = answers.metrics_beside_answer(self.experiment, self.comparisons)
+        return words.beside_answer_text(self.experiment, metrics)
 
     @property
     def sensitivity(self) -> str:

@@ -200,19 +200,10 @@ def _compare_metric(
     if metric.method is SignificanceTest.MANN_WHITNEY and not has_enough_runs(len(old), len(new)):
         # there may be few samples in total, or few with this metric
         joint_p = None
-    compared = MetricComparison(
-        metric=metric,
-        old_values=old,
-        new_values=new,
-        old=centre_of(metric, old),
-        new=centre_of(metric, new),
-        shift=shift.size if shift else None,
-        shift_low=shift.low if shift else None,
-        shift_high=shift.high if shift else None,
-        p=shift.p if shift else None,
-        adjusted_p=joint_p,
-        verdict=ComparisonVerdict.TOO_FEW,
-    )
+    compared = MetricComparison(metric, old, new, centre_of(metric, old), centre_of(metric, new), adjusted_p=joint_p)
+    if shift is None:
+        return compared
+    compared = replace(compared, shift=shift.size, shift_low=shift.low, shift_high=shift.high, p=shift.p)
     return _with_better_or_worse_verdict(compared, shift)
 
 
@@ -224,9 +215,9 @@ def _including_zero(compared: MetricComparison) -> MetricComparison:
     return replace(compared, shift_low=min(low, 0.0), shift_high=max(high, 0.0))
 
 
-def _with_better_or_worse_verdict(compared: MetricComparison, shift: Shift | None) -> MetricComparison:
+def _with_better_or_worse_verdict(compared: MetricComparison, shift: Shift) -> MetricComparison:
     together, change = compared.adjusted_p, compared.change
-    if shift is None or shift.p is None or together is None:
+    if shift.p is None or together is None:
         return _including_zero(compared)
     # a change from zero can't be given as a share, so any change counts
     matters = change is None or abs(change) >= compared.metric.min_change

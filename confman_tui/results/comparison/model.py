@@ -85,16 +85,16 @@ class MetricComparison:
     old: float | None
     new: float | None
     """``old`` and ``new`` are each side's mean (Welch), geometric mean (paired) or median; None without values."""
-    shift: float | None
+    shift: float | None = None
     """``new`` minus ``old``; None if a side has no value."""
-    shift_low: float | None
-    shift_high: float | None
+    shift_low: float | None = None
+    shift_high: float | None = None
     """The 95 % interval of `shift`; it includes 0 unless the verdict is better or worse. None with too few values."""
-    p: float | None
+    p: float | None = None
     """The p-value of the test of this metric alone; None with too few values."""
-    adjusted_p: float | None
+    adjusted_p: float | None = None
     """The p-value corrected for testing many metrics, which decides the verdict; None if it can't be computed."""
-    verdict: ComparisonVerdict
+    verdict: ComparisonVerdict = ComparisonVerdict.TOO_FEW
     detectable: float | None = None
     """In an experiment: the smallest `change` that it would probably have found."""
     pairs_needed: int | None = None
@@ -182,7 +182,6 @@ class RunComparison:
 
     @property
     def is_worse(self) -> bool:
-        """Whether any metric has the verdict "worse"."""
         return bool(self.metrics_with_verdict(ComparisonVerdict.WORSE))
 
 

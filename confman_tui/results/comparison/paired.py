@@ -84,9 +84,7 @@ def _paired_values(load: str, pairs: Sequence[tuple[ExperimentSample, Experiment
 def _compare(row: _PairedValues, result: PairedResult | None) -> MetricComparison:
     metric, (a_values, b_values) = row.metric, zip(*row.known, strict=True)
     a, b = map(geometric_mean if row.is_ratio else fmean, (a_values, b_values))
-    compared = MetricComparison(
-        metric, a_values, b_values, a, b, b - a, None, None, None, None, ComparisonVerdict.TOO_FEW
-    )
+    compared = MetricComparison(metric, a_values, b_values, a, b, shift=b - a)
     if result is None:
         return compared
 

@@ -53,15 +53,6 @@ class HuntResult:
         return [] if self.main is None else [self.main, *self.others]
 
     @property
-    def final_trials(self) -> list[HuntTrial]:
-        """The runs of the command that repeats the violation."""
-        return [] if self.main is None else self.main.runs
-
-    @property
-    def failed_final_trials(self) -> list[HuntTrial]:
-        return [] if self.main is None else self.main.failed_runs
-
-    @property
     def shown_trial(self) -> HuntTrial | None:
         return None if self.main is None else self.main.shown_trial
 

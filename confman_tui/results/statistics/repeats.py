@@ -37,11 +37,13 @@ _JOINED_FIELDS = ("elections", "returns", "membership_changes", "outages", "unob
 _Value = TypeVar("_Value")
 
 
-def repetition_of(result: ScenarioResult, number: int = 1) -> Repetition:
-    """Return the metrics of the result's latest run, as the repeat with this number."""
+def repetitions_of(result: ScenarioResult) -> tuple[Repetition, ...]:
+    """Return the metrics of each repeat, or of the only run."""
+    if result.repeats:
+        return result.repeats
     outcome = result.outcome
-    return Repetition(
-        number=number,
+    only_run = Repetition(
+        number=1,
         started=outcome.started,
         duration_s=result.duration_s,
         entries_before=result.entries_before,
@@ -53,10 +55,7 @@ def repetition_of(result: ScenarioResult, number: int = 1) -> Repetition:
         stalled_users=outcome.stalled_users,
         **Repetition.percentiles_in(outcome),
     )
-
-
-def repetitions_of(result: ScenarioResult) -> tuple[Repetition, ...]:
-    return result.repeats or (repetition_of(result),)
+    return (only_run,)
 
 
 def repeated(parts: Sequence[ScenarioResult]) -> ScenarioResult:
@@ -129,16 +128,12 @@ def merge_verifications(verifications: Iterable[Verification | None]) -> Verific
             name: sum(getattr(verdict, name) for verdict in given)
             for name in (*VERIFICATION_COUNT_FIELDS, *_OPTIONAL_VERIFICATION_COUNT_FIELDS)
         },
-        diverged_nodes=_diverged_nodes(given),
+        diverged_nodes=tuple(sorted({node for verdict in given for node in verdict.diverged_nodes})),
         seconds=sum(verdict.seconds for verdict in given),
         broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MAX_LISTED_VIOLATIONS],
         note="; ".join(dict.fromkeys(verdict.note for verdict in given if verdict.note)),
         without=tuple(dict.fromkeys(chain.from_iterable(verdict.without for verdict in given))),
     )
-
-
-def _diverged_nodes(verifications: Iterable[Verification]) -> tuple[str, ...]:
-    return tuple(sorted({node for verification in verifications for node in verification.diverged_nodes}))
 
 
 def merge_reads_verdicts(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdict | None:

@@ -83,12 +83,12 @@ class Metric:
     name: str
     description: str
     family: MetricFamily
-    selection: Selection
-    """The requests that the metric covers."""
     units: Mapping[str, Unit]
     """The unit of each aggregation that the metric supports."""
     field: str = ""
     """The field of `Election` or `Verification` that holds the values, or the `RunMetric`'s name; may be empty."""
+    selection: Selection = RequestGroup.ALL
+    """The requests that the metric covers."""
 
     @property
     def supports_windows(self) -> bool:
@@ -107,25 +107,25 @@ def _units_by_aggregation(unit: Unit, **extra_aggregations: Unit) -> dict[str, U
 
 def _latency_metric(name: str, selection: RequestGroup | OperationKind, description: str) -> Metric:
     units = _units_by_aggregation(Unit.MICROSECONDS, rps=Unit.PER_SECOND, count=Unit.COUNT)
-    return Metric(name, f"{description}: latency, rate (rps) and count", MetricFamily.LATENCY, selection, units)
+    description += ": latency, rate (rps) and count"
+    return Metric(name, description, MetricFamily.LATENCY, units, selection=selection)
 
 
 def _failure_metric(name: str, selection: RequestGroup | OperationKind, description: str) -> Metric:
-    return Metric(name, description, MetricFamily.FAILURES, selection, {"rate": Unit.SHARE, "count": Unit.COUNT})
+    units = {"rate": Unit.SHARE, "count": Unit.COUNT}
+    return Metric(name, description, MetricFamily.FAILURES, units, selection=selection)
 
 
 def _metric_of(row: RunMetric) -> Metric:
     if row.election_field:
         units = _units_by_aggregation(row.unit)
-        return Metric(
-            row.threshold, row.description, MetricFamily.ELECTIONS, RequestGroup.ALL, units, row.election_field
-        )
+        return Metric(row.threshold, row.description, MetricFamily.ELECTIONS, units, row.election_field)
     name, _, aggregation = row.threshold.rpartition(".")
-    return Metric(name, row.description, MetricFamily.RESULT, RequestGroup.ALL, {aggregation: row.unit}, row.name)
+    return Metric(name, row.description, MetricFamily.RESULT, {aggregation: row.unit}, row.name)
 
 
 def _write_verification_metric(name: str, field: str, description: str) -> Metric:
-    return Metric(name, description, MetricFamily.WRITE_VERIFICATION, RequestGroup.WRITES, {"count": Unit.COUNT}, field)
+    return Metric(name, description, MetricFamily.WRITE_VERIFICATION, {"count": Unit.COUNT}, field, RequestGroup.WRITES)
 
 
 METRICS: tuple[Metric, ...] = (
@@ -139,21 +139,18 @@ METRICS: tuple[Metric, ...] = (
         "downtime",
         "write downtime: periods with no acknowledged write (0 s if none); also spelled unavailable",
         MetricFamily.WRITE_DOWNTIME,
-        RequestGroup.ALL,
         _units_by_aggregation(Unit.SECONDS, total=Unit.SECONDS, count=Unit.COUNT),
     ),
     Metric(
         "stall",
         "client stall: the longest that one user went without a success",
         MetricFamily.CLIENT_STALL,
-        RequestGroup.ALL,
         {"max": Unit.SECONDS},
     ),
     Metric(
         "elections",
         "number of elections, in total and by cause",
         MetricFamily.ELECTIONS,
-        RequestGroup.ALL,
         dict.fromkeys(("count", *ELECTION_CAUSES), Unit.COUNT),
     ),
     *(_metric_of(row) for row in ROUND_METRICS if row.threshold),
@@ -167,23 +164,12 @@ METRICS: tuple[Metric, ...] = (
         "reads.stale",
         "stale reads found by --check-reads: age of the oldest (max; 0 s if none) and count",
         MetricFamily.STALE_READS,
-        RequestGroup.ALL,
         {"max": Unit.SECONDS, "count": Unit.COUNT},
     ),
     Metric(
-        "not_started",
-        "requests of an open loop that were never sent",
-        MetricFamily.SCHEDULE,
-        RequestGroup.ALL,
-        {"count": Unit.COUNT},
+        "not_started", "requests of an open loop that were never sent", MetricFamily.SCHEDULE, {"count": Unit.COUNT}
     ),
-    Metric(
-        "late",
-        "how far an open loop fell behind its schedule",
-        MetricFamily.SCHEDULE,
-        RequestGroup.ALL,
-        {"max": Unit.SECONDS},
-    ),
+    Metric("late", "how far an open loop fell behind its schedule", MetricFamily.SCHEDULE, {"max": Unit.SECONDS}),
     *(_metric_of(row) for row in RUN_METRICS if row.threshold and row.read is not None),
     *(_latency_metric(kind.value, kind, f"successful {kind} requests") for kind in OperationKind),
     *(_failure_metric(f"{kind}.failures", kind, f"failed {kind} requests") for kind in OperationKind),

@@ -67,10 +67,6 @@ def threshold_state_text(threshold: ThresholdOutcome) -> str:
     return f"{'failed at ' if threshold.state is ThresholdState.FAILED else ''}{current_value_text(threshold)}{why}"
 
 
-def threshold_line(threshold: ThresholdOutcome) -> str:
-    return f"{THRESHOLD_GLYPHS[threshold.state]} {one_line(threshold.expression)}: {threshold_state_text(threshold)}"
-
-
 def threshold_failure_text(threshold: ThresholdOutcome) -> str:
     name = one_line(threshold.expression)
     if threshold.state is ThresholdState.UNKNOWN:

@@ -21,7 +21,7 @@ from confman_tui.results.thresholds.text import (
     format_threshold_value,
     pass_fail_count_text,
     threshold_failure_text,
-    threshold_line,
+    threshold_state_text,
 )
 from confman_tui.results.tree import with_run
 from confman_tui.results.verdict import verdict_of
@@ -253,7 +253,7 @@ def test_a_value_has_its_unit_and_never_looks_like_the_limit_that_it_is_not(text
 
 def test_text_of_a_damaged_file_is_one_line():
     odd = replace(judged("lost.count==0"), expression="x\n\x1b[31m", why="y\nz", state=ThresholdState.UNKNOWN)
-    for words in (threshold_line(odd), threshold_failure_text(odd)):
+    for words in (threshold_state_text(odd), threshold_failure_text(odd)):
         assert words.isprintable()
 
 

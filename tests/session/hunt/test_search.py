@@ -85,7 +85,7 @@ async def test_an_interruption_of_the_shrinking_gives_the_best_so_far_with_the_v
         runner.event_sink = interrupt_second_trial
         result = await runner.run()
     assert (result.verdict.exit_code, result.hunt.shrinking_end) == (5, ShrinkingEnd.STOPPED)
-    assert (result.hunt.smallest, len(result.final_trials)) == (result.hunt.trials[0].setup, 1)
+    assert (result.hunt.smallest, len(result.main.runs)) == (result.hunt.trials[0].setup, 1)
 
 
 async def test_an_interruption_of_the_search_is_no_pass():

@@ -31,7 +31,7 @@ def shrunk(pattern, outcome, max_trials=1000, setup=None):
 
 
 def failed_of(result):
-    return len(result.failed_final_trials), len(result.final_trials)
+    return len(result.main.failed_runs), len(result.main.runs)
 
 
 def test_the_example_in_the_modules_docstring():
