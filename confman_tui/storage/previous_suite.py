@@ -15,7 +15,7 @@ from confman_tui.results.statistics.repeats import repeated
 from confman_tui.results.suites import Suite, suites_among
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.previous_run import compared_with, manifest_of
-from confman_tui.storage.runs.run_store import RunStore, StoredRun
+from confman_tui.storage.runs.run_store import RunStore
 
 MAX_SUITES_TRIED = 20
 """Of how many suites with the same settings the results are read."""
@@ -74,7 +74,7 @@ def _usable_result(store: RunStore, suite: Suite, scenario: str) -> tuple[Manife
     """Return the scenario's result with all its repeats, unless it is missing, damaged or was disturbed by the user."""
     repeats = [run for run in suite.runs if run.of_scenario == scenario]
     try:
-        results = [StoredRun(run, store.folder / run.id).result() for run in repeats]
+        results = [run.result() for run in store.stored(repeats)]
     except ResultsError:
         return None
     usable = [result for result in results if result is not None and ran_as_planned(result)]

@@ -40,11 +40,9 @@ _STALE_READ_COLUMNS = (
 )
 
 
-def election_document(
-    election: Election, utc_offset_at: float | None = None, names: NodeNames = NO_NAMES
-) -> dict[str, Any]:
-    """Serialize an election. Phases are seconds from its start; the start uses the UTC offset at ``utc_offset_at``."""
-    return {**_election_row(election, utc_offset_at), **election_record(election, names)}
+def election_document(election: Election, names: NodeNames = NO_NAMES) -> dict[str, Any]:
+    """Serialize an election. Phases are seconds from its start."""
+    return {**_election_row(election), **election_record(election, names)}
 
 
 def election_record(election: Election, names: NodeNames) -> dict[str, Any]:
@@ -78,7 +76,7 @@ def outage_document(outage: Outage, names: NodeNames) -> dict[str, Any]:
     }
 
 
-def _election_row(election: Election, utc_offset_at: float | None) -> dict[str, Any]:
+def _election_row(election: Election, utc_offset_at: float | None = None) -> dict[str, Any]:
     document = to_json(replace(election, events=(), diagnosis=None))
     fault = document["fault"] or {"kind": None, "node": None, "by": None}
     document["origin"] = iso(election.origin, "microseconds", utc_offset_at)

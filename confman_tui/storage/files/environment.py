@@ -68,7 +68,6 @@ def _memory_bytes() -> int | None:
         return None
 
 
-@cache
 def _cpu_model() -> str:
     try:
         lines = Path("/proc/cpuinfo").read_text(encoding="utf-8", errors="replace").splitlines()

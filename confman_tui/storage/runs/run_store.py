@@ -62,8 +62,8 @@ class StoredRun:
         """Return a `StoredRun` for each manifest, assuming that its folder is next to this run's folder."""
         return tuple(StoredRun(one, self.folder.parent / one.id) for one in manifests)
 
-    def path(self, suffix: str) -> Path:
-        """Find the file ending in ``suffix`` (``timeline.csv``), or its unfinished ``.part``. Raises ResultsError."""
+    def path_or_none(self, suffix: str) -> Path | None:
+        """Find the file ending in ``suffix`` (``timeline.csv``), or its unfinished ``.part``."""
         names = _file_names(self.folder) or []
         for wanted in (suffix, f"{suffix}.part"):
             with contextlib.suppress(OSError):
@@ -71,7 +71,12 @@ class StoredRun:
                     return self.folder / wanted
             if found := [name for separator in "_-" for name in names if name.endswith(separator + wanted)]:
                 return self.folder / found[0]
-        raise ResultsError(f"{self.folder} holds no {suffix}")
+        return None
+
+    def path(self, suffix: str) -> Path:
+        if (path := self.path_or_none(suffix)) is None:
+            raise ResultsError(f"{self.folder} holds no {suffix}")
+        return path
 
     def result(self) -> ScenarioResult | None:
         """Read the result (for a drill, that of its load); None for a series or an incomplete run."""
@@ -112,12 +117,6 @@ class StoredRun:
             return read_json(path, suffix)
         except INVALID_DOCUMENT_ERRORS as error:
             raise ResultsError(f"{path} is broken") from error
-
-    def path_or_none(self, suffix: str) -> Path | None:
-        try:
-            return self.path(suffix)
-        except ResultsError:
-            return None
 
 
 def read_manifest_with_verdict(folder: Path) -> Manifest:
@@ -230,10 +229,7 @@ class RunStore:
 
     def runs_with_label(self, label: str) -> tuple[StoredRun, ...]:
         """Return the runs with this label, newest first, leaving out copies of another run's folder."""
-        return tuple(
-            self._to_stored_run(one)
-            for one in sorted(without_copies(self.runs(label=label)), key=_start_time_sort_key, reverse=True)
-        )
+        return self.stored(sorted(without_copies(self.runs(label=label)), key=_start_time_sort_key, reverse=True))
 
     def repeats(self, run: StoredRun) -> tuple[StoredRun, ...]:
         """Return all repeats (``--repeat``) of the run, including itself; only the run if it was not repeated."""
@@ -241,11 +237,9 @@ class RunStore:
 
     def steps(self, run: StoredRun) -> tuple[StoredRun, ...]:
         """Return the runs that are the parts of a series, sweep, experiment or hunt; else none."""
-        return (
-            run.siblings(related_runs_in(run.folder.parent).steps(run.manifest))
-            if run.manifest.kind in PARENT_KINDS
-            else ()
-        )
+        if run.manifest.kind not in PARENT_KINDS:
+            return ()
+        return run.siblings(related_runs_in(run.folder.parent).steps(run.manifest))
 
     def set_label(self, id: str, text: str) -> None:
         """Set the label of a run or of all runs of a suite, or remove it if ``text`` is empty. Raises UsageError."""
@@ -286,7 +280,7 @@ class RunStore:
 
     def prune(self, keep: int) -> tuple[str, ...]:
         """Delete the `prunable` runs and return their IDs. Raises ResultsError at the first failure."""
-        return remove_runs([self._to_stored_run(one) for one in self.prunable(keep)])
+        return remove_runs(self.stored(self.prunable(keep)))
 
 
 def _suite_among(runs: Sequence[Manifest], reference: str) -> Suite | None:
@@ -365,17 +359,13 @@ def _start_time_sort_key(run: Manifest) -> tuple[float, str]:
 def remove_runs(runs: Sequence[StoredRun]) -> tuple[str, ...]:
     """Delete the runs' folders and return their IDs. Raises ResultsError at the first failure."""
     for run in runs:
-        _remove_folder(run.folder)
+        try:
+            shutil.rmtree(run.folder)
+        except FileNotFoundError:
+            pass  # another program has already removed it
+        except OSError as error:
+            raise ResultsError(f"{run.folder} can't be removed: {os_error_text(error)}") from error
     return tuple(run.id for run in runs)
-
-
-def _remove_folder(folder: Path) -> None:
-    try:
-        shutil.rmtree(folder)
-    except FileNotFoundError:
-        pass  # another program has already removed it
-    except OSError as error:
-        raise ResultsError(f"{folder} can't be removed: {os_error_text(error)}") from error
 
 
 def is_in_progress(run: Manifest) -> bool:
