@@ -11,7 +11,8 @@ from confman_tui.core.text.log_lines import LogLevel
 from confman_tui.history.example import Example, ExampleKind, ExampleStep, StepKind
 from confman_tui.presentation.building.comparisons import experiment_page
 from confman_tui.presentation.building.hunt_page import hunt_page
-from confman_tui.presentation.commands.report_files import page_of_run, render_pages, report_text
+from confman_tui.presentation.building.saved import saved_page
+from confman_tui.presentation.commands.report_files import render_pages, report_text
 from confman_tui.presentation.printed_summary import brief_text
 from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.hunt.result import HuntResult
@@ -20,6 +21,7 @@ from confman_tui.results.timeline.incidents import first_request_at
 from confman_tui.session.hunt import plan
 from confman_tui.session.hunt.proof import logged_lines
 from confman_tui.storage.files.hunt_json import hunt_document
+from confman_tui.storage.runs.run_data import load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import LATEST, RunStore
 from confman_tui.storage.saved_checks import check_saved
 from confman_tui.wording.verdicts import saved_reason_of
@@ -54,7 +56,7 @@ async def test_a_saved_run_and_its_check_have_the_example(command):
     (findings,) = check_saved(store, store.find(LATEST)).values()
     (example,) = [finding.example for finding in findings if finding.exit_code == 5]
     (name,) = map(NodeNames(example.node_names), example.wrong_nodes)
-    text = brief_text([page_of_run(store, store.find(LATEST))], "--verbose", None)
+    text = brief_text([saved_page(load_with_earlier_repeats(store.find(LATEST)))], "--verbose", None)
     assert text.startswith(f"failed (1 key differs on {name})")
     assert f"Key {rule.key}\n" in text
     assert f"end ✗ {name} has no such key" in text

@@ -18,7 +18,6 @@ from confman_tui.load.run_model.causes import Cause
 from confman_tui.presentation.building.comparisons import comparison_page, experiment_page
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.building.saved import saved_page
-from confman_tui.presentation.commands.report_files import page_of_run
 from confman_tui.presentation.commands.results_only import load
 from confman_tui.presentation.renderers.markdown import render_markdown
 from confman_tui.results.capacity import Capacity, Trial, TrialOutcome
@@ -27,7 +26,7 @@ from confman_tui.results.comparison.experiment import ExperimentResult
 from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import DrillEnded, DrillRound, SeriesKind, ThresholdOutcome, ThresholdState, Trend, Unit
 from confman_tui.results.verdict import label_of, verdict_of
-from confman_tui.storage.runs.run_data import RunData, load_run_data
+from confman_tui.storage.runs.run_data import RunData, load_run_data, load_with_earlier_repeats
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.colours import ThemeStyles
 from tests.support import result_samples as samples
@@ -119,7 +118,9 @@ def stored_pages(tmp_path_factory):
             run = StoredRun(manifest, store.folder / manifest.id)
             experiment = run.experiment()
             pages[folder.name, run.id] = (
-                experiment_page(ExperimentResult(experiment)) if experiment else page_of_run(store, run)
+                experiment_page(ExperimentResult(experiment))
+                if experiment
+                else saved_page(load_with_earlier_repeats(run))
             )
         latest = load(store.output_dir)
         pages |= {(folder.name, one.name): page_of(one) for one in latest.results}

@@ -36,7 +36,6 @@ def command_line(*words: str, output_dir: Path) -> str:
 
 
 def report_command(run: ScenarioResult) -> str:
-    """Return the command that writes the saved run's report."""
     folder = min((Path(file).parent for file in run.files), key=lambda path: len(path.parts), default=None)
     if folder is not None and folder.parent.name == RUNS_FOLDER:
         folder = folder.parents[1]

@@ -49,7 +49,7 @@ def run_compare(settings: Settings) -> tuple[str, int]:
     old, new = sides_of(store, settings.words)
     if settings.json and settings.markdown:
         raise UsageError("--json and --markdown are mutually exclusive")
-    comparisons, problems = compare_all(store, old, new, anyway=settings.anyway)
+    comparisons, problems = compare_all(old, new, anyway=settings.anyway)
     for problem in store.problems:
         _print_error(problem)
     if settings.json:
@@ -85,7 +85,7 @@ def _print_error(text: str) -> None:
 
 
 def compare_all(
-    store: RunStore, old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: bool = False
+    old: Sequence[StoredRun], new: Sequence[StoredRun], *, anyway: bool = False
 ) -> tuple[list[RunComparison], list[str]]:
     """Compare two sets of runs per scenario, with their repeats and steps; with ``anyway``, even if their load differs.
     Returns the comparisons and a message for each set of runs left out. Raises UsageError if nothing is comparable."""
@@ -127,10 +127,8 @@ def _group_by_pair_key(
     searches = {run.id for run in runs if run.manifest.objective}
     for run in runs:
         if run.id not in whole and run.manifest.parent not in searches:
-            whole |= {
-                one.id: one
-                for one in run.siblings(_expand_repeats_and_steps(related_runs_of(run.folder.parent), run.manifest))
-            }
+            parts = _expand_repeats_and_steps(related_runs_of(run.folder.parent), run.manifest)
+            whole |= {part.id: part for part in run.siblings(parts)}
     found: dict[_PairKey, list[StoredRun]] = {}
     numbers: dict[tuple[str, str, int | None], int] = {}
     for run in sorted(whole.values(), key=lambda run: (run.manifest.started, run.id)):
@@ -171,9 +169,8 @@ def sides_of(store: RunStore, args: Sequence[str]) -> tuple[tuple[StoredRun, ...
     for at in range(len(word) - 1):
         if word[at : at + 2] == SIDE_SEPARATOR:
             try:
-                return _find_by_id_or_label(store, word[:at], label_first=True), _find_by_id_or_label(
-                    store, word[at + 2 :], label_first=True
-                )
+                old = _find_by_id_or_label(store, word[:at], label_first=True)
+                return old, _find_by_id_or_label(store, word[at + 2 :], label_first=True)
             except UsageError as error:
                 problems.append(error)
     raise problems[0]

@@ -42,7 +42,7 @@ def run_report(settings: Settings) -> tuple[str, int]:
         runs = (*old, *new)
         if format == JUNIT:
             raise UsageError(f"a comparison is written as {HTML} or {MARKDOWN}; for CI, use `compare --fail-on worse`")
-        comparisons, problems = compare_all(store, old, new, anyway=settings.anyway)
+        comparisons, problems = compare_all(old, new, anyway=settings.anyway)
         text = render_comparison(comparisons, [*problems, *map(str, store.problems)], format)
     else:
         named = (run for word in settings.words for run in _runs_to_report(store, word))

@@ -7,6 +7,7 @@ import os
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
+from typing import TypeVar
 
 from confman_tui.core.errors import ConfmanTuiError, UsageError
 from confman_tui.core.secret import hide_in_output
@@ -36,6 +37,7 @@ from confman_tui.storage.runs.run_store import RunStore, StoredRun
 HTML, MARKDOWN, JUNIT = "html", "markdown", "junit"
 FILE_NAMES = {HTML: "report.html", MARKDOWN: "report.md", JUNIT: "report.xml"}
 STEP_SUMMARY_VARIABLE = "GITHUB_STEP_SUMMARY"
+_Parent = TypeVar("_Parent", Experiment, Hunt)
 
 
 def report_text(
@@ -45,10 +47,9 @@ def report_text(
     settings differ; ``verbose`` adds the diagnostics. Raises ResultsError if a compared run is unreadable."""
     command, pages = _command_and_pages(store, runs)
     if len(runs) > 1 and format != JUNIT:
-        pages = [
-            *filter(None, [comparison_of(store, runs, anyway=anyway) or _overview_of_suite(runs, command)]),
-            *pages,
-        ]
+        overview = comparison_of(runs, anyway=anyway) or _overview_of_suite(runs, command)
+        if overview is not None:
+            pages.insert(0, overview)
     return render_pages(led_by_verdict(command, pages), format, verbose=verbose)
 
 
@@ -59,14 +60,13 @@ def _overview_of_suite(runs: Sequence[StoredRun], command: CommandResult) -> Res
 
 
 def _command_and_pages(store: RunStore, runs: Sequence[StoredRun]) -> tuple[CommandResult, list[ResultPage]]:
-    if (experiment := _only_experiment(runs)) is not None:
+    if (experiment := _only(runs, StoredRun.experiment, "an experiment")) is not None:
         result = ExperimentResult(experiment)
         comparisons = [_with_histograms(one, runs[0].folder.parent) for one in result.comparisons]
         return CommandResult((result,), runs[0].command_findings), [experiment_page(result, comparisons)]
-    if (hunt := _only_hunt(runs)) is not None:
-        return CommandResult((HuntResult(hunt),), runs[0].command_findings), [
-            _hunt_page_with_lanes(store, HuntResult(hunt))
-        ]
+    if (hunt := _only(runs, StoredRun.hunt, "a hunt")) is not None:
+        hunted = HuntResult(hunt)
+        return CommandResult((hunted,), runs[0].command_findings), [_hunt_page_with_lanes(store, hunted)]
     loaded = [load_with_earlier_repeats(run) for run in runs]
     return command_of(loaded), list(map(saved_page, loaded))
 
@@ -77,14 +77,9 @@ def _hunt_page_with_lanes(store: RunStore, result: HuntResult) -> ResultPage:
     if (trial := result.shown_trial) is None or not trial.run_id:
         return page
     try:
-        return replace(page, time_graphs=page_of_run(store, store.find(trial.run_id)).time_graphs)
+        return replace(page, time_graphs=saved_page(load_with_earlier_repeats(store.find(trial.run_id))).time_graphs)
     except UsageError:
         return page
-
-
-def page_of_run(store: RunStore, run: StoredRun) -> ResultPage:
-    """Return the page of a saved run, with its earlier repeats."""
-    return saved_page(load_with_earlier_repeats(run))
 
 
 def render_pages(pages: Sequence[ResultPage], format: str, *, verbose: bool = False) -> str:
@@ -102,23 +97,13 @@ def render_pages(pages: Sequence[ResultPage], format: str, *, verbose: bool = Fa
     return render_html(pages)
 
 
-def _only_experiment(runs: Sequence[StoredRun]) -> Experiment | None:
-    """Return the experiment if that is what ``runs`` holds; raise UsageError if there are other runs beside one."""
+def _only(runs: Sequence[StoredRun], read: Callable[[StoredRun], _Parent | None], noun: str) -> _Parent | None:
+    """Return the experiment or hunt that ``read`` finds in a run; raise UsageError if there are runs beside it."""
     for run in runs:
-        if (experiment := run.experiment()) is not None:
+        if (parent := read(run)) is not None:
             if len(runs) > 1:
-                raise UsageError(f"{run.id} is an experiment, which gets a report of its own: name it alone")
-            return experiment
-    return None
-
-
-def _only_hunt(runs: Sequence[StoredRun]) -> Hunt | None:
-    """Return the hunt if that is what ``runs`` holds; raise UsageError if there are other runs beside one."""
-    for run in runs:
-        if (hunt := run.hunt()) is not None:
-            if len(runs) > 1:
-                raise UsageError(f"{run.id} is a hunt, which gets a report of its own: name it alone")
-            return hunt
+                raise UsageError(f"{run.id} is {noun}, which gets a report of its own: name it alone")
+            return parent
     return None
 
 
@@ -141,7 +126,7 @@ def render_comparison(comparisons: Sequence[RunComparison], problems: Sequence[s
     return render_pages([comparison_page(comparisons, problems)], format)
 
 
-def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = False) -> ResultPage | None:
+def comparison_of(runs: Sequence[StoredRun], *, anyway: bool = False) -> ResultPage | None:
     """Group the runs by label (if labels differ) or else by suite or ``--repeat`` invocation, and compare the first
     group with each other group; None with only one group. ``anyway`` allows comparing runs whose settings differ."""
     by_label = len({run.manifest.label for run in runs}) > 1
@@ -154,7 +139,7 @@ def comparison_of(store: RunStore, runs: Sequence[StoredRun], *, anyway: bool = 
     problems = []
     for other_name, other in others:
         try:
-            compared, left_out = compare_all(store, first, other, anyway=anyway)
+            compared, left_out = compare_all(first, other, anyway=anyway)
         except UsageError as error:
             problems.append(f"{name} and {other_name} are not compared: {error}")
             continue
@@ -249,11 +234,9 @@ class _CommandReports:
         self._store = store
         self._verbose = verbose
         self._formats = dict.fromkeys(formats)
-        self._runs: list[StoredRun] = []
+        self._runs: Sequence[StoredRun] = ()
         with contextlib.suppress(ResultsError):  # without an output folder, the command has failed already
-            self._runs = [
-                StoredRun(run, store.folder / run.id) for run in _runs_of_this_process(store.runs(since=began))
-            ]
+            self._runs = store.stored(_runs_of_this_process(store.runs(since=began)))
 
     def write_all(self) -> None:
         self.written = []

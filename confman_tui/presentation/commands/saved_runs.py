@@ -27,7 +27,7 @@ from confman_tui.storage.runs.run_store import RunStore, remove_runs
 def run_runs(settings: Settings) -> tuple[str, int]:
     """Run a ``runs`` subcommand and return the text for stdout and the exit code. Raises UsageError."""
     verb, *args = settings.words or ("list",)
-    commands: dict[str, Callable[..., tuple[str, int]]] = {
+    commands: dict[str, Callable[..., str]] = {
         "list": _list,
         "show": _show,
         "label": _label,
@@ -41,7 +41,7 @@ def run_runs(settings: Settings) -> tuple[str, int]:
             f"'{one_line(verb, 40)}' is not a command of {PROGRAM} {RUNS}; {hint}here are {ARGUMENT_USAGE[RUNS]}"
         )
     _check_flags(settings, verb)
-    return commands[verb](RunStore(settings.output_dir), settings, args)
+    return commands[verb](RunStore(settings.output_dir), settings, args), EXIT_OK
 
 
 def _check_flags(settings: Settings, action: str) -> None:
@@ -52,29 +52,28 @@ def _check_flags(settings: Settings, action: str) -> None:
                 raise UsageError(f"--{name} can't be used with {PROGRAM} {RUNS} {action}; it belongs to {RUNS} {owner}")
 
 
-def _list(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
+def _list(store: RunStore, settings: Settings, args: Sequence[str]) -> str:
     if args:
         raise UsageError(f"{PROGRAM} {RUNS} list takes no arguments; --scenario, --since and --label choose runs")
-    return list_runs(store, settings), EXIT_OK
+    return list_runs(store, settings)
 
 
-def _show(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
+def _show(store: RunStore, settings: Settings, args: Sequence[str]) -> str:
     if len(args) != 1:
         raise UsageError(f"{PROGRAM} {RUNS} show takes ID, and nothing else")
     if (suite := store.find_suite(args[0])) is not None:
-        text = (
-            suite_details_json(suite) if settings.json else suite_details_text(store, suite, verbose=settings.verbose)
-        )
-        return text, EXIT_OK
+        if settings.json:
+            return suite_details_json(suite)
+        return suite_details_text(store, suite, verbose=settings.verbose)
     run = store.find(args[0])
     if settings.json:
-        return run_details_json(run), EXIT_OK
+        return run_details_json(run)
     steps = [step.manifest for step in store.steps(run)]
     blocks = [run_details_text(run, verbose=settings.verbose)]
-    return "\n\n".join([*blocks, steps_list_text(run.manifest, steps)] if steps else blocks), EXIT_OK
+    return "\n\n".join([*blocks, steps_list_text(run.manifest, steps)] if steps else blocks)
 
 
-def _label(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
+def _label(store: RunStore, settings: Settings, args: Sequence[str]) -> str:
     if len(args) != 2:
         raise UsageError(f'{PROGRAM} {RUNS} label takes ID and TEXT, such as: label 2026-11-24 "before the fix"')
     try:
@@ -83,27 +82,27 @@ def _label(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[st
         raise UsageError(f"the label {error}") from None
     labelled = store.find_suite(args[0]) or store.find(args[0])
     store.set_label(args[0], text)
-    return (f"{labelled.id} is labelled: {text}" if text else f"{labelled.id} has no label"), EXIT_OK
+    return f"{labelled.id} is labelled: {text}" if text else f"{labelled.id} has no label"
 
 
-def _rm(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
+def _rm(store: RunStore, settings: Settings, args: Sequence[str]) -> str:
     if not args:
         raise UsageError(f"{PROGRAM} {RUNS} rm takes the ID of each run to remove")
     chosen = store.select_for_removal(args)
     if not _confirm_removal(settings, tuple(one.id for one in chosen)):
-        return "nothing is removed", EXIT_OK
-    return _removed_text(remove_runs(chosen)), EXIT_OK
+        return "nothing is removed"
+    return _removed_text(remove_runs(chosen))
 
 
-def _prune(store: RunStore, settings: Settings, args: Sequence[str]) -> tuple[str, int]:
+def _prune(store: RunStore, settings: Settings, args: Sequence[str]) -> str:
     if args or settings.keep is None:
         raise UsageError(f"{PROGRAM} {RUNS} prune takes --keep N: how many of the newest runs to keep")
     beyond = tuple(one.id for one in store.prunable(settings.keep))
     if not beyond:
-        return f"nothing to remove: no more than {settings.keep:,} runs are saved", EXIT_OK
+        return f"nothing to remove: no more than {settings.keep:,} runs are saved"
     if not _confirm_removal(settings, beyond):
-        return "nothing is removed", EXIT_OK
-    return _removed_text(store.prune(settings.keep)), EXIT_OK
+        return "nothing is removed"
+    return _removed_text(store.prune(settings.keep))
 
 
 def _confirm_removal(settings: Settings, ids: Sequence[str]) -> bool:

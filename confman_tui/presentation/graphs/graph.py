@@ -117,11 +117,6 @@ class Graph:
         unit = f" · {self.y.unit}{', log' if self.y.log else ''}" if self.y.unit else ""
         return f"{self.title[:1].lower()}{self.title[1:]}{unit}"
 
-    @property
-    def legend(self) -> tuple[tuple[str, str], ...]:
-        """The (colour key, name) of each named line."""
-        return tuple((line.role, line.name) for line in self.lines if line.name)
-
 
 @dataclass(frozen=True, slots=True)
 class Span:

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
-
+from confman_tui.load.run_model.sample import merged_latencies
 from confman_tui.presentation.graphs.graph import Axis, Graph, Line
 from confman_tui.presentation.graphs.of_latency import histogram_graph, percentile_graph
 from confman_tui.results.comparison.metrics import CLIENT_STALL, OVERALL_LATENCIES
@@ -76,6 +75,4 @@ def _bar_graph(comparison: MetricComparison, sides: list[tuple[str, str, Side]])
 
 def _merged_histogram(side: Side) -> dict[int, int]:
     """Merge the histograms of all old or all new runs into request counts keyed by latency in µs."""
-    return dict(
-        sorted(sum((Counter(Latencies.decode(text).buckets) for text in side.histograms), Counter[int]()).items())
-    )
+    return dict(sorted(merged_latencies(Latencies.decode(text).buckets for text in side.histograms).items()))

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import cycle
-from typing import Protocol, TypeVar
+from typing import TypeVar
 
 from confman_tui.history.stream_records import StreamSample
 from confman_tui.load.run_model.causes import CAUSE_TEXT, Cause
 from confman_tui.presentation.graphs.graph import Line, Point
-from confman_tui.results.seconds_bucket import RequestStep
+from confman_tui.results.seconds_bucket import RequestStep, SecondsBucket
 from confman_tui.results.timeline.waits import WaitLog
 
 MAX_GAP_S = 0.5
@@ -22,19 +22,7 @@ _POINTS_PER_AGE_LINE = 16
 _CAUSE_ROLES = {cause: f"cause-{cause.name.lower()}" for cause in Cause}
 
 
-class TimedSample(Protocol):
-    """Something that was measured over a period, such as a second of a run."""
-
-    @property
-    def start(self) -> float:
-        """In seconds since the epoch."""
-
-    @property
-    def end(self) -> float:
-        """In seconds since the epoch."""
-
-
-_S = TypeVar("_S", bound=TimedSample)
+_S = TypeVar("_S", bound=RequestStep | SecondsBucket | StreamSample)
 
 
 def sample_points(samples: Sequence[_S], origin: float, value: Callable[[_S], float | None]) -> list[Point | None]:

@@ -4,7 +4,7 @@ the time in its ``data-t`` attribute."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 from math import inf
@@ -15,7 +15,6 @@ from confman_tui.presentation.graphs.graph import (
     Axis,
     AxisUnit,
     Graph,
-    Lane,
     Line,
     Mark,
     Point,
@@ -189,27 +188,14 @@ def _draw_line(line: Line, graph: Graph, height: float) -> Iterator[Markup]:
         yield tag("circle", tip, fill=tint, cx=point[0], cy=point[1], r=4)
 
 
-def draw_swimlanes(lanes: Swimlanes) -> SvgChart:
-    return draw_lanes(lanes.title, lanes.caption, lanes.rows, lanes.x, lanes.legend, lanes.flags, lanes.marks)
-
-
-def draw_lanes(
-    title: str,
-    caption: str,
-    rows: Sequence[Lane],
-    x: Axis,
-    legend: Mapping[str, str],
-    flags: Sequence[tuple[float, str, str]] = (),
-    marks: Sequence[Mark] = (),
-    left: float = LEFT,
-) -> SvgChart:
-    """Draw swimlanes below the event labels ``flags``, each (time, text, colour key). ``legend`` maps span kinds to
-    their labels; ``left`` is the left margin in SVG user units."""
-    texts, above = _draw_event_labels(flags, x, left)
-    height = above + len(rows) * (_LANE_HEIGHT + _LANE_GAP)
-    inside = [_draw_mark(mark, x, height) for mark in marks]
+def draw_swimlanes(lanes: Swimlanes, left: float = LEFT) -> SvgChart:
+    """``left`` is the left margin in SVG user units."""
+    x = lanes.x
+    texts, above = _draw_event_labels(lanes.flags, x, left)
+    height = above + len(lanes.rows) * (_LANE_HEIGHT + _LANE_GAP)
+    inside = [_draw_mark(mark, x, height) for mark in lanes.marks]
     around: list[Markup] = []
-    for index, lane in enumerate(rows):
+    for index, lane in enumerate(lanes.rows):
         y = above + index * (_LANE_HEIGHT + _LANE_GAP) + _LANE_GAP
         around.append(tag("text", lane.name, x=left - 8, y=TOP + y + 15, text_anchor="end"))
         around.append(
@@ -220,12 +206,12 @@ def draw_lanes(
             inside.append(_span_rect(span, x, y))
             if span.label:
                 texts.append(_draw_span_label(span, next_s, x, left, TOP + y + 15))
-    svg = _assemble_svg(title, x, height, inside, around, left, texts)
-    kinds = {span.kind for lane in rows for span in lane.spans}
-    entries = [(shapes.sample(kind), word) for kind, word in legend.items() if kind in kinds]
-    roles = {mark.role for mark in marks}
+    svg = _assemble_svg(lanes.title, x, height, inside, around, left, texts)
+    kinds = {span.kind for lane in lanes.rows for span in lane.spans}
+    entries = [(shapes.sample(kind), word) for kind, word in lanes.legend.items() if kind in kinds]
+    roles = {mark.role for mark in lanes.marks}
     entries += [(shapes.sample(role, "mark"), role) for role in _NAMED_MARKS if role in roles]
-    return SvgChart(title, caption, tuple(entries), svg)
+    return SvgChart(lanes.title, lanes.caption, tuple(entries), svg)
 
 
 def _span_rect(span: Span, x: Axis, y: float) -> Markup:

@@ -7,8 +7,8 @@ from math import floor, log10
 
 from markupsafe import Markup
 
-from confman_tui.presentation.graphs.graph import Axis, Lane, Span
-from confman_tui.presentation.html.drawing import SvgChart, draw_lanes
+from confman_tui.presentation.graphs.graph import Axis, Lane, Span, Swimlanes
+from confman_tui.presentation.html.drawing import SvgChart, draw_swimlanes
 from confman_tui.presentation.page import Evidence, one_line
 
 _MAX_AXIS_TICKS = 5
@@ -32,4 +32,6 @@ def evidence_chart(check: str, evidence: Evidence) -> SvgChart:
     ticks = [at for at, _ in axis.ticks(_MAX_AXIS_TICKS)]
     named = [(at, f"{at:.{digits}f} s" if evidence.unit == "s" else evidence.time_text(at + zero)) for at in ticks]
     axis = replace(axis, fixed_ticks=tuple(named))
-    return draw_lanes(title, about, rows, axis, {"violation": "violation", "context": "context"}, left=300)
+    return draw_swimlanes(
+        Swimlanes(title, about, rows, axis, {"violation": "violation", "context": "context"}), left=300
+    )

@@ -157,16 +157,6 @@ def winner_name(round_: DrillRound, name_of: NodeNames) -> str:
 def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> Table:
     rows = []
     for round_ in rounds:
-        learner = round_.return_s is not None and round_.votes_s is None
-        role = (
-            UNKNOWN_TEXT
-            if round_.fault is None
-            else "leader"
-            if round_.was_leader
-            else "learner"
-            if learner
-            else "follower"
-        )
         change = "none"
         if (election := round_.election) is not None and not election.stalled:
             change = "transfer" if election.transfer else "election"
@@ -175,7 +165,7 @@ def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> 
             (
                 _round_label(round_),
                 faulted_node_name(round_, name_of),
-                role,
+                _role_text(round_),
                 change,
                 winner_name(round_, name_of),
                 *_metric_cells(round_, _CLIENT_IMPACT_COLUMNS.values()),
@@ -194,6 +184,14 @@ def _rolling_restart_table(rounds: Sequence[DrillRound], name_of: NodeNames) -> 
         optional_columns=("role", "rejoined", "leader change"),
         long_columns=("member", "winner"),
     )
+
+
+def _role_text(round_: DrillRound) -> str:
+    if round_.fault is None:
+        return UNKNOWN_TEXT
+    if round_.was_leader:
+        return "leader"
+    return "learner" if round_.return_s is not None and round_.votes_s is None else "follower"
 
 
 def _round_label(round_: DrillRound) -> str:

@@ -17,6 +17,6 @@ STATUS_GLYPHS = {
 }
 
 
-def finding_line(finding: Finding, scenario: str = "", names: NodeNames = NO_NAMES) -> str:
+def finding_line(finding: Finding, names: NodeNames = NO_NAMES) -> str:
     text = in_present_words(finding_text(finding, names))
-    return one_line(with_check_prefix(text, finding.check, finding.status, scenario), 600)
+    return one_line(with_check_prefix(text, finding.check, finding.status), 600)

@@ -158,16 +158,15 @@ def unfollowed_redirects_note(result: ScenarioResult) -> str:
         return ""
     label = f"{CAUSE_TEXT[Cause.REDIRECTED_AWAY]}: "
     targets = {text.removeprefix(label): n for text, n in texts_of_cause(Cause.REDIRECTED_AWAY, result.outcome).items()}
-    some = "1 request" if count == 1 else f"{count:,} requests"
     most = f", most by {max(targets, key=lambda one: targets[one])}" if targets else ""
-    return f"{some} redirected to none of the nodes and not sent there{most}"
+    return f"{counted(count, 'request')} redirected to none of the nodes and not sent there{most}"
 
 
 def redirect_notes(result: ScenarioResult) -> list[str]:
     outcome = result.outcome
     if not outcome.redirected:
         return []
-    some = "1 request" if outcome.redirected == 1 else f"{outcome.redirected:,} requests"
+    some = counted(outcome.redirected, "request")
     if outcome.redirect_p50_us is None:
         return [f"after a redirect: {some}"]
     cost = f"{milliseconds(outcome.redirect_p50_us)} ms (median), max {milliseconds(outcome.redirect_max_us)} ms"

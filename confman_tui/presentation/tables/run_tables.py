@@ -37,7 +37,7 @@ from confman_tui.results.metrics import further_metric_texts
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.shown_names import NO_NAMES, NodeNames, verification_note
 from confman_tui.results.statistics.noise import relative_margin_text, shown_interval
-from confman_tui.results.statistics.repeats import repetitions_of, spread_by_metric
+from confman_tui.results.statistics.repeats import spread_by_metric
 from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS, threshold_state_text
 from confman_tui.settings.scenarios import Routing
 from confman_tui.settings.values import format_size
@@ -131,17 +131,15 @@ def warmup_comparison_table(result: ScenarioResult) -> Table:
 
 
 def repeats_table(result: ScenarioResult) -> Table:
+    if len(result.repeats) < 2:
+        return NO_TABLE
     rows = [
         (f"run {run.number}{' (stopped)' if run.stopped_early else ''}", *cells, count(run.failures))
-        for run in repetitions_of(result)
+        for run in result.repeats
         for cells in [[format_metric(name, getattr(run, name)) for name in METRIC_LABELS]]
     ]
     heading = ("", *METRIC_LABELS.values(), "failed")
-    return (
-        Table("Repeated runs", heading, rows, optional_columns=("p95 ms", "max ms", "p50 ms"))
-        if len(rows) > 1
-        else NO_TABLE
-    )
+    return Table("Repeated runs", heading, rows, optional_columns=("p95 ms", "max ms", "p50 ms"))
 
 
 def repeat_statistics_table(result: ScenarioResult) -> Table:

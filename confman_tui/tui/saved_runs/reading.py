@@ -102,11 +102,11 @@ def load_suite_comparison(store: RunStore, old: Sequence[StoredRun], new: Sequen
     """Compare two suites, each with the other runs of its label. Raises `UsageError` if no scenario is comparable."""
     before = [repeat for run in old for repeat in _with_repeats(store, run, new[0])]
     after = [repeat for run in new for repeat in _with_repeats(store, run, old[0])]
-    return _compared_suites(store, before, after)
+    return _compared_suites(before, after)
 
 
-def _compared_suites(store: RunStore, old: Sequence[StoredRun], new: Sequence[StoredRun]) -> ComparedSuites:
-    comparisons, problems = compare_all(store, old, new)
+def _compared_suites(old: Sequence[StoredRun], new: Sequence[StoredRun]) -> ComparedSuites:
+    comparisons, problems = compare_all(old, new)
     return ComparedSuites(tuple(comparisons), tuple(problems), (*old, *new))
 
 
@@ -117,7 +117,7 @@ def compare_with_previous_suite(store: RunStore, suite_id: str) -> ComparedSuite
     obstacles = []
     for other in earlier:
         try:
-            return _compared_suites(store, store.stored(other.runs), store.stored(own.runs))
+            return _compared_suites(store.stored(other.runs), store.stored(own.runs))
         except UsageError as error:
             obstacles.append(error)
     if not obstacles:

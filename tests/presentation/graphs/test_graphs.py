@@ -38,7 +38,7 @@ def test_sizes_are_on_a_logarithmic_axis_and_entries_have_a_slope():
     assert axis.position(1024) == pytest.approx(0.5, abs=0.01)
     read, write = series_graphs(result_samples.sweep())
     assert (read.title, write.title) == ("read-1u: latency", "write-1u: latency")
-    assert read.legend[-1] == ("fit", "+0.600 ± 0.000 ms per 1,000 keys")
+    assert (read.lines[-1].role, read.lines[-1].name) == ("fit", "+0.600 ± 0.000 ms per 1,000 keys")
     assert lines(read)["fit"] == pytest.approx([(100, 2.06), (10_000, 8.0)], abs=0.01)
 
 

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from confman_tui.presentation.commands.report_files import write_report
-from confman_tui.presentation.graphs.graph import Axis
-from confman_tui.presentation.html.drawing import draw_lanes
+from confman_tui.presentation.graphs.graph import Axis, Swimlanes
+from confman_tui.presentation.html.drawing import draw_swimlanes
 from confman_tui.storage.runs.run_store import RunStore
 from tests.support.chromium import chromium, program
 from tests.support.needed_programs import missing
@@ -180,7 +180,8 @@ def test_fault_labels_stay_apart_in_the_browser(browser, reports, tmp_path):
     page = reports["one"].read_text()
     faults = [(tenth / 10, "restart 127.0.0.1:6100 (drill)", "fault") for tenth in range(0, 100, 2)]
     group = '<g class="labels">'
-    labels = str(draw_lanes("", "", [], Axis(0, 10), {}, faults).svg).partition(group)[2].removesuffix("</g></svg>")
+    lanes = Swimlanes("", "", [], Axis(0, 10), {}, faults)
+    labels = str(draw_swimlanes(lanes).svg).partition(group)[2].removesuffix("</g></svg>")
     (tmp_path / "crowded.html").write_text(page.replace(group, group + labels, 1))
     browser.open(tmp_path / "crowded.html")
     shown = ".flag[visibility=visible]"
