@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import ClassVar, Self
 
-from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.widgets import Static
 
 from confman_tui.presentation.building.comparisons import experiment_page
 from confman_tui.presentation.page import ResultPage
@@ -18,7 +17,6 @@ from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.comparison.paired import earlier_comparisons
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.experiment.strips import narrowing_intervals, sample_dots
-from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, head_block, remarks_block
 
 _INTERVAL_ROWS = 6
@@ -44,18 +42,17 @@ class ExperimentDialog(ResultDialog):
         Binding("left", "choose_metric(-1)", "Previous metric", show=False, priority=True),
     ]
 
-    def __init__(self, shown: ShownExperiment, title: str, renderer: ChartRenderer) -> None:
-        super().__init__(renderer)
-        self.shown = shown
-        self._title = title
+    def __init__(self, latest: Callable[[], ShownExperiment], title: str, renderer: ChartRenderer) -> None:
+        super().__init__(renderer, title)
+        self._latest = latest
+        self.shown = latest()
         self._chosen: tuple[str, str] | None = None
 
-    def compose(self) -> ComposeResult:
-        with Box(self._title, self.border_keys, wide=True, id="experiment-text"):
-            yield Static(id="verdict", markup=False)
-            yield Static(id="rest", markup=False)
+    def content_version(self) -> object:
+        return self._latest()
 
     def update_content(self) -> None:
+        self.shown = self._latest()
         page = self.shown.page
         load, name = self._chosen_metric()
         self.write("verdict", head_block(replace(page, notes=())))

@@ -6,34 +6,25 @@ from collections.abc import Mapping
 from dataclasses import replace
 from functools import partial
 
-from textual.app import ComposeResult
-from textual.containers import Container
-from textual.widgets import Static
-
 from confman_tui.presentation.graphs.of_rounds import round_graphs
 from confman_tui.presentation.tables.drill_table import recovery_table, rounds_table
 from confman_tui.results.model import DrillRound
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election_bars import bars_on_common_scale
-from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import text_block
 from confman_tui.tui.screens.result_with_elections import ResultWithElections
 from confman_tui.tui.state.steps import ListedStep
 
 
 class RoundDetailsDialog(ResultWithElections):
+    PLACES = ("verdict", "rounds", "graphs")
+
     def __init__(self, step: ListedStep, round_: DrillRound, names: Mapping[str, str], renderer: ChartRenderer) -> None:
-        super().__init__(renderer)
+        super().__init__(renderer, f"drill · {step.name} of {round_.total}")
         self._step = step
         self._round = round_
         self._names = NodeNames(names)
-
-    def compose(self) -> ComposeResult:
-        with Box(f"drill · {self._step.name} of {self._round.total}", self.border_keys, wide=True, id="rounds-text"):
-            yield Static(id="verdict", markup=False)
-            yield Static(id="rounds", markup=False)
-            yield Container(id="graphs")
 
     def update_content(self) -> None:
         round_ = self._round

@@ -2,20 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import ClassVar
 
-from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.widgets import Static
 
 from confman_tui.presentation.building.command_pages import command_pages
-from confman_tui.presentation.page import ResultPage
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
-from confman_tui.tui.experiment.dialog import ExperimentDialog, ShownExperiment
+from confman_tui.tui.experiment.dialog import ExperimentDialog
 from confman_tui.tui.hunt.dialog import HuntDialog
 from confman_tui.tui.keys.border import BorderKeys
-from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import Block, closing_blocks, head_block, text_block
 from confman_tui.tui.screens.result_with_elections import ResultWithElections
 from confman_tui.tui.state.runner_status import StepResult
@@ -28,35 +23,13 @@ _STOP = Binding("s", "app.stop", "Stop", show=False, id="stop")
 class LiveHunt(HuntDialog):
     BINDINGS: ClassVar[list[BindingType]] = [_STOP]
 
-    def __init__(self, latest: Callable[[], ResultPage], renderer: ChartRenderer) -> None:
-        super().__init__(latest(), latest().title, renderer)
-        self._latest = latest
-
-    def content_version(self) -> object:
-        return self._latest()
-
-    def update_content(self) -> None:
-        self.page = self._latest()
-        super().update_content()
-
 
 class LiveExperiment(ExperimentDialog):
     BINDINGS: ClassVar[list[BindingType]] = [_STOP]
 
-    def __init__(self, latest: Callable[[], ShownExperiment], renderer: ChartRenderer) -> None:
-        super().__init__(latest(), latest().page.title, renderer)
-        self._latest = latest
-
     @property
     def border_keys(self) -> BorderKeys:
         return ("← →", "metric"), *super().border_keys
-
-    def content_version(self) -> object:
-        return self._latest()
-
-    def update_content(self) -> None:
-        self.shown = self._latest()
-        super().update_content()
 
 
 class FinishedStepDialog(ResultWithElections):
@@ -65,15 +38,10 @@ class FinishedStepDialog(ResultWithElections):
     BINDINGS: ClassVar[list[BindingType]] = [_STOP]
 
     def __init__(self, step: ListedStep, result: StepResult, renderer: ChartRenderer) -> None:
-        super().__init__(renderer)
+        super().__init__(renderer, step.name)
         self._step = step
         self._result = result
         self._pages = command_pages(result.runs)
-
-    def compose(self) -> ComposeResult:
-        with Box(self._step.name, self.border_keys, wide=True):
-            yield Static(id="verdict", markup=False)
-            yield Static(id="rest", markup=False)
 
     def saved_elections(self) -> UiState:
         runs = self._result.runs

@@ -105,7 +105,7 @@ class ExperimentFollower(RunnerFollower):
     def result_dialog(self, renderer: ChartRenderer) -> ResultDialog:
         if self.status.has_ended:
             self._shown = ShownExperiment.of(self._experiment_runner.result)
-        return LiveExperiment(lambda: self._shown, renderer)
+        return LiveExperiment(lambda: self._shown, self._shown.page.title, renderer)
 
 
 def _column_title(experiment: Experiment, load: MeasuredLoad) -> str:

@@ -102,4 +102,4 @@ class HuntFollower(RunnerFollower):
     def result_dialog(self, renderer: ChartRenderer) -> ResultDialog:
         if self.status.has_ended:
             self._page = self.final_page()
-        return LiveHunt(lambda: self._page, renderer)
+        return LiveHunt(lambda: self._page, self._page.title, renderer)

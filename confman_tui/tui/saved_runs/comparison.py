@@ -7,10 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import ClassVar, cast
 
-from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.containers import Container
-from textual.widgets import Static
 
 from confman_tui.elections.election import Election
 from confman_tui.presentation.building.comparisons import comparison_page
@@ -24,7 +21,7 @@ from confman_tui.tui.election_summary import cause_label
 from confman_tui.tui.keys.border import CLOSE, SCROLL, BorderKeys
 from confman_tui.tui.node_names import address_names
 from confman_tui.tui.saved_runs.reading import ComparedRuns
-from confman_tui.tui.screens.dialog import Box, DialogHost
+from confman_tui.tui.screens.dialog import DialogHost
 from confman_tui.tui.screens.result_dialog import ResultDialog, head_block
 
 MAX_ELECTIONS_PER_SIDE = 6
@@ -32,11 +29,12 @@ MAX_ELECTIONS_PER_SIDE = 6
 
 class ComparisonDialog(ResultDialog):
     BINDINGS: ClassVar[list[BindingType]] = [Binding("o", "report", "Report", show=False)]
+    PLACES = ("verdict", "graphs", "rest")
 
     def __init__(
         self, runs: ComparedRuns, renderer: ChartRenderer, write_report: Callable[[tuple[StoredRun, ...]], None]
     ) -> None:
-        super().__init__(renderer)
+        super().__init__(renderer, runs.comparison.name)
         self._runs = runs
         self._report = write_report
         problems = tuple(problem for run in (*runs.old, *runs.new) for problem in run.problems)
@@ -48,12 +46,6 @@ class ComparisonDialog(ResultDialog):
     def border_keys(self) -> BorderKeys:
         """The keyboard hints shown in the dialog's border."""
         return (("o", "report"), SCROLL, ("c", "copy"), CLOSE)
-
-    def compose(self) -> ComposeResult:
-        with Box(self._runs.comparison.name, self.border_keys, wide=True, id="comparison-text"):
-            yield Static(id="verdict", markup=False)
-            yield Container(id="graphs")
-            yield Static(id="rest", markup=False)
 
     def action_report(self) -> None:
         self._report(self._runs.chosen)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from functools import partial
 from typing import ClassVar
 
 from textual.app import ComposeResult
@@ -41,7 +42,7 @@ class HistoryCallbacks:
 class HistoryScreen(Dialog[None]):
     """The full-screen table of saved runs. Disk work runs on other threads, one task at a time."""
 
-    BINDINGS: ClassVar[list[BindingType]] = [*keys.bindings(), Binding("q,h", "leave", "Close", show=False)]
+    BINDINGS: ClassVar[list[BindingType]] = [*keys.bindings(), Binding("q,h", "dismiss_dialog", "Close", show=False)]
 
     def __init__(self, store: RunStore, renderer: ChartRenderer, callbacks: HistoryCallbacks) -> None:
         super().__init__()
@@ -175,16 +176,10 @@ class HistoryScreen(Dialog[None]):
         if (row := self.table.run_at_cursor) is not None and row.suite is not None:
             self._tasks.open_suite(row.suite)
             return
-        stored = self._run_at_cursor_or_warn()
-        if stored is None or not self._tasks.may_read_or_warn():
-            return
-
-        async def work() -> None:
-            run = await in_daemon_thread(lambda: reading.load_run(stored), "saved run")
-            doing = SavedRunActions(self._tasks.report, self._app_callbacks.start_replay)
-            self.app.push_screen(dialog_for(run, self._renderer, doing))
-
-        self._tasks.start(work(), "open")
+        if (stored := self._run_at_cursor_or_warn()) is not None:
+            actions = SavedRunActions(self._tasks.report, self._app_callbacks.start_replay)
+            dialog_of = partial(dialog_for, renderer=self._renderer, actions=actions)
+            self._tasks.read_and_show(partial(reading.load_run, stored), dialog_of, "open")
 
     def action_steps(self, show: bool | None = None) -> None:
         """Show or hide the runs of the series or suite under the cursor; None toggles."""
@@ -198,16 +193,12 @@ class HistoryScreen(Dialog[None]):
 
     def action_check(self) -> None:
         """Repeat the correctness checks on the saved operation history of the run under the cursor."""
-        stored = self._run_at_cursor_or_warn()
-        if stored is None or not self._tasks.may_read_or_warn():
-            return
-
-        async def work() -> None:
-            checked = await in_daemon_thread(lambda: check_saved(self._store, stored), "check run")
-            names = await in_daemon_thread(lambda: saved_node_names(self._store, stored), "read names")
-            self.app.push_screen(CheckDialog(checked, self._renderer, names))
-
-        self._tasks.start(work(), "open")
+        if (stored := self._run_at_cursor_or_warn()) is not None:
+            self._tasks.read_and_show(
+                lambda: (check_saved(self._store, stored), saved_node_names(self._store, stored)),
+                lambda findings_and_names: CheckDialog(*findings_and_names, self._renderer),
+                "open",
+            )
 
     def action_mark(self) -> None:
         """Add the run under the cursor to the selection, or remove it."""
@@ -326,7 +317,3 @@ class HistoryScreen(Dialog[None]):
             self._update_table()
         else:
             self.dismiss(None)
-
-    def action_leave(self) -> None:
-        """Close the screen, even if a filter is in use."""
-        self.dismiss(None)

@@ -82,7 +82,7 @@ class SavedRunDialog(Dialog[None]):
 
 
 class OpenedScenario(DetailsDialog, SavedRunDialog):
-    """The dialog of a saved scenario: its timeline, graphs and metrics."""
+    """The dialog of a saved scenario or watch: its timeline, graphs and metrics."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("plus,equals_sign", "zoom(True)", "Zoom in", show=False),
@@ -189,10 +189,6 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         timeline.show(self._window.axis(found.span[1]), history)
 
 
-class SavedWatchDialog(OpenedScenario):
-    """The dialog of a saved ``confman-tui watch`` session: its timeline, its elections, and the members' health."""
-
-
 class SavedDrillDialog(RoundsDialog, SavedRunDialog):
     def __init__(self, run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions) -> None:
         super().__init__(initial_ui_state(run), renderer)
@@ -214,7 +210,8 @@ class SavedExperimentDialog(ExperimentDialog, SavedRunDialog):
     def __init__(
         self, run: OpenedRun, experiment: Experiment, renderer: ChartRenderer, actions: SavedRunActions
     ) -> None:
-        super().__init__(ShownExperiment.of(ExperimentResult(experiment)), dialog_title(run.stored.manifest), renderer)
+        shown = ShownExperiment.of(ExperimentResult(experiment))
+        super().__init__(lambda: shown, dialog_title(run.stored.manifest), renderer)
         self.saved_run, self.run_actions = run, actions
 
     @property
@@ -224,7 +221,8 @@ class SavedExperimentDialog(ExperimentDialog, SavedRunDialog):
 
 class SavedHuntDialog(HuntDialog, SavedRunDialog):
     def __init__(self, run: OpenedRun, hunt: Hunt, renderer: ChartRenderer, actions: SavedRunActions) -> None:
-        super().__init__(hunt_page(HuntResult(hunt)), dialog_title(run.stored.manifest), renderer)
+        page = hunt_page(HuntResult(hunt))
+        super().__init__(lambda: page, dialog_title(run.stored.manifest), renderer)
         self.saved_run = run
         self.run_actions = actions
 
@@ -242,7 +240,7 @@ def dialog_for(run: OpenedRun, renderer: ChartRenderer, actions: SavedRunActions
         return SavedDrillDialog(run, renderer, actions)
     if run.series is not None:
         return SavedSeriesDialog(run, renderer, actions)
-    return (SavedWatchDialog if run.stored.manifest.kind == "watch" else OpenedScenario)(run, renderer, actions)
+    return OpenedScenario(run, renderer, actions)
 
 
 def dialog_title(run: Manifest) -> str:

@@ -5,14 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import ClassVar
 
-from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.widgets import Static
 
 from confman_tui.presentation.page import ResultPage
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.keys.border import CLOSE, SCROLL, BorderKeys
-from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import ResultDialog, head_block
 
 
@@ -20,19 +17,13 @@ class SuiteDialog(ResultDialog):
     BINDINGS: ClassVar[list[BindingType]] = [Binding("o", "report", "Report", show=False)]
 
     def __init__(self, title: str, page: ResultPage, renderer: ChartRenderer, write_report: Callable[[], None]) -> None:
-        super().__init__(renderer)
-        self._title = title
+        super().__init__(renderer, title)
         self._page = page
         self._write_report = write_report
 
     @property
     def border_keys(self) -> BorderKeys:
         return (("o", "report"), SCROLL, ("c", "copy"), CLOSE)
-
-    def compose(self) -> ComposeResult:
-        with Box(self._title, self.border_keys, wide=True, id="suite-text"):
-            yield Static(id="verdict", markup=False)
-            yield Static(id="rest", markup=False)
 
     def action_report(self) -> None:
         self._write_report()

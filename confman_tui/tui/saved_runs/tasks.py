@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import ClassVar, cast
+from typing import ClassVar, TypeVar, cast
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
@@ -19,6 +19,7 @@ from confman_tui.core.errors import UsageError
 from confman_tui.core.event_loop import in_daemon_thread
 from confman_tui.presentation.building.comparisons import comparison_page
 from confman_tui.presentation.commands.run_listing import page_of_suite
+from confman_tui.presentation.page import ResultPage
 from confman_tui.results.comparison.model import RunComparison
 from confman_tui.results.suites import Suite
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
@@ -31,6 +32,7 @@ from confman_tui.tui.screens.dialog import Box, Dialog, DialogHost
 from confman_tui.tui.text import clean
 
 _Comparison = RunComparison | reading.ComparedSuites
+_Read = TypeVar("_Read")
 
 
 class ReportPathDialog(Dialog[None]):
@@ -74,17 +76,25 @@ class SavedRunTasks:
 
         self.screen.run_worker(guarded(), group=f"runs {worker_group}", exclusive=True)
 
-    def may_read_or_warn(self) -> bool:
-        reason = self.why_reading_is_blocked()
-        if reason is not None:
+    def read_and_show(self, read: Callable[[], _Read], dialog_of: Callable[[_Read], Dialog[None]], group: str) -> None:
+        """Call ``read`` on a thread, and open the dialog of its result; or say why nothing may be read now."""
+
+        async def work() -> None:
+            found = await in_daemon_thread(read, "saved runs")
+            self.screen.app.push_screen(dialog_of(found))
+
+        if (reason := self.why_reading_is_blocked()) is None:
+            self.start(work(), group)
+        else:
             self.show_toast(reason, "warning")
-        return reason is None
 
     def compare(self, old: StoredRun, new: StoredRun) -> None:
-        self._show_comparison(lambda: reading.load_comparison(self.store, old, new))
+        self.read_and_show(lambda: reading.load_comparison(self.store, old, new), self._comparison_dialog, "compare")
 
     def compare_suites(self, old: Sequence[StoredRun], new: Sequence[StoredRun]) -> None:
-        self._show_comparison(lambda: reading.load_suite_comparison(self.store, old, new))
+        self.read_and_show(
+            lambda: reading.load_suite_comparison(self.store, old, new), self._comparison_dialog, "compare"
+        )
 
     def compare_with_previous(self, run_id: str, *, with_its_suite: bool = False) -> None:
         def load() -> reading.ComparedRuns | reading.ComparedSuites:
@@ -93,30 +103,20 @@ class SavedRunTasks:
                 return reading.compare_with_previous_suite(self.store, run.manifest.suite)
             return reading.load_comparison(self.store, reading.previous_comparable_run(self.store, run), run)
 
-        self._show_comparison(load)
+        self.read_and_show(load, self._comparison_dialog, "compare")
 
-    def _show_comparison(self, load: Callable[[], reading.ComparedRuns | reading.ComparedSuites]) -> None:
-        async def work() -> None:
-            compared = await in_daemon_thread(load, "compare runs")
-            if isinstance(compared, reading.ComparedSuites):
-                page = comparison_page(compared.comparisons, compared.problems)
-                report_all = partial(self.report, compared.runs, compared)
-                self.screen.app.push_screen(SuiteDialog("suites compared", page, self.renderer, report_all))
-            else:
-                report = partial(self.report, comparison=compared.comparison)
-                self.screen.app.push_screen(ComparisonDialog(compared, self.renderer, report))
-
-        if self.may_read_or_warn():
-            self.start(work(), "compare")
+    def _comparison_dialog(self, compared: reading.ComparedRuns | reading.ComparedSuites) -> Dialog[None]:
+        if isinstance(compared, reading.ComparedRuns):
+            return ComparisonDialog(compared, self.renderer, partial(self.report, comparison=compared.comparison))
+        page = comparison_page(compared.comparisons, compared.problems)
+        return SuiteDialog("suites compared", page, self.renderer, partial(self.report, compared.runs, compared))
 
     def open_suite(self, suite: Suite) -> None:
-        async def work() -> None:
-            page = await in_daemon_thread(lambda: page_of_suite(self.store, suite), "saved suite")
+        def dialog_of(page: ResultPage) -> SuiteDialog:
             report = partial(self.report, self.store.stored(suite.last_repeats.values()))
-            self.screen.app.push_screen(SuiteDialog(suite.id, page, self.renderer, report))
+            return SuiteDialog(suite.id, page, self.renderer, report)
 
-        if self.may_read_or_warn():
-            self.start(work(), "open")
+        self.read_and_show(lambda: page_of_suite(self.store, suite), dialog_of, "open")
 
     def report(self, runs: Sequence[StoredRun], comparison: _Comparison | None = None) -> None:
         self._write_report(lambda: runs, comparison)
@@ -133,9 +133,4 @@ class SavedRunTasks:
                 self.store, find_runs(), comparison, verbose=verbose, on_earlier_kept=kept.append
             )
 
-        async def work() -> None:
-            path = await in_daemon_thread(save, "report")
-            self.screen.app.push_screen(ReportPathDialog(path, kept))
-
-        if self.may_read_or_warn():
-            self.start(work(), "report")
+        self.read_and_show(save, lambda path: ReportPathDialog(path, kept), "report")

@@ -24,13 +24,7 @@ from confman_tui.settings.scenarios import DRILL_NAME
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.screens.dialog import Box, DialogHost
-from confman_tui.tui.screens.result_dialog import (
-    Block,
-    closing_blocks,
-    head_block,
-    sections_in,
-    text_block,
-)
+from confman_tui.tui.screens.result_dialog import Block, closing_blocks, head_block, sections_in, text_block
 from confman_tui.tui.screens.result_with_elections import ResultWithElections
 from confman_tui.tui.state.rows import Row
 
@@ -39,10 +33,9 @@ class DetailsDialog(ResultWithElections):
     """Shows a scenario's metrics: of the current run so far, or of the last finished run."""
 
     def __init__(self, row: Row, names: Mapping[str, str], renderer: ChartRenderer, step_name: str = "") -> None:
-        super().__init__(renderer)
+        super().__init__(renderer, " · ".join(filter(None, (step_name, row.name))))
         self._row = row
         self._names = names
-        self._title = " · ".join(filter(None, (step_name, row.name)))
 
     def compose(self) -> ComposeResult:
         with Box(self._title, self.border_keys, wide=True, id="details-text"):

@@ -4,33 +4,27 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from textual.app import ComposeResult
-from textual.widgets import Static
-
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.remarks import finding_remarks
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
-from confman_tui.tui.screens.dialog import Box
 from confman_tui.tui.screens.result_dialog import Block, ResultDialog, remarks_block, text_block
 
 
 class CheckDialog(ResultDialog):
     """Shows the findings of checking saved runs again, as ``confman-tui check`` does."""
 
+    PLACES = ("findings",)
+
     def __init__(
         self,
         findings_by_run_id: Mapping[str, Sequence[Finding]],
+        names_by_run_id: Mapping[str, NodeNames],
         renderer: ChartRenderer,
-        names_by_run_id: Mapping[str, NodeNames] | None = None,
     ) -> None:
-        super().__init__(renderer)
+        super().__init__(renderer, "checked again from the saved history")
         self._findings_by_run_id = findings_by_run_id
-        self._names_by_run_id = names_by_run_id or {}
-
-    def compose(self) -> ComposeResult:
-        with Box("checked again from the saved history", self.border_keys, wide=True, id="check-text"):
-            yield Static(id="findings", markup=False)
+        self._names_by_run_id = names_by_run_id
 
     def update_content(self) -> None:
         blocks: list[Block] = []

@@ -5,9 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import ClassVar
 
-from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.widgets import Static
 
 from confman_tui.presentation.tables.health_tables import (
     health_findings_table,
@@ -16,7 +14,7 @@ from confman_tui.presentation.tables.health_tables import (
     members_table,
 )
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
-from confman_tui.tui.screens.dialog import Box
+from confman_tui.tui.keys.border import BorderKeys
 from confman_tui.tui.screens.result_dialog import ResultDialog, text_block
 from confman_tui.tui.state.ui_state import UiState
 
@@ -28,17 +26,16 @@ class MembersDialog(ResultDialog):
         Binding("m", "dismiss_dialog", "Close", show=False, id="members"),
         Binding("h", "compare_data", "Compare data hashes", show=False),
     ]
+    PLACES = ("health",)
 
-    def __init__(
-        self, state: UiState, renderer: ChartRenderer, compare_data: Callable[[], None] = lambda: None
-    ) -> None:
-        super().__init__(renderer)
+    def __init__(self, state: UiState, renderer: ChartRenderer, compare_data: Callable[[], None]) -> None:
+        super().__init__(renderer, "members and health")
         self._state = state
         self._compare_data = compare_data
 
-    def compose(self) -> ComposeResult:
-        with Box("members and health", (("h", "compare data"), *self.border_keys), wide=True):
-            yield Static(id="health", markup=False)
+    @property
+    def border_keys(self) -> BorderKeys:
+        return ("h", "compare data"), *super().border_keys
 
     def action_compare_data(self) -> None:
         """Request a comparison of the members' data hashes."""

@@ -7,7 +7,9 @@ from dataclasses import replace
 from itertools import chain, repeat
 from typing import ClassVar, cast, get_args
 
+from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
+from textual.containers import Container
 from textual.content import Content
 from textual.events import Resize
 from textual.widgets import Static
@@ -29,14 +31,22 @@ Block = Table | Section | Callable[[int, ThemeStyles], list[Content]]
 
 
 class ResultDialog(Dialog[None]):
-    """Base of dialogs that show a live-updating result. Subclasses compose `Static`s and a ``#graphs`` container."""
+    """Base of dialogs that show a live-updating result. Subclasses name their `PLACES`, and fill them."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("q,enter", "dismiss_dialog", "Close", show=False)]
+    PLACES: ClassVar[Sequence[str]] = ("verdict", "rest")
+    """The IDs of the dialog's parts, from the top down: ``graphs`` is filled by `draw`, any other by `write`."""
 
-    def __init__(self, renderer: ChartRenderer) -> None:
+    def __init__(self, renderer: ChartRenderer, title: str = "") -> None:
         super().__init__()
+        self._title = title
         self._renderer = renderer
         self._last_drawn_inputs: object = None
+
+    def compose(self) -> ComposeResult:
+        with Box(self._title, self.border_keys, wide=True):
+            for place in self.PLACES:
+                yield Container(id=place) if place == "graphs" else Static(id=place, markup=False)
 
     def content_version(self) -> object:
         """Return any value that changes with the shown data. When it changes, `update_content` is called again."""
@@ -90,9 +100,9 @@ class ResultDialog(Dialog[None]):
             widget.show_graph(graph)
 
 
-def text_block(*sentences: tuple[str, Tone], title: str = "") -> Table:
+def text_block(*sentences: tuple[str, Tone]) -> Table:
     """Return (sentence, tone) pairs as a table without headings."""
-    return Table.of_pairs(title, *(("", sentence, tone) for sentence, tone in sentences))
+    return Table.of_pairs("", *(("", sentence, tone) for sentence, tone in sentences))
 
 
 def head_block(page: ResultPage) -> Block:

@@ -6,11 +6,8 @@ from dataclasses import replace
 from functools import partial
 from typing import ClassVar
 
-from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.containers import Container
 from textual.content import Content
-from textual.widgets import Static
 
 from confman_tui.presentation.building.run_pages import drill_page
 from confman_tui.presentation.graphs.of_rounds import round_graphs
@@ -32,17 +29,11 @@ MAX_ROUND_GRAPHS = 10
 
 class RoundsDialog(ResultWithElections):
     BINDINGS: ClassVar[list[BindingType]] = [Binding("v", "dismiss_dialog", "Close", show=False, id="rounds")]
+    PLACES = ("verdict", "rounds", "graphs", "rest")
 
     def __init__(self, state: UiState, renderer: ChartRenderer) -> None:
-        super().__init__(renderer)
+        super().__init__(renderer, "election drill")
         self._state = state
-
-    def compose(self) -> ComposeResult:
-        with Box("election drill", self.border_keys, wide=True, id="rounds-text"):
-            yield Static(id="verdict", markup=False)
-            yield Static(id="rounds", markup=False)
-            yield Container(id="graphs")
-            yield Static(id="rest", markup=False)
 
     def content_version(self) -> object:
         """Return a value that changes when a round or the drill ends, so that the dialog is filled again."""

@@ -4,11 +4,8 @@ from __future__ import annotations
 
 from typing import ClassVar
 
-from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.containers import Container
 from textual.content import Content
-from textual.widgets import Static
 
 from confman_tui.core.text.numbers import milliseconds
 from confman_tui.presentation.building.run_pages import series_page
@@ -28,16 +25,11 @@ class SeriesDialog(ResultDialog):
         Binding("g", "dismiss_dialog", "Close", show=False, id="series"),
         Binding("s", "stop_search", "Stop", show=False, id="stop"),
     ]
+    PLACES = ("verdict", "graphs", "rest")
 
     def __init__(self, state: UiState, renderer: ChartRenderer) -> None:
         super().__init__(renderer)
         self._state = state
-
-    def compose(self) -> ComposeResult:
-        with Box("", self.border_keys, wide=True, id="series-text"):
-            yield Static(id="verdict", markup=False)
-            yield Container(id="graphs")
-            yield Static(id="rest", markup=False)
 
     def content_version(self) -> object:
         """Return a value that changes whenever the dialog must be redrawn."""
