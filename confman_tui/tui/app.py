@@ -193,7 +193,7 @@ class ConfmanApp(
             with self.containing_bugs():
                 self.announce(with_shown_name(event, self.state))
         if self.session_ended:
-            self.close_app()
+            self.exit()
         elif is_urgent:
             self.draw_soon()
         elif has_sample:

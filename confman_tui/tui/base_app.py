@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+from collections.abc import Callable
 from dataclasses import replace
 from enum import Flag, auto
 from pathlib import Path
@@ -21,7 +22,7 @@ from confman_tui.tui.charts.axis import TimeWindow
 from confman_tui.tui.charts.rendering.renderer_client import ChartRenderer
 from confman_tui.tui.election.screen import ElectionScreen
 from confman_tui.tui.guards.app import GuardedApp
-from confman_tui.tui.keys.availability import KeyContext
+from confman_tui.tui.keys.availability import KeyContext, why_unavailable
 from confman_tui.tui.keys.hints import KeyHint, available_key_hints
 from confman_tui.tui.keys.keymap import check_keymap, leaving_keys_to
 from confman_tui.tui.keys.table import DASHBOARD_KEYS, RUN_ACTION_PREFIX, KeyTable, with_locustfiles
@@ -29,6 +30,7 @@ from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import Mailbox
 from confman_tui.tui.nodes.screen import NodeScreen
 from confman_tui.tui.screens.dashboard import Dashboard
+from confman_tui.tui.screens.dialog import Dialog, Result
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.state.ui_state import UiState, initial_state
@@ -147,7 +149,18 @@ class BaseApp(GuardedApp):
         return self.KEY_TABLE.shown_key(action, self.options.keymap)
 
     def key_hints(self) -> tuple[KeyHint, ...]:
-        return available_key_hints(self.key_context(), self.options.keymap, self.KEY_TABLE)
+        return available_key_hints(self.key_context(), self.options.keymap, self.KEY_TABLE, self.why_unavailable_in)
+
+    def why_unavailable(self, action: str) -> str | None:
+        """Return why the action with this ID is not possible now, or None if it is."""
+        return self.why_unavailable_in(action, self.key_context())
+
+    def why_unavailable_in(self, action: str, context: KeyContext) -> str | None:
+        return why_unavailable(action, context)
+
+    def ask(self, dialog: Dialog[Result], on_answer: Callable[[Result], object]) -> None:
+        """Open a form or a list of choices, and call ``on_answer`` unless the user cancels it."""
+        self.push_screen(dialog, lambda answer: None if answer is None else on_answer(answer))
 
     def toast(self, text: str, severity: SeverityLevel = "information") -> None:
         self.notify(clean(text, 300), severity=severity, timeout=5, markup=False)

@@ -46,7 +46,7 @@ async def _rounds(board):
 
 async def _details(board):
     await board.play(screen_story.election_run(START))
-    board.app.show_details("write-10u")
+    board.app.open_row(board.app.state.row("write-10u"))
 
 
 async def _quit(board):

@@ -126,7 +126,7 @@ async def test_the_details_say_why_and_the_means(tmp_path):
         now = board.clock.now
         result = replace(screen_story.result("read-10u", 10, now, now + 15), generator=USE, generator_bound=BOUND)
         await board.emit(*started(now), ScenarioEnded(result))
-        board.app.show_details("read-10u")
+        board.app.open_row(board.app.state.row("read-10u"))
         await until(lambda: "Generator and nodes" in board.text(), "the dialog")
         await board.pilot.pause()
         words = " ".join(board.text().split())
@@ -144,7 +144,7 @@ async def test_the_details_of_a_run_that_goes_on_give_the_last_second(tmp_path):
         now = board.clock.now
         late = second(now, engine_cpu=0.44, in_flight=7, oldest_in_flight_s=1.25, worker_cpu={"worker-1": 0.5})
         await board.emit(*started(now), late)
-        board.app.show_details("read-10u")
+        board.app.open_row(board.app.state.row("read-10u"))
         await until(lambda: "Generator, last second" in board.text(), "the dialog")
         words = " ".join(board.text().split())
         for part in (

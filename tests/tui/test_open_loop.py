@@ -110,7 +110,7 @@ async def test_both_p99_are_seen_while_it_runs(size, tmp_path):
 async def test_the_details_show_both_while_it_runs_and_afterwards(tmp_path):
     async with open_screen(tmp_path) as board:
         await running(board, waiting=7)
-        board.app.show_details("write-10u")
+        board.app.open_row(board.app.state.row("write-10u"))
         await board.pilot.pause()
         assert isinstance(board.app.screen, DetailsDialog)
         text = board.text()
@@ -140,7 +140,7 @@ async def test_the_details_show_both_while_it_runs_and_afterwards(tmp_path):
             ScenarioEnded(replace(done, outcome=outcome, rate=500.0, rate_changes=(RateChange(3.0, 550.0),)))
         )
         assert any("45 never sent" in line.text for line in board.app.state.log.lines)
-        board.app.show_details("write-10u")
+        board.app.open_row(board.app.state.row("write-10u"))
         await board.pilot.pause()
         assert re.search(r"p99 +120 +12\.3 ", board.text()), "from when it was due, and from when it was sent"
         await board.press("c")

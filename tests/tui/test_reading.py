@@ -203,7 +203,7 @@ async def test_the_details_lead_to_their_elections(tmp_path):
         assert row.result is not None
         measured = board.app.state.elections[-1]
         row.result = replace(row.result, elections=(measured,))
-        board.app.show_details("write-1u")
+        board.app.open_row(board.app.state.row("write-1u"))
         await board.pilot.pause()
         await board.drawn()
         assert "W elections" in board.text()

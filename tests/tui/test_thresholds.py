@@ -126,7 +126,7 @@ async def test_after_the_run_the_row_stays_and_the_verdict_counts_them(tmp_path)
 async def test_the_details_show_thresholds_during_and_after_the_run(tmp_path):
     async with open_screen(tmp_path) as board:
         await running(board, SLOW, WINDOW)
-        board.app.show_details("write-10u")
+        board.app.open_row(board.app.state.row("write-10u"))
         await board.pilot.pause()
         text = " ".join(board.text().split())
         assert "Thresholds" in text
@@ -135,7 +135,7 @@ async def test_the_details_show_thresholds_during_and_after_the_run(tmp_path):
         result = replace(screen_story.result("write-10u", 10, START, START + 15), thresholds=(SLOW, UNKNOWN))
         await board.emit(ScenarioEnded(result), PhaseChanged(Phase.IDLE, START + 16))
         await board.press("escape")
-        board.app.show_details("write-10u")
+        board.app.open_row(board.app.state.row("write-10u"))
         await board.pilot.pause()
         text = " ".join(board.text().split())
         assert "✗ threshold lost.count==0 is unknown: no writes" in text

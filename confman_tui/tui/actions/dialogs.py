@@ -12,11 +12,9 @@ from textual.markup import escape
 from textual.theme import ThemeProvider
 
 from confman_tui.results.model import DrillRound, ScenarioResult
-from confman_tui.settings import Settings
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.failures.dialog import FailuresDialog
-from confman_tui.tui.keys.availability import why_unavailable
 from confman_tui.tui.keys.search import match_score
 from confman_tui.tui.keys.table import RUN_ACTION_PREFIX, Action
 from confman_tui.tui.nodes.screen import NodeScreen
@@ -40,21 +38,16 @@ class DialogActions(BaseApp):
         config = self.state.config
         current = config.tier if config is not None else ""
 
-        def on_chosen(tier: str | None) -> None:
-            if tier is not None and tier != current:
+        def on_chosen(tier: str) -> None:
+            if tier != current:
                 self.session.choose_tier(tier)
 
-        self.push_screen(TierDialog(current), on_chosen)
+        self.ask(TierDialog(current), on_chosen)
 
     def action_overrides(self) -> None:
         """Open the form for the next runs' settings (users, rate, duration and others)."""
         assert self.state.config is not None
-
-        def on_chosen(chosen: Settings | None) -> None:
-            if chosen is not None:
-                self.session.configure(chosen)
-
-        self.push_screen(OverridesDialog(self.state.config), on_chosen)
+        self.ask(OverridesDialog(self.state.config), self.session.configure)
 
     def action_series(self) -> None:
         """Open the results of the current or last series of runs (such as a sweep or a capacity search)."""
@@ -79,21 +72,17 @@ class DialogActions(BaseApp):
         if isinstance(row, ListedStep):
             self.open_step(row)
         elif row is not None:
-            self._open_row(row)
+            self.open_row(row)
 
     def open_step(self, step: ListedStep) -> None:
         if isinstance(step.result, DrillRound):
             self.push_screen(RoundDetailsDialog(step, step.result, self.state.known_names, self.renderer))
         elif isinstance(step.result, ScenarioResult):
-            self._open_row(row_of_result(step.result), ": ".join(filter(None, (step.name, step.summary))))
+            self.open_row(row_of_result(step.result), ": ".join(filter(None, (step.name, step.summary))))
         elif step.is_running and (row := self.state.running_row) is not None:
-            self._open_row(row, step.name if row is self.state.step_row else "")
+            self.open_row(row, step.name if row is self.state.step_row else "")
 
-    def show_details(self, scenario: str) -> None:
-        if (row := self.state.row(scenario)) is not None:
-            self._open_row(row)
-
-    def _open_row(self, row: Row, step_name: str = "") -> None:
+    def open_row(self, row: Row, step_name: str = "") -> None:
         dialog = DetailsDialog if self.state.is_replay else SessionDetailsDialog
         self.push_screen(dialog(row, self.state.known_names, self.renderer, step_name))
 
@@ -112,10 +101,6 @@ class DialogActions(BaseApp):
                 first_steps=first_steps_of(self.state),
             )
         )
-
-    def why_unavailable(self, action: str) -> str | None:
-        """Return why the action with this ID is not possible now, or None if it is."""
-        return why_unavailable(action, self.key_context())
 
     def action_manual(self) -> None:
         """Replace the help dialog by the manual; refused while this process generates load, to save CPU."""

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, TypeVar
+from typing import TypeVar
 
 from confman_tui.core.event_loop import in_daemon_thread
+from confman_tui.core.text.numbers import counted
 from confman_tui.faults.control import FaultRefusedError
+from confman_tui.faults.injector import FaultPlan
 from confman_tui.settings.faults.kinds import POWER_CUT, ROLLING_RESTART, UNDONE_BY, FaultKind
 from confman_tui.settings.faults.schedule import ALL
 from confman_tui.tui.base_app import BaseApp
@@ -17,9 +19,6 @@ from confman_tui.tui.nodes.faults import NodeFaultDialog, fault_offers
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.fault import FaultDialog, PartitionDialog
 from confman_tui.tui.screens.forms import DrillDialog
-
-if TYPE_CHECKING:
-    from confman_tui.faults.injector import FaultPlan
 
 _Preview = TypeVar("_Preview")
 _RESTART_TEXT = "There is no --restart-cmd, so this would run:"
@@ -53,23 +52,17 @@ class FaultActions(BaseApp):
         if not offers:
             self.toast(f"No fault can be injected on {name} now, and none of ours is left to undo.", "warning")
             return
-        dialog = NodeFaultDialog(name, offers)
-        self.push_screen(dialog, lambda offer: self._inject_fault(offer.kind, *offer.nodes) if offer else None)
+        self.ask(NodeFaultDialog(name, offers), lambda offer: self._inject_fault(offer.kind, *offer.nodes))
 
     def _choose_follower_and_fault(self) -> None:
-        offers = [(node, kind) for node in followers(self.state) for kind in applicable_faults(self.state, node)]
-
-        def on_chosen(offer: tuple[str, FaultKind] | None) -> None:
-            if offer is not None:
-                self._inject_fault(offer[1], offer[0])
-
-        self.push_screen(FaultDialog(tuple(offers), dict(self.state.names)), on_chosen)
+        offers = [(kind, node) for node in followers(self.state) for kind in applicable_faults(self.state, node)]
+        self.ask(FaultDialog(tuple(offers), dict(self.state.names)), lambda offer: self._inject_fault(*offer))
 
     def action_partition(self) -> None:
         """Let the user choose two nodes, and cut the link between them."""
         assert self.state.view is not None
         dialog = PartitionDialog(self.state.view.responding, self.state.view.leader, self.state.names)
-        self.push_screen(dialog, lambda link: self._inject_fault(FaultKind.PARTITION, *link) if link else None)
+        self.ask(dialog, lambda link: self._inject_fault(FaultKind.PARTITION, *link))
 
     def action_power_cut(self) -> None:
         cut = partial(self.session.cause_fault, FaultKind.KILL, ALL)
@@ -105,16 +98,15 @@ class FaultActions(BaseApp):
         if self.state.config.demo:
             kinds.append(POWER_CUT)
 
-        def on_chosen(plan: tuple[str, int] | None) -> None:
-            if plan is not None:
-                self.drill_plan = plan
-                self._begin_drill(*plan)
+        def on_chosen(plan: tuple[str, int]) -> None:
+            self.drill_plan = plan
+            self._begin_drill(*plan)
 
-        self.push_screen(DrillDialog(tuple(kinds), *self.drill_plan), on_chosen)
+        self.ask(DrillDialog(tuple(kinds), *self.drill_plan), on_chosen)
 
     def _begin_drill(self, kind: str, rounds: int) -> None:
         begin = partial(self.session.drill, kind, rounds)
-        times = "1 round" if rounds == 1 else f"{rounds} rounds"
+        times = counted(rounds, "round", grouped=False)
         what = f"{times} under write load: {kind} the leader, wait for the next, bring the node back"
         if kind == ROLLING_RESTART:
             what = "Under write load: stop and restart every member, one at a time, the leader last"

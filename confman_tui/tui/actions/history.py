@@ -1,5 +1,4 @@
-"""Actions that open the run history, compare, and replay a saved run in a child process that takes over the terminal.
-They import the storage only when they need it, so that the first frame does not wait for it."""
+"""Actions that open the run history, compare, and replay a saved run in a child process that takes over the terminal."""
 
 from __future__ import annotations
 
@@ -14,12 +13,14 @@ from textual.app import App, SuspendNotSupported
 
 from confman_tui.core.child_process.start import child_environment
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK
+from confman_tui.storage.files.output_folder import ResultsError
+from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
+from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.keys.availability import why_history_unavailable
 from confman_tui.tui.run_details.session_dialogs import ComparisonRequested, ReportRequested
 
 if TYPE_CHECKING:
-    from confman_tui.storage.runs.run_store import RunStore, StoredRun
     from confman_tui.tui.saved_runs.tasks import SavedRunTasks
 
 _TERMINATE_TIMEOUT_S = 2.0
@@ -34,7 +35,7 @@ class HistoryActions(BaseApp):
 
         self.clear_notifications()  # toasts would cover its first rows
         host = HistoryCallbacks(self.toast, lambda: why_history_unavailable(self.state), self._start_replay)
-        self.push_screen(HistoryScreen(self._run_store(), self.renderer, host))
+        self.push_screen(HistoryScreen(RunStore(self.options.output_dir), self.renderer, host))
 
     def action_compare(self) -> None:
         """Compare the selected or last run with the previous one; a suite's run stands for its whole suite."""
@@ -59,18 +60,10 @@ class HistoryActions(BaseApp):
     def _saved_run_tasks(self) -> SavedRunTasks:
         from confman_tui.tui.saved_runs.tasks import SavedRunTasks  # slow to import
 
-        store = self._run_store()
+        store = RunStore(self.options.output_dir)
         return SavedRunTasks(self.screen, store, self.renderer, self.toast, lambda: why_history_unavailable(self.state))
 
-    def _run_store(self) -> RunStore:
-        from confman_tui.storage.runs.run_store import RunStore
-
-        return RunStore(self.options.output_dir)
-
     def _start_replay(self, run: StoredRun) -> None:
-        from confman_tui.storage.files.output_folder import ResultsError
-        from confman_tui.storage.runs.run_folder import EVENT_LOG_NAME
-
         reason = why_history_unavailable(self.state)
         if reason is not None:
             self.toast(reason, "warning")

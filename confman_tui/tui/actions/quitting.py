@@ -27,6 +27,7 @@ from confman_tui.tui.base_app import BaseApp
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.screens.confirm import ConfirmDialog
 from confman_tui.tui.screens.dialog import Dialog
+from confman_tui.tui.screens.endpoints import EndpointsForm
 from confman_tui.tui.screens.forms import ExperimentForm, HuntForm
 from confman_tui.tui.start_options import UiOptions
 from confman_tui.tui.text import clean
@@ -113,30 +114,27 @@ class QuitActions(BaseApp):
 
     def action_experiment(self) -> None:
         if self.options.plan_experiment is not None:
-            self.push_screen(ExperimentForm(self.options.plan_experiment, self.options.launch), self._make_way_for)
+            self.ask(ExperimentForm(self.options.plan_experiment, self.options.launch), self._make_way_for)
 
     def action_hunt(self) -> None:
         if self.options.plan_hunt is not None:
-            self.push_screen(HuntForm(self.options.plan_hunt, self.options.launch), self._make_way_for)
+            self.ask(HuntForm(self.options.plan_hunt, self.options.launch), self._make_way_for)
 
-    def _make_way_for(self, plan: ExperimentPlan | HuntPlan | None) -> None:
+    def _make_way_for(self, plan: ExperimentPlan | HuntPlan) -> None:
         """End the session, so that no other cluster or poll disturbs the plan's runs."""
-        if plan is not None:
-            self.requested_stage = plan
-            self.state.ends_only_session = True
-            self.begin_quit()
+        self.requested_stage = plan
+        self.state.ends_only_session = True
+        self.begin_quit()
 
     def ask_for_endpoints(self) -> None:
         """Open the form. Other endpoints get a new session, so that nothing of the old ones carries over."""
-        from confman_tui.tui.screens.endpoints import EndpointsForm  # imports the clients
 
-        def on_chosen(settings: Settings | None) -> None:
-            if settings is not None:
-                self.requested_stage = OtherEndpoints(settings)
-                self.begin_quit()
+        def on_chosen(settings: Settings) -> None:
+            self.requested_stage = OtherEndpoints(settings)
+            self.begin_quit()
 
         if self.options.cluster_settings is not None:
-            self.push_screen(EndpointsForm(self.options.cluster_settings), on_chosen)
+            self.ask(EndpointsForm(self.options.cluster_settings), on_chosen)
 
     def begin_quit(self) -> None:
         """Ask the session to finish its checks, clean up and end, and return to the dashboard meanwhile."""
@@ -168,10 +166,6 @@ class QuitActions(BaseApp):
         """Close the TUI without waiting for the session's cleanup."""
         self.quit_without_waiting = True
         self.skipped_cleanup = self.session.leftover_data_text()
-        self.close_app()
-
-    def close_app(self) -> None:
-        """Exit the Textual app: the last step of quitting."""
         self.exit()
 
     def findings(self) -> list[Finding]:

@@ -41,11 +41,7 @@ class RunActions(BaseApp):
         presets = [preset for preset in scenarios.PRESETS if preset.name not in self.state.unsupported]
         choices = tuple((f"{preset.name:<12}{preset.workload.mix_text}", preset.name) for preset in presets)
         dialog = ChoiceDialog("run a preset", "--workload FILE runs your own mix.", choices)
-        self.push_screen(dialog, self._run_scenario)
-
-    def _run_scenario(self, name: str | None) -> None:
-        if name is not None:
-            self.action_run(name)
+        self.ask(dialog, self.action_run)
 
     def action_stop(self) -> None:
         if self.quit_started_at is None:
@@ -70,11 +66,10 @@ class RunActions(BaseApp):
     def action_capacity(self) -> None:
         """Open the form that starts a search for the highest request rate that meets the thresholds."""
 
-        def on_chosen(choice: CapacityChoice | None) -> None:
-            if choice is not None:
-                self.last_capacity_choice = choice
-                self.session.find_capacity(*choice)
-                self.window.go_live()
+        def on_chosen(choice: CapacityChoice) -> None:
+            self.last_capacity_choice = choice
+            self.session.find_capacity(*choice)
+            self.window.go_live()
 
         options, own = self.options, self.options.workload
         # At a fixed rate, scenarios that differ only in users or think time are the same.
@@ -82,18 +77,17 @@ class RunActions(BaseApp):
         distinct = [one for one in (*CATALOGUE, *scenarios.PRESETS) if one.users > 1 and one.name not in left_out]
         offered = distinct if own is None else [*(one for one in distinct if one.name != own.name), own]
         first = CapacityChoice(own.name if own else CAPACITY_SCENARIO, options.thresholds, options.trial_s)
-        self.push_screen(CapacityDialog(offered, self.last_capacity_choice or first, options.max_rate), on_chosen)
+        self.ask(CapacityDialog(offered, self.last_capacity_choice or first, options.max_rate), on_chosen)
 
     def action_sweep(self) -> None:
         """Prompt for key counts, and benchmark the cluster at each count in turn."""
 
-        def on_chosen(sizes: tuple[int, ...] | None) -> None:
-            if sizes is not None:
-                self.sweep_sizes = sizes
-                self.session.sweep(sizes)
-                self.window.go_live()
+        def on_chosen(sizes: tuple[int, ...]) -> None:
+            self.sweep_sizes = sizes
+            self.session.sweep(sizes)
+            self.window.go_live()
 
-        self.push_screen(SweepDialog(self.sweep_sizes, self._seeded_keys_text()), on_chosen)
+        self.ask(SweepDialog(self.sweep_sizes, self._seeded_keys_text()), on_chosen)
 
     def _seeded_keys_text(self) -> str:
         config = self.state.config
@@ -119,7 +113,7 @@ class RunActions(BaseApp):
         runs = [action for action in self.KEY_TABLE.actions if action.id.startswith(RUN_ACTION_PREFIX)]
         runs = [run for run in runs if run.id.removeprefix(RUN_ACTION_PREFIX) not in self.state.unsupported]
         choices = [(f"{self.shown_key(run.id)}  {run.help}", run.id.removeprefix(RUN_ACTION_PREFIX)) for run in runs]
-        self.push_screen(ChoiceDialog("run", "", tuple(choices)), self._run_scenario)
+        self.ask(ChoiceDialog("run", "", tuple(choices)), self.action_run)
 
     def action_leftovers(self) -> None:
         """Remove the data that an earlier run did not clean up."""

@@ -9,14 +9,12 @@ from typing import ClassVar
 from textual.binding import BindingType
 
 from confman_tui.core.clock import Clock, now
-from confman_tui.core.errors import EXIT_OK
-from confman_tui.results.command import CommandResult
 from confman_tui.session.event_log.replay import RecordedEvents, ReplayClock, ReplaySession
 from confman_tui.session.events import Event, GeneratorLimitReached, LateWritesFound, NoticeGiven, VerificationEnded
 from confman_tui.tui.app import ConfmanApp, bindings
 from confman_tui.tui.base_app import Panes
-from confman_tui.tui.keys.availability import KeyContext, why_unavailable
-from confman_tui.tui.keys.hints import KeyHint, available_key_hints
+from confman_tui.tui.keys.availability import KeyContext
+from confman_tui.tui.keys.hints import KeyHint
 from confman_tui.tui.keys.table import KeyTable
 from confman_tui.tui.lag import LagMeter
 from confman_tui.tui.mailbox import EventsArrived
@@ -138,11 +136,7 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
 
     # -- keys -------------------------------------------------------------------------------------------------------
 
-    def why_unavailable(self, action: str) -> str | None:
-        """Return why the key action with this ID can't be used now; None if it can."""
-        return self._why_unavailable_in(action, self.key_context())
-
-    def _why_unavailable_in(self, action: str, context: KeyContext) -> str | None:
+    def why_unavailable_in(self, action: str, context: KeyContext) -> str | None:
         match action:
             case "replay.next" if self._adjacent_election(1) is None:
                 return "No election begins after this moment."
@@ -158,10 +152,10 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
                 return "It has not run yet."
             case _ if action.startswith("replay."):
                 return None
-        return why_unavailable(action, context)
+        return super().why_unavailable_in(action, context)
 
     def key_hints(self) -> tuple[KeyHint, ...]:
-        found = available_key_hints(self.key_context(), self.options.keymap, self.KEY_TABLE, self._why_unavailable_in)
+        found = super().key_hints()
         going = "restart" if self.clock.ended else "resume" if self.clock.paused else "pause"
         return tuple(replace(hint, label=going) if hint.action == "replay.pause" else hint for hint in found)
 
@@ -220,11 +214,4 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         self.begin_quit()
 
     def begin_quit(self) -> None:
-        self.close_app()
-
-    def close_app(self) -> None:
-        """Close the app; recorded results don't affect the exit code."""
-        self.exit(EXIT_OK if self.signal_exit_code is None else self.signal_exit_code)
-
-    def exit_message(self, summarized: CommandResult, *, has_verdict: bool = False) -> str:
-        return ""
+        self.exit()

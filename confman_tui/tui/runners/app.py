@@ -19,8 +19,7 @@ from confman_tui.session.events import Event, Sink
 from confman_tui.session.experiment.fresh_run import StoppableRunner
 from confman_tui.tui.app import ConfmanApp
 from confman_tui.tui.base_app import Panes
-from confman_tui.tui.keys.availability import LOAD_AND_FAULT_ACTIONS, KeyContext, why_unavailable
-from confman_tui.tui.keys.hints import KeyHint, available_key_hints
+from confman_tui.tui.keys.availability import LOAD_AND_FAULT_ACTIONS, KeyContext
 from confman_tui.tui.mailbox import EventsArrived
 from confman_tui.tui.runners.dialogs import FinishedStepDialog, LiveExperiment, LiveHunt
 from confman_tui.tui.runners.follower import RunnerAdvanced, RunnerFollower
@@ -82,13 +81,7 @@ class AppWithRunner(ConfmanApp):
         state.steps = self.follower.steps
         return state
 
-    def why_unavailable(self, action: str) -> str | None:
-        return self._why_unavailable_in(action, self.key_context())
-
-    def key_hints(self) -> tuple[KeyHint, ...]:
-        return available_key_hints(self.key_context(), self.options.keymap, self.KEY_TABLE, self._why_unavailable_in)
-
-    def _why_unavailable_in(self, action: str, context: KeyContext) -> str | None:
+    def why_unavailable_in(self, action: str, context: KeyContext) -> str | None:
         state = context.state
         selected = context.selected_row
         if action == "failures" and isinstance(selected, ListedStep) and isinstance(selected.result, StepResult):
@@ -100,7 +93,7 @@ class AppWithRunner(ConfmanApp):
                 return None
             if action in _NOT_BESIDE_A_RUNNER:
                 return f"Not during the {self.follower.status.name}; {self.shown_key('stop')} stops it."
-        return why_unavailable(action, context)
+        return super().why_unavailable_in(action, context)
 
     def _shows_runners_result(self, context: KeyContext) -> bool:
         """Return whether the key for rounds opens the runner's result, and not that of a drill."""
@@ -185,7 +178,7 @@ class RunnerApp(AppWithRunner):
             self.drop_typed_ahead()
 
     def on_runner_ended(self) -> None:
-        self.close_app()
+        self.exit()
 
     @property
     def session_ended(self) -> bool:

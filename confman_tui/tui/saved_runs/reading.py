@@ -9,6 +9,7 @@ from threading import Event as Stop
 
 from confman_tui.core.errors import UsageError
 from confman_tui.presentation.commands.compare import compare_all
+from confman_tui.presentation.commands.report_files import HTML, render_comparison, report_text, save_report_text
 from confman_tui.results.comparison.compare import compare_runs
 from confman_tui.results.comparison.model import NotComparableError, RunComparison
 from confman_tui.results.latencies import Latencies
@@ -196,9 +197,6 @@ def save_report(
     on_earlier_kept: Callable[[Path], None] | None = None,
 ) -> Path:
     """Write a report of the runs, or of their comparison, and return its path. May raise `ResultsError`."""
-    # imported here, so that only reports wait for it
-    from confman_tui.presentation.commands.report_files import HTML, render_comparison, report_text, save_report_text
-
     if comparison is None:
         text = report_text(store, runs, HTML, verbose=verbose)
     elif isinstance(comparison, ComparedSuites):

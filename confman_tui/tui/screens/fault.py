@@ -16,13 +16,13 @@ FAULT_DESCRIPTIONS: dict[str, str] = {
 }
 
 
-class FaultDialog(ChoiceDialog[tuple[str, FaultKind]]):
-    """Offers faults for followers, and returns the chosen (node, kind)."""
+class FaultDialog(ChoiceDialog[tuple[FaultKind, str]]):
+    """Offers faults for followers, and returns the chosen (kind, node)."""
 
-    def __init__(self, node_faults: tuple[tuple[str, FaultKind], ...], names: Mapping[str, str]) -> None:
+    def __init__(self, node_faults: tuple[tuple[FaultKind, str], ...], names: Mapping[str, str]) -> None:
         choices = tuple(
-            (f"{kind.value:<8} {name_of(node, names)}  {FAULT_DESCRIPTIONS[kind]}", (node, kind))
-            for node, kind in node_faults
+            (f"{kind.value:<8} {name_of(node, names)}  {FAULT_DESCRIPTIONS[kind]}", (kind, node))
+            for kind, node in node_faults
         )
         super().__init__("fault", "", choices)
 

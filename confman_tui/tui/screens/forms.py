@@ -56,8 +56,11 @@ class FormDialog(Dialog[Result]):
             yield Button(f"enter  {self.SUBMIT_LABEL}", id="yes", variant="primary", compact=True)
             yield Button("esc  cancel", id="no", compact=True)
 
+    def field_texts(self) -> dict[str, str]:
+        return {str(field.id): field.value for field in self.query(Input)}
+
     def read_form(self) -> Result:
-        """Return the dialog's result, or raise ValueError with a sentence for the user."""
+        """Return the dialog's result, or raise ValueError or UsageError with a sentence for the user."""
         raise NotImplementedError
 
     def on_mount(self) -> None:
@@ -78,7 +81,7 @@ class FormDialog(Dialog[Result]):
     def _submit(self) -> None:
         try:
             wanted = self.read_form()
-        except ValueError as error:
+        except (ValueError, UsageError) as error:
             self.query_one("#wrong", Static).update(Content(f"▲ {error}"))
             return
         self.dismiss(wanted)
@@ -116,7 +119,7 @@ class DrillDialog(FormDialog[tuple[str, int]]):
         kind = self._kinds[self.query_one(OptionList).highlighted or 0]
         if kind == ROLLING_RESTART:
             return kind, self._rounds
-        return kind, from_fields({"rounds": self.query_one("#rounds", Input).value}).rounds
+        return kind, from_fields(self.field_texts()).rounds
 
 
 class SweepDialog(FormDialog[tuple[int, ...]]):
@@ -139,7 +142,7 @@ class SweepDialog(FormDialog[tuple[int, ...]]):
             yield from self.compose_buttons()
 
     def read_form(self) -> tuple[int, ...]:
-        return from_fields({"entries": self.query_one("#entries", Input).value}).entries
+        return from_fields(self.field_texts()).entries
 
 
 class OverridesDialog(FormDialog[Settings]):
@@ -162,7 +165,7 @@ class OverridesDialog(FormDialog[Settings]):
             yield from self.compose_buttons()
 
     def read_form(self) -> Settings:
-        return from_fields({str(item.id): item.value for item in self.query(Input)})
+        return from_fields(self.field_texts())
 
 
 class CapacityChoice(NamedTuple):
@@ -204,7 +207,7 @@ class CapacityDialog(FormDialog[CapacityChoice]):
 
     def read_form(self) -> CapacityChoice:
         scenario = self._scenarios[self.query_one(OptionList).highlighted or 0]
-        typed = from_fields({str(field.id): field.value for field in self.query(Input)})
+        typed = from_fields(self.field_texts())
         usable = [
             text for text in typed.thresholds if applies_to_trials(parse(text, self._scenarios[-1].name), scenario)
         ]
@@ -235,10 +238,7 @@ class ExperimentForm(FormDialog["ExperimentPlan"]):
             yield from self.compose_buttons()
 
     def read_form(self) -> ExperimentPlan:
-        try:
-            return self._plan_experiment({str(field.id): field.value for field in self.query(Input)})
-        except UsageError as error:
-            raise ValueError(str(error)) from None
+        return self._plan_experiment(self.field_texts())
 
 
 class HuntForm(FormDialog["HuntPlan"]):
@@ -264,7 +264,4 @@ class HuntForm(FormDialog["HuntPlan"]):
             yield from self.compose_buttons()
 
     def read_form(self) -> HuntPlan:
-        try:
-            return self._plan_hunt({str(field.id): field.value for field in self.query(Input)})
-        except UsageError as error:
-            raise ValueError(str(error)) from None
+        return self._plan_hunt(self.field_texts())
