@@ -1,4 +1,4 @@
-"""Actions that open the run history, compare, and replay a saved run in a child process that takes over the terminal."""
+"""Actions that open the run history, compare, and replay a saved run in a child process on this terminal."""
 
 from __future__ import annotations
 

@@ -1,10 +1,9 @@
-"""Draws the lanes of the cluster's timeline: one for each node, and those of writes, reads and Raft terms. The
-``_*_lane`` functions return two lists, with each cell's glyph and each cell's colour role (a name in the palette)."""
+"""Draws the lanes of the cluster's timeline: one for each node, and those of writes, reads and Raft terms."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from rich.cells import cell_len
@@ -14,7 +13,7 @@ from confman_tui.cluster.states import ALARMING_STATES, NodeState
 from confman_tui.core.text.numbers import format_age, seconds
 from confman_tui.presentation.graphs.gap_reasons import GapReason, unpolled_periods
 from confman_tui.settings.faults.kinds import ALL_FAULTS
-from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cells, text_cells
+from confman_tui.tui.charts.cells import BAR_GLYPHS, BLANK, Cells, text_cells, write_label
 from confman_tui.tui.charts.columns import Grid
 from confman_tui.tui.charts.gaps import GAP_CELLS
 from confman_tui.tui.charts.graphs import PlotView
@@ -26,7 +25,7 @@ from confman_tui.tui.time_series.reads import ReadStore
 from confman_tui.tui.time_series.store import History
 
 NO_WRITES_SENT_GLYPH = "·"
-NO_WRITES_SENT_TEXT = "\u00a0no\u00a0writes\u00a0sent\u00a0"
+NO_WRITES_SENT_TEXT = " no writes sent "
 PROBE_GLYPH, PROBE_TEXT = "◦", "probe writes only"
 FRESH_GLYPH, STALE_GLYPH, REFUSED_GLYPH = "▁", "▓", "×"
 """The glyphs in the reads lane for up-to-date, stale and refused reads."""
@@ -60,9 +59,6 @@ class Lanes:
     moves. Without that lane they take the one of the writes, but only while a stale read is in view."""
     only_node: str | None = None
     """If set, the other nodes have no lane."""
-
-    def reset_scale(self) -> None:
-        self.scale.reset()
 
     def _has_reads_lane(self, history: History) -> bool:
         return self.reads and (self.expects_reads or history.reads.has_reads)
@@ -98,14 +94,11 @@ class Lanes:
             has_stale = any(seen.stale for seen in history.reads.per_cell(grid.start, grid.cell_s, grid.cells))
             if self.expects_reads or not self.reads_borrow_lane:
                 lanes.insert(len(lanes) - self.terms, ("reads", "dim", reads))
-            elif has_stale or (self.terms and set(reads[0]) != {" "}):
+            elif has_stale or (self.terms and set(reads) != {BLANK}):
                 lanes[-1] = ("reads", "dim", reads)
-        return [
-            (label, role, [BLANK if cell[0] == " " else cell for cell in zip(*lane, strict=True)])
-            for label, role, lane in lanes
-        ]
+        return lanes
 
-    def _writes_lane(self, view: PlotView) -> tuple[list[str], list[str]]:
+    def _writes_lane(self, view: PlotView) -> Cells:
         axis = view.axis
         grid = view.grid
         history = view.history
@@ -117,20 +110,19 @@ class Lanes:
             counts[current] = counts[current] / part if part > 0.4 else 0.0
         rate = max(counts, default=0.0) / grid.cell_s
         top = self.scale.fit(rate, 10, axis.now) * grid.cell_s
-        cells = [BAR_GLYPHS[min(math.ceil(count / top * 8 - 1e-9), 8)] if count > 0 else " " for count in counts]
-        roles = ["writes"] * grid.cells
-        _mark_cells_without_writes(cells, roles, grid, history.earliest_time, axis.now)
+        heights = (min(math.ceil(count / top * 8 - 1e-9), 8) for count in counts)
+        cells = [(BAR_GLYPHS[height], "writes") if height > 0 else BLANK for height in heights]
+        _mark_cells_without_writes(cells, grid, history.earliest_time, axis.now)
         outages = history.timeline.outages(grid.start, grid.end, axis.now)
         for outage in outages:
             for cell in grid.cells_of(outage.start, outage.end):
-                cells[cell] = " "
-        _mark_probe_writes(cells, roles, view)
+                cells[cell] = BLANK
+        _mark_probe_writes(cells, view)
         for outage in outages:
             length = seconds(outage.seconds)
             texts = (f" write downtime {length} ", f" downtime {length} ", length, f"{outage.seconds:.1f}s")
-            inside = grid.cells_of(outage.start, outage.end)
-            _label_cells(cells, roles, inside.start, inside.stop, texts, "downtime-label bold")
-        return cells, roles
+            write_label(cells, grid.cells_of(outage.start, outage.end), texts, "downtime-label bold")
+        return cells
 
 
 def label_width(names: Mapping[str, str], width: int) -> int:
@@ -144,16 +136,15 @@ def fit_label(text: str, width: int) -> str:
     return pad(keep_end(clean(text), width - 1), width)
 
 
-def _node_lane(grid: Grid, history: History, node: str, leader: str | None) -> tuple[list[str], list[str]]:
+def _node_lane(grid: Grid, history: History, node: str, leader: str | None) -> Cells:
     """Draw a node's states. Only the latest reign of ``leader`` is highlighted."""
     periods = history.timeline.roles.states(node, grid.start, grid.end)
     reigns = [begin for begin, _, (state, _) in periods if state is NodeState.LEADER]
     highlighted = reigns[-1] if reigns and node == leader else None
-    cells = [" "] * grid.cells
-    roles = ["dim"] * grid.cells
+    cells = [BLANK] * grid.cells
     weights = [0.0] * grid.cells
     for begin, end, (state, _) in periods:
-        theme = LANE_GLYPHS[state], "leader on reign" if begin == highlighted else _state_colour_role(state)
+        look = LANE_GLYPHS[state], "leader on reign" if begin == highlighted else _state_colour_role(state)
         first = (begin - grid.start) / grid.cell_s
         last = (end - grid.start) / grid.cell_s
         # A short outage must be seen even in a cell that was fine for most of its time.
@@ -162,15 +153,14 @@ def _node_lane(grid: Grid, history: History, node: str, leader: str | None) -> t
             weight = (min(last, cell + 1) - max(first, cell)) * favour
             if weight > weights[cell]:
                 weights[cell] = weight
-                cells[cell], roles[cell] = theme
+                cells[cell] = look
     for period in unpolled_periods(history.timeline, grid.start, grid.end):
         for cell in grid.cells_of(*period):
-            cells[cell], roles[cell] = GAP_CELLS[GapReason.NOT_OBSERVED]
+            cells[cell] = GAP_CELLS[GapReason.NOT_OBSERVED]
     for at, glyph, role in _node_marks(grid, history, node):
         cell = min(max(grid.cell_after(at), 0), grid.cells - 1)
-        cells[cell] = glyph
-        roles[cell] = role
-    return cells, roles
+        cells[cell] = (glyph, role)
+    return cells
 
 
 def _node_marks(grid: Grid, history: History, node: str) -> Iterator[tuple[float, str, str]]:
@@ -195,7 +185,7 @@ def _state_colour_role(state: NodeState) -> str:
     return "good" if state in (NodeState.LEADER, NodeState.ELECTED) else "dim"
 
 
-def _mark_cells_without_writes(cells: list[str], roles: list[str], grid: Grid, since: float | None, now: float) -> None:
+def _mark_cells_without_writes(cells: Cells, grid: Grid, since: float | None, now: float) -> None:
     """Mark the cells in which no write was sent, so that they look neither like an outage nor like success. An idle
     cluster gets one probe write a second, so shorter gaps after an acknowledged write are drawn as success."""
     if since is None:
@@ -206,21 +196,18 @@ def _mark_cells_without_writes(cells: list[str], roles: list[str], grid: Grid, s
     last: int | None = None
     silent: list[int] = []
     for cell in range(begin, end):
-        if cells[cell] != " ":
+        if cells[cell] != BLANK:
             last = cell
         elif last is not None and cell - last < probe_cells:
-            cells[cell] = BAR_GLYPHS[1]
+            cells[cell] = (BAR_GLYPHS[1], "writes")
         else:
-            cells[cell] = NO_WRITES_SENT_GLYPH
-            roles[cell] = "dim"
+            cells[cell] = (NO_WRITES_SENT_GLYPH, "dim")
             silent.append(cell)
     for start, after in adjacent_ranges(silent):
-        at = (start + after - len(NO_WRITES_SENT_TEXT)) // 2
-        if after - start >= len(NO_WRITES_SENT_TEXT) + 2:
-            cells[at : at + len(NO_WRITES_SENT_TEXT)] = NO_WRITES_SENT_TEXT
+        write_label(cells, range(start + 1, after - 1), [NO_WRITES_SENT_TEXT], "dim")
 
 
-def _mark_probe_writes(cells: list[str], roles: list[str], view: PlotView) -> None:
+def _mark_probe_writes(cells: Cells, view: PlotView) -> None:
     """Replace the bars of acknowledged writes where none was a user's. Until the load has reported a second, its users
     are taken to go on as before, unless a downtime came between."""
     grid = view.grid
@@ -232,17 +219,16 @@ def _mark_probe_writes(cells: list[str], roles: list[str], view: PlotView) -> No
     probed = []
     has_reported = any(view.requests)
     for cell, column in enumerate(view.requests):
-        goes_on = cell >= awaited and cells[cell] != " " and (cell - last_by_user <= reach or not has_reported)
+        goes_on = cell >= awaited and cells[cell] != BLANK and (cell - last_by_user <= reach or not has_reported)
         if goes_on or (column is not None and column.writes):
             last_by_user = cell
-        elif cells[cell] == " ":
+        elif cells[cell] == BLANK:
             last_by_user = -grid.cells
-        elif cells[cell] in BAR_GLYPHS and not _is_between_users_writes(view, cell, last_by_user, reach):
-            cells[cell] = PROBE_GLYPH
-            roles[cell] = "text"
+        elif cells[cell][0] in BAR_GLYPHS and not _is_between_users_writes(view, cell, last_by_user, reach):
+            cells[cell] = (PROBE_GLYPH, "text")
             probed.append(cell)
     for first, after in adjacent_ranges(probed):
-        _label_cells(cells, roles, first + 1, after - 1, (f" {PROBE_TEXT} ", " probe "), "text")
+        write_label(cells, range(first + 1, after - 1), (f" {PROBE_TEXT} ", " probe "), "text")
 
 
 def _is_between_users_writes(view: PlotView, cell: int, last_by_user: int, reach: int) -> bool:
@@ -252,17 +238,8 @@ def _is_between_users_writes(view: PlotView, cell: int, last_by_user: int, reach
     return cell - last_by_user <= (3 * reach if is_thinking else 1) or any(one and one.writes for one in following)
 
 
-def _label_cells(cells: list[str], roles: list[str], first: int, after: int, texts: Sequence[str], role: str) -> None:
-    """Centre the first of ``texts`` that fits in ``cells[first:after]``, so that no other cell is covered."""
-    text = next((text for text in texts if len(text) <= after - first), "")
-    for cell, character in enumerate(text.replace(" ", "\u00a0"), first + (after - first - len(text)) // 2):
-        cells[cell] = character
-        roles[cell] = role
-
-
-def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[list[str], list[str]]:
-    cells = [" "] * grid.cells
-    roles = ["dim"] * grid.cells
+def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> Cells:
+    cells = [BLANK] * grid.cells
     spans = history.timeline.roles.term_leaders.between(
         grid.start, min(grid.end, history.timeline.roles.known_until or grid.end)
     )
@@ -281,33 +258,28 @@ def _term_lane(grid: Grid, history: History, names: Mapping[str, str]) -> tuple[
             # One blank before the next term, but none at the right edge.
             if at + len(label) < following + (index + 1 == len(spans)):
                 for column, (glyph, _) in enumerate(label, at):
-                    cells[column] = glyph
-                    roles[column] = role
+                    cells[column] = BLANK if glyph == " " else (glyph, role)
                 break
-    return cells, roles
+    return cells
 
 
-def reads_lane(grid: Grid, reads: ReadStore) -> tuple[list[str], list[str]]:
-    """Return the cells' (glyphs, colour roles). A cell shows stale if any read was stale, refused only if all were."""
-    cells = [" "] * grid.cells
-    roles = ["dim"] * grid.cells
+def reads_lane(grid: Grid, reads: ReadStore) -> Cells:
+    """A cell shows stale if any read was stale, refused only if all were."""
+    cells = [BLANK] * grid.cells
     stale: list[int] = []
     for cell, seen in enumerate(reads.per_cell(grid.start, grid.cell_s, grid.cells)):
         if seen.stale > 0:
-            cells[cell] = STALE_GLYPH
-            roles[cell] = "alarm"
+            cells[cell] = (STALE_GLYPH, "alarm")
             stale.append(cell)
         elif seen.fresh > 0:
-            cells[cell] = FRESH_GLYPH
-            roles[cell] = "good"
+            cells[cell] = (FRESH_GLYPH, "good")
         elif seen.refused > 0:
-            cells[cell] = REFUSED_GLYPH
-            roles[cell] = "warn"
+            cells[cell] = (REFUSED_GLYPH, "warn")
     for first, after in adjacent_ranges(stale):
         oldest = reads.stalest_read(grid.start + first * grid.cell_s, grid.start + after * grid.cell_s)
         if oldest is None or oldest.age_s is None:
             continue
         age = format_age(oldest.age_s, oldest.uncertainty_s)
         texts = (f" stale by {age} ", f"{oldest.age_s:.2f} s", f"{oldest.age_s:.1f}s")
-        _label_cells(cells, roles, first, after, texts, "alarm bold reverse")
-    return cells, roles
+        write_label(cells, range(first, after), texts, "alarm bold reverse")
+    return cells

@@ -85,7 +85,7 @@ class TimeStack:
     def reset_scales(self) -> None:
         """Make the next drawing choose its vertical axes anew."""
         self._scales.clear()
-        self.lanes.reset_scale()
+        self.lanes.scale.reset()
 
     def picture(
         self, axis: TimeAxis, history: History, names: Mapping[str, str], size: tuple[int, int], cursor: int | None

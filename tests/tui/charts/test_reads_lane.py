@@ -24,8 +24,8 @@ def seen(*events):
     return store
 
 
-def lane(*events):
-    return "".join(reads_lane(GRID, seen(*events))[0]).replace("\u00a0", " ")
+def lane(*events, grid=GRID):
+    return "".join(glyph for glyph, _ in reads_lane(grid, seen(*events))).replace("\u00a0", " ")
 
 
 def test_fresh_stale_and_refused_reads_look_different():
@@ -37,12 +37,8 @@ def test_a_stale_stretch_says_how_old_its_oldest_value_was():
     counts = tuple((T0 + 2 + number, 0, 1, 0) for number in range(6))
     events = [RegistersRead(counts, T0 + 9, oldest=stale(T0 + 3, 0.2)), RegistersRead((), T0 + 9, stale(T0 + 5, 1.23))]
     assert lane(*events).strip() == "1.23 s".center(6, STALE_GLYPH)
-    assert "stale by 1.23 ± 0.01 s" in "".join(
-        reads_lane(
-            Grid(T0, 0.1, 200),
-            seen(RegistersRead(tuple((T0 + n / 10, 0, 1, 0) for n in range(60)), T0, stale(T0, 1.23))),
-        )[0]
-    ).replace("\u00a0", " ")
+    long_stretch = RegistersRead(tuple((T0 + n / 10, 0, 1, 0) for n in range(60)), T0, stale(T0, 1.23))
+    assert "stale by 1.23 ± 0.01 s" in lane(long_stretch, grid=Grid(T0, 0.1, 200))
 
 
 def test_a_copy_stays_as_it_is():
