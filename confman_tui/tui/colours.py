@@ -8,40 +8,26 @@ from confman_tui.session.events import Level
 from confman_tui.tui.charts.palette import faint_colors, role_colors
 
 _COLORS_BY_IS_DARK: dict[bool, dict[str, str]] = {
-    True: {
-        "serves": role_colors(True)["good"],
-        "follows": "#c9ced6",
-        "lost": role_colors(True)["alarm"],
-        "waits": role_colors(True)["warn"],
-        "elected": "#56b4e9",
-        "silent": "#c06fb0",
-    },
-    False: {
-        "serves": role_colors(False)["good"],
-        "follows": "#3b424c",
-        "lost": role_colors(False)["alarm"],
-        "waits": role_colors(False)["warn"],
-        "elected": "#0076bd",
-        "silent": "#a8478c",
-    },
+    True: role_colors(True) | {"follows": "#c9ced6", "elected": "#56b4e9", "silent": "#c06fb0"},
+    False: role_colors(False) | {"follows": "#3b424c", "elected": "#0076bd", "silent": "#a8478c"},
 }
 """Colours by meaning, for dark and light backgrounds: based on Okabe and Ito's, with any two at least 15 apart in
 CIELAB for normal, protanope and deuteranope vision (simulated after Machado and others, 2009)."""
 
 _COLOR_KEY_BY_STATE: dict[NodeState, str] = {
-    NodeState.LEADER: "serves",
+    NodeState.LEADER: "good",
     NodeState.ELECTED: "elected",
-    NodeState.FORMER_LEADER: "waits",
+    NodeState.FORMER_LEADER: "warn",
     NodeState.FOLLOWER: "follows",
     NodeState.LEARNER: "follows",
     NodeState.PROXY: "follows",
     NodeState.FOLLOWER_OF_DEAD: "silent",
-    NodeState.STALE_LEADER: "waits",
-    NodeState.NOT_READY: "waits",
-    NodeState.REFUSED: "lost",
+    NodeState.STALE_LEADER: "warn",
+    NodeState.NOT_READY: "warn",
+    NodeState.REFUSED: "alarm",
     NodeState.SILENT: "silent",
-    NodeState.NOT_CONFMAN: "lost",
-    NodeState.WRONG: "lost",
+    NodeState.NOT_CONFMAN: "alarm",
+    NodeState.WRONG: "alarm",
 }
 
 
@@ -67,27 +53,25 @@ STATE_HELP = {
 
 
 def state_color(state: NodeState, dark: bool) -> str:
-    if state not in _COLOR_KEY_BY_STATE:
-        return role_colors(dark)["dim"]
-    return _COLORS_BY_IS_DARK[dark][_COLOR_KEY_BY_STATE[state]]
+    return _COLORS_BY_IS_DARK[dark][_COLOR_KEY_BY_STATE.get(state, "dim")]
 
 
 class ThemeStyles:
     """The Textual style strings of a dark or light theme. Each method returns the style for its argument."""
 
     def __init__(self, dark: bool) -> None:
-        roles = role_colors(dark)
+        roles = _COLORS_BY_IS_DARK[dark]
         self.dark = dark
         self.dim = roles["dim"]
         self.disabled = roles["axis"]
         self.faint = faint_colors(dark)["sparkline"]
         self.text = roles["text"]
         self.strong = "bold $foreground"
-        self.good = _COLORS_BY_IS_DARK[dark]["serves"]
-        self.warn = _COLORS_BY_IS_DARK[dark]["waits"]
-        self.alarm = _COLORS_BY_IS_DARK[dark]["lost"]
+        self.good = roles["good"]
+        self.warn = roles["warn"]
+        self.alarm = roles["alarm"]
         self.downtime_color = roles["band"]
-        self.accent = _COLORS_BY_IS_DARK[dark]["elected"]
+        self.accent = roles["elected"]
 
     def state(self, state: NodeState) -> str:
         return state_color(state, self.dark)

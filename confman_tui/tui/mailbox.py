@@ -6,7 +6,7 @@ import threading
 from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from textual.message import Message
 
@@ -45,14 +45,13 @@ class EventsArrived(Message):
         return isinstance(message, EventsArrived)
 
 
+@dataclass
 class QuitRequested(Message):
     """A request from a signal or another thread to end the program."""
 
-    def __init__(self, exit_code: int | None, *, immediately: bool = False) -> None:
-        """With ``immediately``, the TUI closes without waiting for the session to end."""
-        super().__init__()
-        self.exit_code = exit_code
-        self.immediately = immediately
+    exit_code: int | None
+    immediately: bool = False
+    """Whether the TUI closes without waiting for the session to end."""
 
 
 class Mailbox:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from types import MappingProxyType
 from typing import TYPE_CHECKING
@@ -86,14 +86,22 @@ class UiOptions:
     """This long after quitting began, the TUI closes without waiting for the session."""
 
 
-def dashboard_options(resolved: ResolvedSettings) -> UiOptions:
-    settings = resolved.settings
-    command = settings.command if settings.traits.front_end is FrontEnd.LIVE_VIEW else ""
+def common_options(settings: Settings) -> UiOptions:
+    """Return the options that a session, a hunt, an experiment and a replay all have."""
     return UiOptions(
         output_dir=settings.output_dir,
         theme=settings.theme,
         keymap=settings.keys,
         remember_theme=themes.save_chosen_theme,
+        verbose=settings.verbose,
+    )
+
+
+def dashboard_options(resolved: ResolvedSettings) -> UiOptions:
+    settings = resolved.settings
+    command = settings.command if settings.traits.front_end is FrontEnd.LIVE_VIEW else ""
+    return replace(
+        common_options(settings),
         drill_fault=settings.fault,
         drill_rounds=settings.rounds,
         workload=settings.workload_scenario,
@@ -107,7 +115,6 @@ def dashboard_options(resolved: ResolvedSettings) -> UiOptions:
         trial_s=settings.step_s if resolved.origins["step"].rank else CAPACITY_TRIAL_S,
         sweep_sizes=settings.entries,
         checks_reads=runs_check_reads(settings),
-        verbose=settings.verbose,
         max_unavailable_s=settings.max_unavailable_s,
         read_only=settings.traits.only_monitors,
         first_phase=Phase.STARTING if settings.demo else Phase.FINDING,

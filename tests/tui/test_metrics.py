@@ -83,6 +83,6 @@ async def test_the_chosen_page_stays_when_pages_are_added_or_the_size_changes(tm
         await board.pilot.resize_terminal(120, 40)
         await board.pilot.pause()
         assert list(board.app.dashboard.timeline.plots) == [
-            board.app.dashboard.throughput,
-            board.app.dashboard.latency,
+            board.app.dashboard.graphs.throughput,
+            board.app.dashboard.graphs.latency,
         ]

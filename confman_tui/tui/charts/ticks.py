@@ -145,10 +145,6 @@ class LogScale:
     high: float = 0.0
     _oversized_since: float | None = None
 
-    def reset(self) -> None:
-        self.low = self.high = 0.0
-        self._oversized_since = None
-
     def fit(self, lowest: float, highest: float, now: float) -> tuple[float, float]:
         """Update and return the axis' (low, high), so that they cover ``lowest`` and ``highest``."""
         wanted = Axis.log_covering((lowest, highest))

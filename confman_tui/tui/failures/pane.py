@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from typing import ClassVar
 
 from rich.cells import cell_len
@@ -47,10 +48,9 @@ class FailureList(Lines, can_focus=True):
         Binding("enter", "open", "Whole reply", show=False),
     ]
 
+    @dataclass
     class Opened(Message):
-        def __init__(self, group: FailureGroup) -> None:
-            super().__init__()
-            self.group = group
+        group: FailureGroup
 
     def __init__(self) -> None:
         super().__init__()

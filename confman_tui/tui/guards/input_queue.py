@@ -40,12 +40,11 @@ _CANCELLING_KEYS = ("escape", "ctrl+c")
 _CLOSING_KEYS = ("enter", "escape")
 
 
+@dataclass
 class InputReleased(Message):
     """It is the turn of this key, paste or mouse event."""
 
-    def __init__(self, event: events.Event) -> None:
-        super().__init__()
-        self.event = event
+    event: events.Event
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,14 +9,7 @@ from confman_tui.session.events import Phase
 from confman_tui.settings.faults.kinds import UNDONE_BY, FaultKind
 from confman_tui.tui.keys.availability import KeyContext, why_unavailable
 from confman_tui.tui.keys.border import BorderKeys
-from confman_tui.tui.keys.table import (
-    DASHBOARD_KEYS,
-    RARE_RANK,
-    RUN_ACTION_PREFIX,
-    Action,
-    KeyTable,
-    shown_key,
-)
+from confman_tui.tui.keys.table import DASHBOARD_KEYS, RARE_RANK, RUN_ACTION_PREFIX, Action, KeyTable, shown_key
 from confman_tui.tui.layout import Pane
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.state.ui_state import UiState
@@ -183,13 +176,9 @@ def available_key_hints(
                 for one in ids
                 if one.removeprefix(RUN_ACTION_PREFIX) not in context.state.unsupported
             ]
-            click = (
-                CHOOSE_RUN
-                if ids[0].startswith(RUN_ACTION_PREFIX)
-                else ids[0]
-                if why_not(ids[0], context) is None
-                else ids[1]
-            )
+            click = ids[0] if why_not(ids[0], context) is None else ids[1]
+            if ids[0].startswith(RUN_ACTION_PREFIX):
+                click = CHOOSE_RUN
             second = table.by_id[ids[1]] if len(ids) == 2 else None
             offered.append(KeyHint(_join_keys(keys), caption[ids], rank, click, action.help, second=second))
     return _with_pane_keys(offered, context)

@@ -37,9 +37,7 @@ _TOAST_EVENTS = (NoticeGiven, VerificationEnded, LateWritesFound, GeneratorLimit
 class RecordedLag(LagMeter):
     """Reports the recorded TUI's event-loop lag; the replay's own lag does not matter."""
 
-    def __init__(self) -> None:
-        super().__init__()
-        self.seconds = 0.0
+    seconds = 0.0
 
     def start(self) -> None:
         """Do nothing: no lag is measured."""

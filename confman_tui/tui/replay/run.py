@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import sys
+from dataclasses import replace
 
 from confman_tui.core import signals
 from confman_tui.core.errors import EXIT_CRASH, EXIT_INTERRUPTED, EXIT_OK, UsageError
 from confman_tui.results.related_runs import EXPERIMENT, HUNT
 from confman_tui.session.event_log.recording import EVENT_LOG_NAME
 from confman_tui.session.event_log.replay import RecordedEvents
-from confman_tui.settings import ResolvedSettings, Settings, themes
+from confman_tui.settings import ResolvedSettings, Settings
 from confman_tui.settings.command_table import WATCH
 from confman_tui.storage.runs.run_store import RunStore, StoredRun
 from confman_tui.tui.replay.app import ReplayApp
-from confman_tui.tui.start_options import UiOptions
+from confman_tui.tui.start_options import UiOptions, common_options
 from confman_tui.tui.text import clean
 
 
@@ -36,14 +37,7 @@ def recording_of(run: StoredRun) -> RecordedEvents:
 
 
 def replay_options(settings: Settings, run: StoredRun) -> UiOptions:
-    return UiOptions(
-        output_dir=settings.output_dir,
-        theme=settings.theme,
-        keymap=settings.keys,
-        remember_theme=themes.save_chosen_theme,
-        verbose=settings.verbose,
-        read_only=run.manifest.kind == WATCH,
-    )
+    return replace(common_options(settings), read_only=run.manifest.kind == WATCH)
 
 
 def run_replay(resolved: ResolvedSettings) -> int:

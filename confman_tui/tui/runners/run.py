@@ -19,26 +19,18 @@ from confman_tui.session.cluster_access.demo_start import MakeDemo
 from confman_tui.session.event_printer import Printer
 from confman_tui.session.experiment.plan import ExperimentPlan
 from confman_tui.session.hunt.plan import HuntPlan
-from confman_tui.settings import themes
 from confman_tui.tui.runners.app import RunnerApp
 from confman_tui.tui.runners.experiment_follower import ExperimentFollower
 from confman_tui.tui.runners.follower import RunnerFollower
 from confman_tui.tui.runners.hunt_follower import HuntFollower
 from confman_tui.tui.runners.outcomes import DeferredPrinter, StageOutcome
-from confman_tui.tui.start_options import UiOptions, runs_check_reads
+from confman_tui.tui.start_options import common_options, runs_check_reads
 from confman_tui.tui.terminal.restoring import terminal_restorer
 
 
 def make_runner_app(plan: HuntPlan | ExperimentPlan, make_demo: MakeDemo, theme: str | None) -> RunnerApp:
     settings = plan.settings
-    options = UiOptions(
-        output_dir=settings.output_dir,
-        theme=theme,
-        keymap=settings.keys,
-        remember_theme=themes.save_chosen_theme,
-        verbose=settings.verbose,
-        command=settings.command,
-    )
+    options = replace(common_options(settings), theme=theme, command=settings.command)
     if isinstance(plan, HuntPlan):
         return RunnerApp(HuntFollower(plan, make_demo), replace(options, checks_reads=settings.check_reads != "off"))
     side = plan.sides["A"].settings

@@ -83,13 +83,13 @@ class RunRow:
             RunMarker.OVER_LIMIT: State.OVER_LIMIT,
             RunMarker.INCOMPLETE: "in progress" if self.in_progress else "aborted",
         }
-        pieces = words.get(self.marker)
-        if pieces is None and self.manifest is not None:
-            # the glyph says the state where the reason needs the room
-            just_passed = self.marker is RunMarker.PASSED and self.manifest.kind not in (EXPERIMENT, HUNT)
-            metrics = self.manifest.listed_metrics
-            pieces = "passed" if just_passed else clean(metrics.label(metrics.verdict), 80)
-        return pieces or ""
+        if self.manifest is None or self.marker in words:
+            return words[self.marker]
+        if self.marker is RunMarker.PASSED and self.manifest.kind not in (EXPERIMENT, HUNT):
+            return "passed"
+        # the glyph says the state where the reason needs the room
+        metrics = self.manifest.listed_metrics
+        return clean(metrics.label(metrics.verdict), 80)
 
 
 def verdict_marker(manifest: Manifest) -> RunMarker:

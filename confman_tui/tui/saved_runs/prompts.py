@@ -45,10 +45,9 @@ class LabelDialog(FormDialog[str]):
 def delete_confirmation(to_delete: Sequence[RunRow], all_rows: Sequence[RunRow]) -> ConfirmDialog:
     runs = (run for row in to_delete for run in (row.suite.runs if row.suite else [row]))
     ids = list(dict.fromkeys(run.id for run in runs))
-    named = [
-        *ids[:_MAX_LISTED_RUNS],
-        *([f"and {len(ids) - _MAX_LISTED_RUNS} more"] if len(ids) > _MAX_LISTED_RUNS else []),
-    ]
+    named = ids[:_MAX_LISTED_RUNS]
+    if len(ids) > _MAX_LISTED_RUNS:
+        named.append(f"and {len(ids) - _MAX_LISTED_RUNS} more")
     steps = sum(row.manifest is not None and row.manifest.parent in ids and row.id not in ids for row in all_rows)
     if steps:
         named.append(f"with {'its' if len(ids) == 1 else 'their'} {steps} {'step' if steps == 1 else 'steps'}")

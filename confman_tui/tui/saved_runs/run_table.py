@@ -52,7 +52,7 @@ class RunTable(DataTable[Text]):
 
     def __init__(self, *, id: str | None = None) -> None:
         super().__init__(id=id, cursor_type="row", cell_padding=0, zebra_stripes=False)
-        self._all_rows: Sequence[RunRow] = ()
+        self.listed_rows: Sequence[RunRow] = ()
         self._marked: Sequence[str] = ()
         self._order = SortOrder()
         self._columns: list[tuple[RunColumn, int]] = []
@@ -61,13 +61,8 @@ class RunTable(DataTable[Text]):
 
     @property
     def run_at_cursor(self) -> RunRow | None:
-        return (
-            self._all_rows[self.cursor_row] if 0 <= self.cursor_row < min(self.row_count, len(self._all_rows)) else None
-        )
-
-    @property
-    def listed_rows(self) -> Sequence[RunRow]:
-        return self._all_rows
+        rows = self.listed_rows
+        return rows[self.cursor_row] if 0 <= self.cursor_row < min(self.row_count, len(rows)) else None
 
     def show(
         self,
@@ -80,7 +75,7 @@ class RunTable(DataTable[Text]):
     ) -> None:
         """Show these rows, with the cursor on the run ``cursor_id``. If that run is beyond the first `CHUNK_ROWS` rows,
         the cursor moves there only with ``load_to_cursor``."""
-        self._all_rows = rows
+        self.listed_rows = rows
         self._marked = marked_ids
         self._order = order
         self._rebuild(cursor_id, load_to_cursor=load_to_cursor)
@@ -91,7 +86,7 @@ class RunTable(DataTable[Text]):
         self._marked = marked_ids
         changed = before ^ set(marked_ids)
         theme = self._theme_styles
-        for row in self._all_rows[: self.row_count]:
+        for row in self.listed_rows[: self.row_count]:
             if row.id in changed:
                 self.update_cell(row.id, "mark", self._selection_and_verdict_cell(row, theme))
 
@@ -99,7 +94,7 @@ class RunTable(DataTable[Text]):
         self.app.theme_changed_signal.subscribe(self, lambda _: self._rebuild(self.cursor_run_id()))
 
     def on_resize(self, event: Resize) -> None:
-        if columns_for(self._row_width, self._all_rows) != self._columns:
+        if columns_for(self._row_width, self.listed_rows) != self._columns:
             self._rebuild(self.cursor_run_id())
 
     def on_data_table_header_selected(self, event: DataTable.HeaderSelected) -> None:
@@ -115,15 +110,15 @@ class RunTable(DataTable[Text]):
         self._preload_near(int(new_value) + self.size.height)
 
     async def action_last(self) -> None:
-        await self._load_and_move_to(len(self._all_rows) - 1)
+        await self._load_and_move_to(len(self.listed_rows) - 1)
 
     async def _load_and_move_to(self, index: int) -> None:
         """Add the rows up to ``index`` and move the cursor there, unless the rows are replaced meanwhile."""
-        rows = self._all_rows
-        while self._all_rows is rows and self.row_count <= index < len(rows):
+        rows = self.listed_rows
+        while self.listed_rows is rows and self.row_count <= index < len(rows):
             self._add_chunk()
             await asyncio.sleep(_CHUNK_PAUSE_S)
-        if self._all_rows is rows:
+        if self.listed_rows is rows:
             self.move_cursor(row=index)
 
     @property
@@ -141,7 +136,7 @@ class RunTable(DataTable[Text]):
     def _rebuild(self, cursor_id: str | None, *, load_to_cursor: bool = True) -> None:
         if not self.is_attached or not self.size.width:
             return
-        self._columns = columns_for(self._row_width, self._all_rows)
+        self._columns = columns_for(self._row_width, self.listed_rows)
         self._clearing = True
         self.clear(columns=True)
         self._clearing = False
@@ -149,7 +144,7 @@ class RunTable(DataTable[Text]):
         for column, width in self._columns:
             self.add_column(self._header_text(column, width), width=width + 1, key=column.title)
         self._add_chunk()
-        place = next((at for at, row in enumerate(self._all_rows) if row.id == cursor_id), 0)
+        place = next((at for at, row in enumerate(self.listed_rows) if row.id == cursor_id), 0)
         if place < self.row_count:
             self.move_cursor(row=place)
         elif load_to_cursor:
@@ -162,12 +157,12 @@ class RunTable(DataTable[Text]):
         return Text(title.ljust(width) if column.left_aligned else title.rjust(width))
 
     def _preload_near(self, row: int) -> None:
-        if not self._clearing and self.row_count < len(self._all_rows) and row + _PRELOAD_ROWS >= self.row_count:
+        if not self._clearing and self.row_count < len(self.listed_rows) and row + _PRELOAD_ROWS >= self.row_count:
             self._add_chunk()
 
     def _add_chunk(self) -> None:
         theme = self._theme_styles
-        for row in self._all_rows[self.row_count : self.row_count + CHUNK_ROWS]:
+        for row in self.listed_rows[self.row_count : self.row_count + CHUNK_ROWS]:
             self.add_row(self._selection_and_verdict_cell(row, theme), *self._row_cells(row, theme), key=row.id)
 
     def _selection_and_verdict_cell(self, row: RunRow, theme: ThemeStyles) -> Text:

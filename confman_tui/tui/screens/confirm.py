@@ -59,6 +59,5 @@ class ConfirmDialog(Dialog[bool]):
         self.dismiss(yes)
 
     def action_answer_q(self) -> None:
-        """Handle the q key: confirm if ``q_is_yes`` is set, and otherwise do nothing."""
         if self._q_is_yes:
             self.dismiss(True)

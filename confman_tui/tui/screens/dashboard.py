@@ -78,9 +78,6 @@ class Dashboard(ScreenWithPanes):
         self.members = MembersPane(id="members")
         self.threshold_row = ThresholdRow(id="thresholds")
         self.graphs = GraphPages(read_only=self._read_only)
-        self.throughput = self.graphs.throughput
-        self.latency = self.graphs.latency
-        self.heartbeats = self.graphs.heartbeats
         self.menu = ScenarioMenu(id="menu")
         self._window = window
         self.selection = TableSelection(window)
@@ -182,9 +179,10 @@ class Dashboard(ScreenWithPanes):
             self.table.action_move(rows)
 
     def toggle_percentiles(self) -> None:
-        self.latency.all_percentiles ^= True
+        latency = self.graphs.latency
+        latency.all_percentiles ^= True
         self.timeline.reset_scales()
-        self.graphs.chosen = (self.latency,)
+        self.graphs.chosen = (latency,)
         self.update_layout(force=True)
 
     def update_layout(self, width: int | None = None, height: int | None = None, *, force: bool = False) -> None:

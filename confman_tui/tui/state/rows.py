@@ -47,8 +47,6 @@ class Row:
     """The load generator's CPU use and event-loop lag in the run's latest second."""
     requests: int = 0
     failures_by_cause: Counter[Cause] = field(default_factory=Counter)
-    error_texts: Counter[str] = field(default_factory=Counter)
-    error_causes: dict[str, Cause] = field(default_factory=dict)
     failures_so_far: FailureTally = field(default_factory=FailureTally)
     requests_per_node: Counter[str] = field(default_factory=Counter)
     requests_per_member: Counter[str] = field(default_factory=Counter)
@@ -76,8 +74,6 @@ class Row:
         self.result = self.verdict = None
         self.requests = 0
         self.failures_by_cause = Counter()
-        self.error_texts = Counter()
-        self.error_causes = {}
         self.failures_so_far = FailureTally()
         self.requests_per_node = Counter()
         self.requests_per_member = Counter()
@@ -96,8 +92,6 @@ class Row:
             self.last_sample = sample
         self.requests += sample.ok + sample.failures
         self.failures_by_cause.update(sample.failed)
-        self.error_texts.update(sample.error_texts)
-        self.error_causes.update(sample.error_causes)
         self.failures_so_far = self.failures_so_far.with_sample(sample)
         self.requests_per_node.update(sample.per_node)
         self.requests_per_member.update(sample.per_member)
@@ -118,8 +112,6 @@ class Row:
         return replace(
             self,
             failures_by_cause=Counter(self.failures_by_cause),
-            error_texts=Counter(self.error_texts),
-            error_causes=dict(self.error_causes),
             requests_per_node=Counter(self.requests_per_node),
             requests_per_member=Counter(self.requests_per_member),
             recent_latencies=deque(self.recent_latencies, maxlen=LIVE_HISTOGRAM_WINDOW_S),

@@ -49,13 +49,6 @@ class AckStore:
         clone._counts_per_ten_seconds = dict(self._counts_per_ten_seconds)
         return clone
 
-    def total(self) -> int:
-        return (
-            sum(map(sum, self._slots.values()))
-            + sum(self._counts_per_second.values())
-            + sum(self._counts_per_ten_seconds.values())
-        )
-
     def __len__(self) -> int:
         return len(self._slots) + len(self._counts_per_second) + len(self._counts_per_ten_seconds)
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 from collections import deque
-from collections.abc import Iterator
 from copy import copy
 from typing import NamedTuple
 
@@ -87,11 +86,6 @@ class SampleStore:
         retained.dropped_until = self.dropped_until
         retained._older = [list(tier) for tier in self._older]
         return retained
-
-    def __iter__(self) -> Iterator[SecondsBucket]:
-        for tier in reversed(self._older):
-            yield from tier
-        yield from self._recent_seconds
 
     def __len__(self) -> int:
         return len(self._recent_seconds) + sum(map(len, self._older))

@@ -51,8 +51,8 @@ ALIGNED_WIDTH = 76
 
 
 class NodeCard(Lines):
-    def __init__(self, node: str, *, id: str | None = None) -> None:
-        super().__init__(id=id)
+    def __init__(self, node: str) -> None:
+        super().__init__()
         self.node = node
         self.card_style = CardStyle.FULL
         self._frame: Frame | None = None

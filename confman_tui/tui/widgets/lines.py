@@ -124,9 +124,7 @@ class Lines(DirectCellsWidget):
 class FrameLines(Lines):
     """Base of panes whose lines are built from the latest `Frame`; empty before the first frame."""
 
-    def __init__(self, *, id: str | None = None) -> None:
-        super().__init__(id=id)
-        self._frame: Frame | None = None
+    _frame: Frame | None = None
 
     def show(self, frame: Frame) -> None:
         self._frame = frame

@@ -12,7 +12,6 @@ from textual.events import Click, MouseScrollDown, MouseScrollUp
 from textual.message import Message
 
 from confman_tui.core.text import numbers
-from confman_tui.elections.election import Election
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.election_messages import ElectionChosen
 from confman_tui.tui.keys.border import BorderKeys, border_line
@@ -132,16 +131,10 @@ class EventLogPane(Lines, can_focus=True):
         return self.entries[self.cursor] if self.cursor < len(self.entries) else None
 
     @property
-    def selected_election(self) -> Election | None:
-        line = self.selected_line
-        return line.election if line is not None and self.has_focus else None
-
-    @property
     def opens_selection(self) -> bool:
         """Whether enter has more to show of the selected entry."""
-        if self._in_full:
-            return self.selected_election is not None
-        return self.has_focus and self.selected_line is not None
+        line = self.selected_line
+        return self.has_focus and line is not None and (line.election is not None or not self._in_full)
 
     def select(self, line: LogLine) -> None:
         self._select_entry(self._index_of(line, 0))

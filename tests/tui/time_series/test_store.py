@@ -64,7 +64,7 @@ def test_aging_loses_no_sum_and_no_peak(parts, times):
     everything = chain((parts * (times * 10 // len(parts) + 1))[: times * 10])
     for bucket in everything:
         store.add(bucket)
-    kept = list(store)
+    kept = store.between(float("-inf"), float("inf"))
     assert sum(bucket.ok for bucket in kept) == sum(bucket.ok for bucket in everything)
     assert peak(kept) == peak(everything)
     assert [bucket.start for bucket in kept] == sorted(bucket.start for bucket in kept)
@@ -77,7 +77,6 @@ def test_acks_spread_over_cells_sum_up(slots, width):
     for slot, count in slots:
         store.add(T0 + slot * 0.05, count)
     total = sum(count for _, count in slots)
-    assert store.total() == total
     cells = int(200 / width) + 4
     assert sum(store.per_cell(T0 - width, width, cells)) == pytest.approx(total)
 
@@ -86,7 +85,6 @@ def test_acks_age_without_losing_any():
     store = AckStore()
     for second in range(12_000):
         store.add(T0 + second, 3)
-    assert store.total() == 36_000
     assert len(store) < 9_000
     assert sum(store.per_cell(T0, 60.0, 200)) == pytest.approx(36_000)
 

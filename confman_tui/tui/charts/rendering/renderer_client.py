@@ -129,7 +129,7 @@ class ChartRenderer:
         drawn = [request for request, _rows in self._batch.drawn] if self._batch is not None else []
         for request in (*drawn, *self._in_flight_by_id.values()):
             if request.key == key:
-                request.on_drawn = _discard_rows
+                request.on_drawn = lambda rows: None
 
     def start(self) -> None:
         """Start the child now, so that the first graph does not have to wait for it. Needs a running loop."""
@@ -221,7 +221,3 @@ class ChartRenderer:
             child.pipe.close()
             # without a grace period: it has nothing to save, and the TUI must not wait
             child.process.end(0.0)
-
-
-def _discard_rows(rows: Rows) -> None:
-    """Ignore the rows of a cancelled request."""

@@ -146,12 +146,9 @@ class ChartWidget(DirectCellsWidget):
         strip = self._strip_cache.line(y)
         return Strip.blank(self.size.width, self.visual_style.rich_style) if strip is None else strip
 
-    @property
-    def dark(self) -> bool:
-        return self.app.current_theme.dark
-
     def color(self, role: str) -> str:
-        colors = role_colors(self.dark) | faint_colors(self.dark)
+        dark = self.app.current_theme.dark
+        colors = role_colors(dark) | faint_colors(dark)
         return colors.get(role.split()[0], colors["text"])
 
     def _restyle(self) -> None:
