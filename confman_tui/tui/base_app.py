@@ -186,7 +186,6 @@ class BaseApp(GuardedApp):
         self.refresh(layout=True)
 
     def key_context(self) -> KeyContext:
-        """Return the state that decides which keyboard actions are available."""
         dashboard = self.dashboard
         return KeyContext(
             self.state,

@@ -57,7 +57,6 @@ def why_text(election: Election, names: Mapping[str, str]) -> str:
 
 
 def election_summary_text(election: Election, names: Mapping[str, str], *, ongoing: bool = False) -> str:
-    """Return the cause, the outcome and the cost."""
     cause = cause_label(election, names)
     opening = "" if election.stalled else "election after "
     head = f"{opening}{cause} {outcome_text(election, names, ongoing=ongoing)}"

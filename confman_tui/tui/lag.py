@@ -29,7 +29,6 @@ class LagMeter:
             self._handle.cancel()
 
     def restart(self) -> None:
-        """Forget the lag so far."""
         self.stop()
         self._lags_s.clear()
         self.start()

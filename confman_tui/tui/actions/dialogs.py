@@ -56,7 +56,6 @@ class DialogActions(BaseApp):
             self.push_screen(dialog(self.state, self.renderer))
 
     def action_rounds(self) -> None:
-        """Open the results of the election drill's rounds."""
         if self.screen is self.dashboard:
             dialog = RoundsDialog if self.state.is_replay else SessionDrillDialog
             self.push_screen(dialog(self.state, self.renderer))

@@ -30,7 +30,6 @@ class RunActions(BaseApp):
         self.draw()
 
     def action_suite(self) -> None:
-        """Run the default scenarios, one after another."""
         self.action_run(*(scenario.name for scenario in scenarios.default_scenarios()))
 
     def action_workload(self) -> None:
@@ -116,7 +115,6 @@ class RunActions(BaseApp):
         self.ask(ChoiceDialog("run", "", tuple(choices)), self.action_run)
 
     def action_leftovers(self) -> None:
-        """Remove the data that an earlier run did not clean up."""
         self.session.remove_leftovers()
 
     def action_retry(self) -> None:
@@ -124,5 +122,4 @@ class RunActions(BaseApp):
         self.session.retry()
 
     def action_demo(self) -> None:
-        """Start the demo cluster."""
         self.session.start_demo()

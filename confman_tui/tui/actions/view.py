@@ -22,7 +22,6 @@ def preserve_svg_spaces(svg: str) -> str:
 
 class ViewActions(BaseApp):
     def action_hold(self) -> None:
-        """Freeze or unfreeze the view."""
         if self.frozen_frame is None:
             now = self.current_frame()
             self.frozen_frame = replace(now, state=now.state.copy())

@@ -98,7 +98,6 @@ class TimePlot:
         return True
 
     def plot(self, view: PlotView) -> Plot:
-        """Return the graph's title and its series for the visible period."""
         raise NotImplementedError
 
 

@@ -192,11 +192,9 @@ class ReplayApp(ConfmanApp, inherit_bindings=False):
         self.draw()
 
     def action_replay_by(self, offset_s: float) -> None:
-        """Seek forward by ``offset_s`` seconds, or back if negative."""
         self.seek(self.clock() + offset_s)
 
     def action_replay_tenth(self, tenth: int) -> None:
-        """Jump to ``tenth`` tenths of the recording's length."""
         self.seek(self.recording.start + self.recording.duration_s * tenth / 10)
 
     def action_replay_election(self, direction: int) -> None:

@@ -44,7 +44,6 @@ class ComparisonDialog(ResultDialog):
 
     @property
     def border_keys(self) -> BorderKeys:
-        """The keyboard hints shown in the dialog's border."""
         return (("o", "report"), SCROLL, ("c", "copy"), CLOSE)
 
     def action_report(self) -> None:

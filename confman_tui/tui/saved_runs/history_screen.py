@@ -201,7 +201,6 @@ class HistoryScreen(Dialog[None]):
             )
 
     def action_mark(self) -> None:
-        """Add the run under the cursor to the selection, or remove it."""
         row = self.table.run_at_cursor
         if row is None or self._stored_run_or_warn(row) is None:
             return

@@ -71,7 +71,6 @@ class SavedRunDialog(Dialog[None]):
 
     @property
     def border_keys(self) -> BorderKeys:
-        """The key hints shown in the dialog's border."""
         return (("p", "replay"), ("o", "report"), ("↑ ↓", ""), ("c", "copy"), CLOSE)
 
     def action_report(self) -> None:
@@ -134,7 +133,6 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
             self._draw_graphs()
 
     def content_version(self) -> object:
-        """Return a value that changes when the graph data has loaded, so that the dialog is filled again."""
         return self.graph_data is None
 
     def update_content(self) -> None:

@@ -182,7 +182,6 @@ class RunTable(DataTable[Text]):
 
 
 def marker_style(marker: RunMarker, theme: ThemeStyles) -> str:
-    """Return the style of the glyph that shows how a run ended."""
     colours = {
         RunMarker.PASSED: theme.good,
         RunMarker.FAILED: f"bold {theme.alarm}",

@@ -49,7 +49,6 @@ class ConfirmDialog(Dialog[bool]):
         self.query_one("#no").focus()
 
     def interrupt(self) -> None:
-        """Handle ^C: confirm if ``q_is_yes`` is set, and otherwise close the dialog without an answer."""
         self.dismiss(True if self._q_is_yes else None)
 
     def on_button_pressed(self, event: Button.Pressed) -> None:

@@ -50,7 +50,6 @@ class DetailsDialog(ResultWithElections):
         yield from ()
 
     def content_version(self) -> object:
-        """Return the request count, result and thresholds. The dialog is redrawn whenever this value changes."""
         return self._row.requests, self._row.result, self._row.thresholds
 
     def update_content(self) -> None:

@@ -84,5 +84,4 @@ class Dialog(ModalScreen[Result], ScreenUnderDialogs[Result]):
 
     @property
     def theme_styles(self) -> ThemeStyles:
-        """The text styles of the current theme."""
         return ThemeStyles(self.app.current_theme.dark)

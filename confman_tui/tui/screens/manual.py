@@ -133,7 +133,6 @@ class ManualScreen(ScreenUnderDialogs[None], ModalScreen[None]):
         self.app.push_screen(SearchDialog(), on_chosen)
 
     def action_topics(self) -> None:
-        """Let the user choose a page of the manual."""
 
         async def on_chosen(topic: str | None) -> None:
             if topic is not None:
@@ -174,11 +173,9 @@ class ManualApp(GuardedApp):
         return ManualScreen(*self._first_place)
 
     def copy(self, text: str, label: str) -> None:
-        """Copy ``text`` to the clipboard; ``label`` is unused."""
         self.copy_to_clipboard(text)
 
     def run_until_exit(self) -> int:
-        """Run the app and return its exit code."""
 
         def leave(signal_name: str) -> None:
             self.exit(EXIT_INTERRUPTED)

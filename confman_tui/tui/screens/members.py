@@ -38,11 +38,9 @@ class MembersDialog(ResultDialog):
         return ("h", "compare data"), *super().border_keys
 
     def action_compare_data(self) -> None:
-        """Request a comparison of the members' data hashes."""
         self._compare_data()
 
     def content_version(self) -> object:
-        """Return the cluster's health; the dialog is redrawn whenever this value changes."""
         return self._state.health
 
     def update_content(self) -> None:

@@ -36,7 +36,6 @@ class RoundsDialog(ResultWithElections):
         self._state = state
 
     def content_version(self) -> object:
-        """Return a value that changes when a round or the drill ends, so that the dialog is filled again."""
         return (
             len(self._state.drill_rounds),
             self._state.drill_ended,

@@ -32,7 +32,6 @@ class SeriesDialog(ResultDialog):
         self._state = state
 
     def content_version(self) -> object:
-        """Return a value that changes whenever the dialog must be redrawn."""
         return self._state.series, self._capacity_trial_status()
 
     async def action_stop_search(self) -> None:

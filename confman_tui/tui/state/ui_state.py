@@ -200,7 +200,6 @@ class UiState:
 
     @property
     def pending_scenarios(self) -> tuple[str, ...]:
-        """The queued scenarios, followed by those of `deferred_run`."""
         return (*self.queued_scenarios, *(self.deferred_run.names if self.deferred_run is not None else ()))
 
     @property

@@ -26,7 +26,6 @@ def _sgr_codes(style: Style, system: ColorSystem) -> _SgrCodes:
 
 
 def _join_codes_unless_default(codes: Iterable[str], default: str) -> str:
-    """Join SGR codes with semicolons; return "" if the result equals ``default``."""
     text = ";".join(codes)
     return "" if text == default else text
 

@@ -196,7 +196,6 @@ def failed_nodes(frame: Frame, theme: ThemeStyles) -> list[Part]:
 
 
 def unlisted_leader_text(leader: str, state: UiState) -> str:
-    """Return a text which says that the leader is not among ``--nodes``."""
     name = short_names((*state.names, leader))[leader]
     return f"leader {clean(name, 60)} is not among --nodes"
 

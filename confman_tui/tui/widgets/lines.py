@@ -68,7 +68,6 @@ class Lines(DirectCellsWidget):
 
     @property
     def theme_styles(self) -> ThemeStyles:
-        """The text styles of the current theme."""
         return ThemeStyles(self.app.current_theme.dark)
 
     def redraw(self) -> None:

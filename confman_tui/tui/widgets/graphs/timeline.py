@@ -154,7 +154,6 @@ class ClusterTimeline(ChartWidget, can_focus=True):
         self._draw()
 
     def action_drop_cursor(self) -> None:
-        """Hide the time cursor."""
         self._cursor_time = self._hovered_column = None
         self._draw()
 
@@ -169,7 +168,6 @@ class ClusterTimeline(ChartWidget, can_focus=True):
             self.post_message(self.ViewChanged())
 
     def action_live(self) -> None:
-        """Make the time window follow the clock again."""
         self._window.go_live()
         self.post_message(self.ViewChanged())
 
