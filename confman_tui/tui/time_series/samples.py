@@ -87,9 +87,6 @@ class SampleStore:
         retained._older = [list(tier) for tier in self._older]
         return retained
 
-    def __len__(self) -> int:
-        return len(self._recent_seconds) + sum(map(len, self._older))
-
     def between(self, start: float, end: float) -> list[SecondsBucket]:
         found: list[SecondsBucket] = []
         for bucket in reversed(self._recent_seconds):
