@@ -128,12 +128,16 @@ def merge_verifications(verifications: Iterable[Verification | None]) -> Verific
             name: sum(getattr(verdict, name) for verdict in given)
             for name in (*VERIFICATION_COUNT_FIELDS, *_OPTIONAL_VERIFICATION_COUNT_FIELDS)
         },
-        diverged_nodes=tuple(sorted({node for verdict in given for node in verdict.diverged_nodes})),
+        diverged_nodes=_diverged_nodes(given),
         seconds=sum(verdict.seconds for verdict in given),
         broken=tuple(chain.from_iterable(verdict.broken for verdict in given))[:MAX_LISTED_VIOLATIONS],
         note="; ".join(dict.fromkeys(verdict.note for verdict in given if verdict.note)),
         without=tuple(dict.fromkeys(chain.from_iterable(verdict.without for verdict in given))),
     )
+
+
+def _diverged_nodes(verifications: Iterable[Verification]) -> tuple[str, ...]:
+    return tuple(sorted({node for verification in verifications for node in verification.diverged_nodes}))
 
 
 def merge_reads_verdicts(verdicts: Iterable[ReadsVerdict | None]) -> ReadsVerdict | None:
