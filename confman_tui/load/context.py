@@ -30,7 +30,7 @@ from confman_tui.load.operations.mix import request_factories, weighted_mix
 from confman_tui.load.operations.reads_and_writes import WriteMaker, seeded_key_reads
 from confman_tui.load.operations.value_check import ValueCheck
 from confman_tui.load.routing import Balancer
-from confman_tui.load.run_model.causes import SAVED_CAUSE_TEXT
+from confman_tui.load.run_model.failure_causes import SAVED_CAUSE_TEXT
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import ROUTES, TargetBoard, Targets

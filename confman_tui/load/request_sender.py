@@ -23,7 +23,7 @@ from confman_tui.load.context import RunContext
 from confman_tui.load.operations.mix import PreparedRequest
 from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.routing import NO_RESPONSE_CAUSES
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.transport import failures
 from confman_tui.load.transport.client_pool import ClientPool
 from confman_tui.load.transport.failures import RequestFailure

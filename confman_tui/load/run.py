@@ -60,14 +60,14 @@ class EngineDefect(RuntimeError):
     """A bug in the engine itself: the run's metrics can't be trusted."""
 
 
-class Moment(NamedTuple):
+class ThreadMoment(NamedTuple):
     """A time on the clock, with the CPU time that the load's thread has used until then."""
 
     at: float
     thread_cpu_s: float
 
     @classmethod
-    def now(cls) -> Moment:
+    def now(cls) -> ThreadMoment:
         return cls(now(), time.thread_time())
 
 
@@ -205,16 +205,16 @@ class Run(BaseRun):
 
     def _drain_and_stop(
         self, environment: Any, sampling_greenlets: list[Any], stop_users: Callable[[], None]
-    ) -> Moment:
+    ) -> ThreadMoment:
         """Wait for requests in flight and stop the users. Return the moment at which the run has ended."""
         self._context.stop()
         drained = self._wait_for_requests()
         gevent.killall(sampling_greenlets)
-        at_drain = Moment.now()
+        at_drain = ThreadMoment.now()
         # only sleeping users and requests over their limit are left: cut them off
         environment.stop_timeout = 0.0
         stop_users()
-        return at_drain if drained else Moment.now()
+        return at_drain if drained else ThreadMoment.now()
 
     def _wait_for_requests(self) -> bool:
         """Wait for the requests in flight; return False on a timeout. This precedes Locust's ``stop``, which inspects
@@ -237,9 +237,9 @@ class Run(BaseRun):
             if self._plan.duration_s is not None and number == self._plan.warmup_s + self._plan.duration_s:
                 # the last requests end within milliseconds as a rule: part of this second, not a sample of their own
                 gevent.sleep(LAST_SECOND_EXTENSION_S)
-            self._take_sample(Moment.now())
+            self._take_sample(ThreadMoment.now())
 
-    def _close_second(self, end: Moment) -> SecondCounts:
+    def _close_second(self, end: ThreadMoment) -> SecondCounts:
         """End the current second, and return its request counts, CPU use and lag."""
         seconds = end.at - self._recorder.second_start
         cpu_share = (end.thread_cpu_s - self._last_thread_cpu_s) / seconds if seconds > 0 else 0.0
@@ -250,7 +250,7 @@ class Run(BaseRun):
         self._lag_s = 0.0
         return counts
 
-    def _take_sample(self, end: Moment) -> None:
+    def _take_sample(self, end: ThreadMoment) -> None:
         totals = self._totals
         was_in_warmup = not totals.warmup_over
         sample = totals.add(self._close_second(end))

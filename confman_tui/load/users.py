@@ -38,7 +38,7 @@ from confman_tui.load.metrics.failure_rows import shown_error_text
 from confman_tui.load.operations.mix import weighted_mix
 from confman_tui.load.operations.reads_and_writes import Mutation
 from confman_tui.load.request_sender import Redirect, UserRequestSender, ping
-from confman_tui.load.run_model.causes import NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.load.run_model.plan import LOCUST_ROWS
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import Route

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import Self
 
 from confman_tui.core.percentiles import ShownPercentiles
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.sample import SLICES_PER_S, SecondSample, Slice
 
 

@@ -345,7 +345,7 @@ class Metrics:
 
     path: str
     series: Mapping[str, Sequence[MetricSelector]]
-    """The series to sum for each scraped metric of `confman_tui.clients.metrics.table.NODE_METRICS`."""
+    """The series to sum for each scraped metric of `confman_tui.clients.metrics.node_metrics.NODE_METRICS`."""
     space: tuple[MetricSelector, MetricSelector] | None = None
     """The two series for (storage quota, bytes in use); None if there is no quota."""
     health: HealthSeries = field(default_factory=HealthSeries)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from confman_tui.core.errors import Reason
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.results.number import duration, format_number
 from confman_tui.results.reasons.statements import (
     DowntimeNearLimit,

@@ -9,7 +9,7 @@ from confman_tui.checks.downtime import WriteDowntime
 from confman_tui.checks.failed_requests import UnexplainedFailures
 from confman_tui.core.errors import Reason
 from confman_tui.load.metrics.failure_rows import shown_error_text
-from confman_tui.load.run_model.causes import CAUSE_TEXT, Cause
+from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.results.client_findings import (
     RefusedRequests,
     RequestsDenied,

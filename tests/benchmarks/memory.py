@@ -132,7 +132,7 @@ class FedEngine:
         from dataclasses import replace
 
         from confman_tui.load import users
-        from confman_tui.load.run_model.causes import Cause
+        from confman_tui.load.run_model.failure_causes import Cause
         from confman_tui.load.transport import failures
 
         clock, begun = self._clock, self._clock.now

@@ -14,7 +14,7 @@ from confman_tui.elections.record.phases import ElectionPhaseKind
 from confman_tui.history.example import ExampleKind
 from confman_tui.history.finding import FindingStatus
 from confman_tui.history.write_verdict import Breach
-from confman_tui.load.run_model.causes import CAUSE_TEXT, SAVED_CAUSE_TEXT, Cause
+from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, SAVED_CAUSE_TEXT, Cause
 from confman_tui.presentation.graphs.election_lanes import LaneState
 from confman_tui.presentation.graphs.gap_reasons import GapReason
 from confman_tui.presentation.tables.health_tables import _FAILED_SIGNALS

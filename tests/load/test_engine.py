@@ -19,7 +19,7 @@ from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load import users
 from confman_tui.load.context import context_of
 from confman_tui.load.engine import Engine, EngineBusyError, EngineClosedError
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.settings.scenarios import ReadRouting, Target

@@ -9,7 +9,7 @@ from confman_tui.core.secret import remember
 from confman_tui.load.metrics.failure_groups import FailureGroup, FailureTally
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.totals import RunTotals
-from confman_tui.load.run_model.causes import Cause, ServerReply
+from confman_tui.load.run_model.failure_causes import Cause, ServerReply
 from confman_tui.settings.workload import OperationKind
 from tests.support.confman_server import Server
 from tests.support.load_runs import plan, run_until_written

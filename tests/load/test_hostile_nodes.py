@@ -14,7 +14,7 @@ import pytest
 
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.metrics.saturation import GeneratorBoundDetector
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.settings.scenarios import Target
 from confman_tui.workloads.data.seeded_values import seeded_value

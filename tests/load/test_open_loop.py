@@ -7,7 +7,7 @@ import pytest
 
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.metrics.histogram import decode
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.settings.scenarios import Target
 from tests.support.load_runs import KEYS, Book, plan, run, wait_until

@@ -16,7 +16,7 @@ from confman_tui.load.metrics.histogram import LatencyCounts, decode, encode, pe
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.totals import OPENING_S, RunTotals
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.transport.failures import RequestFailure

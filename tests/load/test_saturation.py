@@ -21,7 +21,7 @@ from confman_tui.load.metrics.saturation import (
     bottleneck_of_second,
     exceeded_limit,
 )
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.settings.scenarios import Target

@@ -17,7 +17,7 @@ from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.server_replies import MAX_REPLIES, MAX_REPLY_CHARS, ReplyCollector
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import payload_factory
-from confman_tui.load.run_model.causes import Cause, ServerReply
+from confman_tui.load.run_model.failure_causes import Cause, ServerReply
 from confman_tui.load.targets import TargetBoard, Targets
 from confman_tui.load.transport.reply_text import MAX_MESSAGE_CHARS, reply_text
 from confman_tui.settings.payload_kinds import PayloadKind

@@ -10,7 +10,7 @@ from confman_tui.load.context import RunContext
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import MAX_SLICES, SecondCounts
 from confman_tui.load.metrics.totals import RunTotals
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.session.event_log.event_codec import EventCodec

@@ -4,7 +4,7 @@ import pytest
 
 from confman_tui.load.metrics.stalls import StallMeter
 from confman_tui.load.metrics.totals import RunTotals
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.load.workers.master_side.merge import SecondsMerger
 from confman_tui.session.monitors.stall_log import StallLog

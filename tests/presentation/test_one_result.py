@@ -14,7 +14,7 @@ from confman_tui.core.errors import ExitReason, Reason
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.write_verdict import UnreadNode, Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.presentation.building.comparisons import comparison_page, experiment_page
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.building.saved import saved_page

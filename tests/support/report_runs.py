@@ -15,7 +15,7 @@ from confman_tui.elections.election import Election
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.generator_use import GeneratorUse, MeanAndMax
 from confman_tui.load.metrics.histogram import LatencyCounts, encode, percentiles_us
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.outcome import NodeOutcome
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.results.model import ScenarioResult

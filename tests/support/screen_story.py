@@ -14,7 +14,7 @@ from confman_tui.elections.election import Election
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.outcome import NodeOutcome, RunOutcome
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.results.model import ScenarioResult

@@ -7,7 +7,7 @@ import pytest
 
 from confman_tui.clients.metrics.activity import NodeActivity, NodeScrape
 from confman_tui.clients.metrics.exposition import parse
-from confman_tui.clients.metrics.table import NODE_METRICS, SCRAPED_METRICS, MetricGraph, MetricSource
+from confman_tui.clients.metrics.node_metrics import NODE_METRICS, SCRAPED_METRICS, MetricGraph, MetricSource
 from confman_tui.cluster.health.model import MemberHealth
 from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.cluster.node_usage import NodeUsage

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import reduce
 from typing import Any
 
-from confman_tui.clients.metrics.table import SCRAPED_METRICS, MetricSource, NodeMetric
+from confman_tui.clients.metrics.node_metrics import SCRAPED_METRICS, MetricSource, NodeMetric
 
 
 @dataclass(frozen=True, slots=True)

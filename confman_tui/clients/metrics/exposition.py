@@ -14,7 +14,7 @@ from typing import Final
 from prometheus_client.parser import text_string_to_metric_families
 from prometheus_client.samples import Sample
 
-from confman_tui.clients.metrics.table import SCRAPED_METRICS, MetricSource
+from confman_tui.clients.metrics.node_metrics import SCRAPED_METRICS, MetricSource
 from confman_tui.clients.metrics.totals import Histogram, NodeTotals
 from confman_tui.systems.interface import MetricSelector
 

@@ -9,7 +9,7 @@ from math import inf
 from typing import Any
 
 from confman_tui.clients.metrics.activity import NO_DURATIONS, Durations, NodeActivity
-from confman_tui.clients.metrics.table import SCRAPED_METRICS, MetricSource
+from confman_tui.clients.metrics.node_metrics import SCRAPED_METRICS, MetricSource
 
 _START_JITTER_S = 1.5
 """Process start times that differ by less than this mean the same process. They are computed from the machine's boot

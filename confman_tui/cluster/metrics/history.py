@@ -10,7 +10,7 @@ from math import inf
 from typing import Final
 
 from confman_tui.clients.metrics.activity import NodeActivity, NodeScrape, aggregate, sum_of
-from confman_tui.clients.metrics.table import SCRAPED_METRICS, MetricSource
+from confman_tui.clients.metrics.node_metrics import SCRAPED_METRICS, MetricSource
 
 MAX_SPANS_PER_NODE: Final = 1200
 """Enough for 20 minutes of history at one scrape a second, or an hour and a half at the slower scrape rate."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity
-from confman_tui.clients.metrics.table import MetricSource, NodeMetric
+from confman_tui.clients.metrics.node_metrics import MetricSource, NodeMetric
 from confman_tui.cluster.health.model import MemberHealth
 from confman_tui.cluster.node_usage import NodeUsage
 

@@ -20,7 +20,7 @@ from confman_tui.load.locust_support.batched_stats import BatchedStats
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import MAX_TEXT_LENGTH, NO_NODE, SecondCounts
 from confman_tui.load.metrics.stalls import StallMeter
-from confman_tui.load.run_model.causes import REFUSAL_CAUSES, Cause
+from confman_tui.load.run_model.failure_causes import REFUSAL_CAUSES, Cause
 from confman_tui.load.run_model.sample import UNKNOWN_NODE as UNKNOWN_NODE
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import Targets

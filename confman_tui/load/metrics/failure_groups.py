@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from confman_tui.load.metrics.server_replies import ReplyCollector
-from confman_tui.load.run_model.causes import Cause, ServerReply
+from confman_tui.load.run_model.failure_causes import Cause, ServerReply
 from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.load.run_model.sample import SecondSample
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Protocol
 
-from confman_tui.load.run_model.causes import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES, SAVED_CAUSE_TEXT, Cause
+from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES, SAVED_CAUSE_TEXT, Cause
 
 _MAX_ROWS_PER_CAUSE = 5
 _SHOWN_BY_SAVED_TEXT = {

@@ -21,7 +21,7 @@ from confman_tui.load.metrics.second_counts import (
 )
 from confman_tui.load.metrics.server_replies import ReplyCollector
 from confman_tui.load.metrics.stalls import StallMeter, oldest_s
-from confman_tui.load.run_model.causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause, ServerReply
+from confman_tui.load.run_model.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause, ServerReply
 from confman_tui.load.run_model.plan import LOCUST_ROWS
 from confman_tui.load.run_model.sample import MIN_WAITING_S, SLICES_PER_S
 from confman_tui.load.schedule import Schedule

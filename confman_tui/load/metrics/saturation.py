@@ -26,7 +26,7 @@ from confman_tui.core.machine.cpu_use import FULL_SHARE, CpuUse, MeanCpuUse
 from confman_tui.core.machine.local_limits import LocalLimit
 from confman_tui.core.text.numbers import counted, per_cent
 from confman_tui.load.metrics.bottleneck import CPU_LIMIT, LOWER_RATE, WORKERS_ELSEWHERE, GeneratorStrain
-from confman_tui.load.run_model.causes import LOCAL_CAUSES
+from confman_tui.load.run_model.failure_causes import LOCAL_CAUSES
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.run_model.sample import SecondSample
 

@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
 from confman_tui.core.silence import STALL_THRESHOLD_S
-from confman_tui.load.run_model.causes import NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
 
 _IDLE_SCAN_EVERY_S = 0.02
 """Idle users are scanned at most this often per node, because there can be thousands."""

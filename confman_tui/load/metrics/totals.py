@@ -18,7 +18,7 @@ from confman_tui.load.metrics.second_counts import (
 )
 from confman_tui.load.metrics.server_replies import ReplyCollector, safe_to_keep
 from confman_tui.load.metrics.slices import slices_of
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.outcome import (
     NodeOutcome,
     OpeningSeconds,

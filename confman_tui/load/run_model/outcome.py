@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from confman_tui.core.percentiles import AllPercentiles, MedianAndTail, ShownPercentiles
-from confman_tui.load.run_model.causes import Cause, ServerReply
+from confman_tui.load.run_model.failure_causes import Cause, ServerReply
 from confman_tui.settings.workload import OperationKind
 
 

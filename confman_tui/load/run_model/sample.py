@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 
 from confman_tui.core.machine.local_limits import LocalLimit
 from confman_tui.core.percentiles import MedianAndTail, ShownPercentiles
-from confman_tui.load.run_model.causes import Cause, ServerReply
+from confman_tui.load.run_model.failure_causes import Cause, ServerReply
 from confman_tui.settings.workload import OperationKind
 
 

@@ -18,7 +18,7 @@ from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.metrics.cpu_wait import WorkerCpu
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.stalls import oldest_s
-from confman_tui.load.run import SHORTEST_SAMPLE_S, Moment, Run, user_class
+from confman_tui.load.run import SHORTEST_SAMPLE_S, Run, ThreadMoment, user_class
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.user_numbers import UserNumbers
@@ -170,7 +170,7 @@ class WorkerRun(Run):
             WorkerDrained(self.number, end.at + self._offset_s, self._requests, self.requests_in_locust_stats)
         )
 
-    def _take_sample(self, end: Moment, *, last: bool = False) -> None:
+    def _take_sample(self, end: ThreadMoment, *, last: bool = False) -> None:
         second = self._close_second(end)
         self._cpu.measure(second)
         self._requests += second.requests

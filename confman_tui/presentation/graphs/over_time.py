@@ -8,7 +8,7 @@ from itertools import cycle
 from typing import TypeVar
 
 from confman_tui.history.stream_records import StreamSample
-from confman_tui.load.run_model.causes import CAUSE_TEXT, Cause
+from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.presentation.graphs.graph import Line, Point
 from confman_tui.results.seconds_bucket import RequestStep, SecondsBucket
 from confman_tui.results.timeline.waits import WaitLog

@@ -11,7 +11,7 @@ from confman_tui.core.text.numbers import UNKNOWN_TEXT, count
 from confman_tui.load.metrics.failure_groups import FailureGroup, FailureTally
 from confman_tui.load.metrics.failure_rows import shown_error_text
 from confman_tui.load.metrics.server_replies import ReplyCollector
-from confman_tui.load.run_model.causes import CAUSE_TEXT, Cause
+from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.presentation.tables.table import Table
 from confman_tui.results.model import ScenarioResult

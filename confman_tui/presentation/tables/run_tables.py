@@ -20,7 +20,7 @@ from confman_tui.core.text.numbers import (
 from confman_tui.history.write_verdict import BrokenKey, Verification
 from confman_tui.load.metrics.failure_rows import HasErrorTexts, failure_rows
 from confman_tui.load.metrics.generator_use import GeneratorUse
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.outcome import NodeOutcome, RunOutcome
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.presentation.tables.result_notes import (

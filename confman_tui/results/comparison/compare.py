@@ -10,7 +10,7 @@ from typing import Protocol
 
 from confman_tui.core.errors import Bottleneck, SkippedFileError, UsageError
 from confman_tui.core.text.numbers import plural_s
-from confman_tui.load.run_model.causes import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES
+from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES
 from confman_tui.results.comparison.comparability import (
     began_with_same_keys,
     cluster_differences,

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from confman_tui.core.silence import STALL_THRESHOLD_S
 from confman_tui.core.text.numbers import counted
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.sample import SLICES_PER_S, SecondSample
 from confman_tui.results.seconds_bucket import SlicedSecond
 from confman_tui.results.timeline.roles import MAX_RECORDS

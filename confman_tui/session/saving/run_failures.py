@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from confman_tui.checks.failed_requests import FailedRequests
 from confman_tui.load.metrics.failure_rows import texts_of_cause
-from confman_tui.load.run_model.causes import NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.run_model.sample import SecondSample
 

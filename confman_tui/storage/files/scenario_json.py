@@ -16,7 +16,7 @@ from confman_tui.core.percentiles import PERCENTILES, AllPercentiles
 from confman_tui.elections.election import cause_counts
 from confman_tui.history.finding import Finding
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse
-from confman_tui.load.run_model.causes import SAVED_CAUSE_TEXT, Cause, ServerReply
+from confman_tui.load.run_model.failure_causes import SAVED_CAUSE_TEXT, Cause, ServerReply
 from confman_tui.load.run_model.outcome import NodeOutcome, OperationOutcome
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
 from confman_tui.clients.metrics.activity import Durations, NodeActivity
-from confman_tui.clients.metrics.table import NODE_METRICS, MetricSource
+from confman_tui.clients.metrics.node_metrics import NODE_METRICS, MetricSource
 from confman_tui.cluster.downtime.write_window import WriteWindow
 from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.cluster.node_usage import NodeUsage
@@ -19,7 +19,7 @@ from confman_tui.cluster.states import ClusterView
 from confman_tui.elections.election import Election
 from confman_tui.load.metrics.generator_use import gauges_of
 from confman_tui.load.metrics.saturation import GeneratorSample
-from confman_tui.load.run_model.causes import NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.results.formatting import iso, node_display_name
 from confman_tui.storage.files.output_folder import os_error_text

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from confman_tui.load.run_model.causes import CAUSE_TEXT, Cause
+from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.presentation.graphs.gap_reasons import GapReason
 from confman_tui.presentation.graphs.over_time import (
     LEASE_GRAPH,

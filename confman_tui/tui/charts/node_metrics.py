@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from itertools import pairwise
 
 from confman_tui.clients.metrics.activity import Durations
-from confman_tui.clients.metrics.table import MetricGraph, MetricSource, NodeMetric
+from confman_tui.clients.metrics.node_metrics import MetricGraph, MetricSource, NodeMetric
 from confman_tui.cluster.health.model import ClusterHealth, MemberHealth, Role
 from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.presentation.graphs.gap_reasons import unpolled_periods

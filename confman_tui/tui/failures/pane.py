@@ -14,7 +14,7 @@ from textual.message import Message
 
 from confman_tui.core.text import numbers
 from confman_tui.load.metrics.failure_groups import FailureGroup
-from confman_tui.load.run_model.causes import CAUSE_TEXT
+from confman_tui.load.run_model.failure_causes import CAUSE_TEXT
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.node_names import name_of
 from confman_tui.tui.text import clean, fit, keep_end, pad

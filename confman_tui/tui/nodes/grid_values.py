@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from confman_tui.clients.metrics.activity import Durations
-from confman_tui.clients.metrics.table import NODE_METRICS, GridGroup
+from confman_tui.clients.metrics.node_metrics import NODE_METRICS, GridGroup
 from confman_tui.cluster.health.model import MemberHealth, Problem
 from confman_tui.cluster.metrics.history import SLOW_MS
 from confman_tui.cluster.metrics.readings import NodeReadings

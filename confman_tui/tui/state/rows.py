@@ -9,7 +9,7 @@ from statistics import fmean
 
 from confman_tui.load.metrics.failure_groups import FailureGroup, FailureTally
 from confman_tui.load.metrics.saturation import GeneratorBound, GeneratorSample
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.sample import SecondSample
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome
 from confman_tui.results.timeline.incidents import first_request_at

@@ -15,7 +15,7 @@ from confman_tui.core.percentiles import histogram_percentiles
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.metrics.second_counts import OperationCounts, SecondCounts
 from confman_tui.load.metrics.totals import RunTotals
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.targets import Targets
 from confman_tui.load.workers.clock_offset import ClockOffset, clock_anchor
 from confman_tui.load.workers.master_side.merge import LATE_WORKER_WAIT_S, SecondsMerger

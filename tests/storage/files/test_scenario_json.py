@@ -5,7 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from confman_tui.checks.reads.availability import Basis, NodeAvailability
-from confman_tui.clients.metrics.table import SCRAPED_METRICS
+from confman_tui.clients.metrics.node_metrics import SCRAPED_METRICS
 from confman_tui.cluster.node_usage import NodeResources
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.cluster.unobserved import Blindness, Unobserved

@@ -10,7 +10,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from confman_tui.history.write_verdict import Breach, BrokenKey, UnreadNode, Verification
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.results.findings import findings_of
 from confman_tui.storage.files.output_folder import ResultsError
 from confman_tui.storage.files.scenario_json import scenario_document

@@ -35,7 +35,7 @@ from confman_tui.history.operation import Kind, Operation
 from confman_tui.history.stream_records import client_count_marker
 from confman_tui.history.write_outcome import WriteOutcome
 from confman_tui.load.metrics.generator_use import GAUGES, GeneratorUse, MeanAndMax
-from confman_tui.load.run_model.causes import Cause
+from confman_tui.load.run_model.failure_causes import Cause
 from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.presentation.commands.check import run_check
 from confman_tui.presentation.commands.compare import comparisons_document

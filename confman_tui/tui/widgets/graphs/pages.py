@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confman_tui.clients.metrics.table import NODE_METRICS, MetricSource
+from confman_tui.clients.metrics.node_metrics import NODE_METRICS, MetricSource
 from confman_tui.cluster.metrics.readings import NodeReadings
 from confman_tui.tui.charts.graphs import LatencyPlot, ThroughputPlot, TimePlot, stream_plots
 from confman_tui.tui.charts.health import HealthPlot, HeartbeatPlot
