@@ -229,7 +229,7 @@ def _run_event_line(event: Event, names: NodeNames, now: float) -> EventLine | N
             text = f"rate {numbers.format_target_rate(event.rate)}, was {numbers.format_target_rate(event.before)}"
             return EventLine(event.at, "⇅", text, Topic.RUNS)
         case ScenarioEnded(result):
-            return _scenario_ended_line(result)
+            return _scenario_ended_line(result, names)
         case GeneratorLimitReached(scenario, at, bound):
             text = f"{scenario}: {generator_bound_text(bound)}"
             tip = f"; try {bound.fitting_advice}" if bound.fitting_advice else ""
@@ -391,12 +391,12 @@ def _verdict_level(result: ScenarioResult | DrillEnded | RunSeries) -> Level:
     return {State.PASSED: Level.INFO, State.FAILED: Level.ERROR}.get(verdict_of(result).state, Level.WARNING)
 
 
-def _scenario_ended_line(result: ScenarioResult) -> EventLine:
+def _scenario_ended_line(result: ScenarioResult, names: NodeNames) -> EventLine:
     outcome = result.outcome
     name = "the drill's load" if result.catalogue_name == DRILL_NAME else result.name
     notes = [
         (f"{outcome.not_started:,} never sent" if outcome.not_started else ""),
-        result.note,
+        names.in_quoted_text(result.note),
         slower_failures_note(result),
     ]
     notes += [comparison_line(result, short=True), pass_fail_count_text(result.thresholds)]
