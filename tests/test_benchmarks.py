@@ -20,7 +20,7 @@ SHORTEST = {
     "ab_error_rates --quick --cases equal-demo": "of 1 experiments",
     "booking --writes 2000 --cpu-pairs 1 --repeat 1 --seconds 0.3": "limit 600 MB",
     "downtime_accuracy --quick --faults isolate": "± min",
-    "graph_cost": "worst median",
+    "graph_cost": "in the renderer",
     "locustfile --repeat 1 --seconds 1": "HttpUser: ratio",
     "memory --seconds 3 --verify 100 mixed": "checked): bound",
     "observer_effect --repeat 1 --seconds 1 --delays 0 --sides stock,engine,unkept": "unkept to stock, requests/s",

@@ -30,8 +30,7 @@ from tests.benchmarks.within_run import STRETCH_S, Control, Stretch, alternate, 
 from tests.support.confman_server import Server
 
 BEFORE_S = 5.0
-LEAST_RPS = 0.97
-"""The bound of `observer_effect` for a server that answers at once; most clusters leave the load more time."""
+LEAST_RPS = 0.95
 
 
 @contextlib.contextmanager

@@ -1,7 +1,7 @@
 """Measures the CPU time in which the TUI's thread draws the timeline with its graphs, once per sample.
 
-``python -m tests.benchmarks.graph_cost``; takes a few seconds. The load's requests can wait for this long, so the goal
-is 3 ms for each of its three panes.
+``python -m tests.benchmarks.graph_cost``; takes a few seconds. The load's requests can wait for this long. The bound is
+relative to the time in which plotext draws the same picture's series, so that it holds on any machine.
 """
 
 from __future__ import annotations
@@ -20,10 +20,11 @@ from confman_tui.tui.charts.rendering.drawing import draw
 from confman_tui.tui.charts.rendering.spec import GraphSpec, Rows
 from confman_tui.tui.charts.strips import StripCache, row_of
 from confman_tui.tui.time_series.store import History
+from tests.benchmarks import paired
 from tests.support.chart_history import NODES, T0, Feed
 from tests.support.stacked import NAMES, samples_of, stack_of
 
-LIMIT_MS = 9.0
+BOUND = 0.6
 SIZES = {"120x40": (118, 24), "200x50": (130, 38)}
 """The cells of the timeline on a screen of that size."""
 STYLES = [Style(color="#56b4e9", bgcolor="#121212")] * 100
@@ -56,14 +57,15 @@ def drawing_times_ms(size: tuple[int, int], times: int) -> list[tuple[float, flo
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--times", type=int, default=60)
-    times, worst = parser.parse_args().times, 0.0
+    times = parser.parse_args().times
+    ratios = []
     for name, size in SIZES.items():
-        took, renderer = zip(*drawing_times_ms(size, times), strict=True)
-        worst = max(worst, statistics.median(took))
-        print(f"{name}: median {statistics.median(took):.2f} ms, max {max(took):.2f} ms", end="; ")
-        print(f"in the renderer process {statistics.median(renderer):.2f} ms")
-    print(f"worst median {worst:.2f} ms, limit {LIMIT_MS} ms: {'kept' if worst <= LIMIT_MS else 'BROKEN'}")
-    return 0 if worst <= LIMIT_MS else 1
+        pairs = drawing_times_ms(size, times)
+        ratio = paired.Ratio(name, at_most=BOUND, values=[tui_ms / renderer_ms for tui_ms, renderer_ms in pairs])
+        tui_ms, renderer_ms = map(statistics.median, zip(*pairs, strict=True))
+        print(f"{ratio}; median {tui_ms:.1f} ms on the TUI's thread, {renderer_ms:.1f} ms in the renderer")
+        ratios.append(ratio)
+    return paired.exit_code(ratios)
 
 
 if __name__ == "__main__":

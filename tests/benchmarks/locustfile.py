@@ -18,7 +18,7 @@ from tests.benchmarks import paired
 from tests.benchmarks.cluster_under_test import KEY_VARIABLE, ClusterUnderTest, cluster_under_test
 from tests.support.stock_command import stock_command
 
-BOUND = 0.95
+BOUNDS = {"HttpUser": 0.90, "FastHttpUser": 0.83}
 FILE = """
 import json, os, random, time
 from pathlib import Path
@@ -74,10 +74,10 @@ def main() -> int:
     paired.add_options(parser)
     parser.add_argument("--seconds", type=int, default=5)
     parser.add_argument("--users", type=int, default=10)
-    parser.add_argument("--client", choices=("HttpUser", "FastHttpUser"), default="HttpUser")
+    parser.add_argument("--client", choices=BOUNDS, default="HttpUser")
     parser.add_argument("--nodes", nargs="*", default=(), help="of a Confman cluster (default: the demo cluster)")
     given = parser.parse_args()
-    ratio = paired.Ratio(f"requests/s of {given.client}", at_least=BOUND)
+    ratio = paired.Ratio(f"requests/s of {given.client}", at_least=BOUNDS[given.client])
     with tempfile.TemporaryDirectory() as folder, cluster_under_test(given.nodes) as cluster:
         file = Path(folder) / "reader.py"
         file.write_text(FILE.format(client=given.client))

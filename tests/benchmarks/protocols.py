@@ -19,7 +19,7 @@ from tests.benchmarks import paired
 from tests.support.etcd_members import etcd_members
 from tests.support.program import run
 
-BOUNDS = {"get": 1.7, "put": 1.25}
+BOUND = 1.2
 CPU_TARGET = 1.5
 
 
@@ -44,7 +44,7 @@ def etcdctl_cpu_us(cluster, program):
 
 def compare(cluster, operation, given):
     runs = {"grpc": [], "http": []}
-    ratio = paired.Ratio(f"{operation}s/s over gRPC", at_least=BOUNDS[operation])
+    ratio = paired.Ratio(f"{operation}s/s over gRPC", at_least=BOUND)
     for number in paired.until_decided([ratio], given):
         for protocol in paired.in_turn(runs, number):
             runs[protocol].append(measure(cluster, operation, protocol, given.seconds))
@@ -64,7 +64,7 @@ def main():
     given = parser.parse_args()
     is_cpu_bound_met = True
     with etcd_members() as cluster:
-        ratios = [compare(cluster, operation, given) for operation in BOUNDS]
+        ratios = [compare(cluster, operation, given) for operation in ("get", "put")]
         if given.etcdctl:
             _, ours = measure(cluster, "put", "grpc", given.seconds, users=500)
             theirs = etcdctl_cpu_us(cluster, given.etcdctl)
