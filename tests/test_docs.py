@@ -95,6 +95,7 @@ def test_every_flag_named_exists(page):
     others = {"--help", "--help-keys", "--help-thresholds", "--help-all", "--version"}
     # of pytest, of Locust and of the benchmarks
     foreign = {"--linters", "--hypothesis-profile", "--snapshot-update", "--host", "--quick", "--warm", "--rounds"}
+    foreign |= {"--time-limit"}
     foreign |= {"--name", "--grace-period", "--enable-grpc-gateway", "--listen-client-http-urls"}  # etcd, kubectl
     foreign |= {"--force-new-cluster", "--max-concurrent-streams"}
     if page.endswith(("locustfiles.md", "cases.md")):

@@ -155,8 +155,8 @@ class SessionThread:
 
     def start_engine(self) -> None:
         """Import Locust, and start its thread. Main thread only; raises UsageError for an unusable Locust."""
-        assert self._session is not None
-        self._session.engine.start()
+        if self._session is not None:  # else its thread has crashed
+            self._session.engine.start()
 
     def _emit(self, event: Event) -> None:
         if self._command is not None:

@@ -1,7 +1,7 @@
 """The stages of the TUI. It begins with a dashboard and its session. Other endpoints get a new session, and a hunt or
 an experiment runs between two sessions, so that nothing else polls or writes meanwhile:
 
-    dashboard ── other endpoints ──► dashboard ── hunt ──► runner ──► dashboard ── q ──► summary and exit code
+    dashboard ── other endpoints → dashboard ── hunt → runner → dashboard ── q → summary and exit code
 """
 
 from __future__ import annotations
@@ -119,7 +119,8 @@ class Stages:
         try:
             with signals.handle_exit_signals(self._on_signal, self._on_signal):
                 if self._interrupted.is_set():  # its session has started, and must be closed in order
-                    first.app.request_quit(errors.EXIT_INTERRUPTED)
+                    first.app.signal_exit_code = errors.EXIT_INTERRUPTED
+                    first.app.request_quit()
                 stage = self._run_dashboard(first)
                 while stage is not None and self._may_begin(stage.app):
                     stage = self._run_dashboard(stage)

@@ -43,9 +43,18 @@ def test_all_metrics_of_a_node_have_the_recorded_format():
     assert ours
     assert ours == {family: real[family] for family in ours}
     read = parse(metrics.prometheus_text("a", ADDRESSES).encode(), CONFMAN.metrics.series)
-    assert (read.to_candidate, read.to_leader, read.to_follower, read.pre_votes) == (1, 1, 1, 1)
-    assert (read.heartbeats.count, read.heartbeats.total_ms, read.heartbeats.buckets[5.0]) == (1, 4.0, 1)
-    assert (read.flushes.total_ms, read.deleted_bytes) == (30.0, 4096)
+    assert (
+        read.counts["to_candidate"],
+        read.counts["to_leader"],
+        read.counts["to_follower"],
+        read.counts["pre_votes"],
+    ) == (1, 1, 1, 1)
+    assert (
+        read.timing("heartbeats").count,
+        read.timing("heartbeats").total_ms,
+        read.timing("heartbeats").buckets[5.0],
+    ) == (1, 4.0, 1)
+    assert (read.timing("flushes").total_ms, read.counts["deleted_bytes"]) == (30.0, 4096)
 
 
 def test_a_round_lasts_until_a_majority_has_answered(monkeypatch):
@@ -65,9 +74,9 @@ def test_a_round_lasts_until_a_majority_has_answered(monkeypatch):
     rounds.record_response(c, first[1])
     rounds.record_response(b, {})
     totals = parse(metrics.prometheus_text("a", ADDRESSES).encode(), CONFMAN.metrics.series)
-    assert (totals.heartbeats.count, totals.appends.count) == (2, 3)
-    assert totals.heartbeats.total_ms == pytest.approx(2 + 40)
-    assert totals.appends.total_ms == pytest.approx(2 + 40 + 100)
+    assert (totals.timing("heartbeats").count, totals.timing("appends").count) == (2, 3)
+    assert totals.timing("heartbeats").total_ms == pytest.approx(2 + 40)
+    assert totals.timing("appends").total_ms == pytest.approx(2 + 40 + 100)
 
 
 @pytest.mark.heavy
@@ -81,10 +90,13 @@ def test_a_cluster_reports_its_elections_heartbeats_and_flushes(tmp_path):
             return parse(answer.body.encode(), CONFMAN.metrics.series)
 
         before = metrics_of(leader)
-        assert (before.to_candidate, before.to_leader) == (1, 1)
-        assert before.pre_votes >= 1
+        assert (before.counts["to_candidate"], before.counts["to_leader"]) == (1, 1)
+        assert before.counts["pre_votes"] >= 1
         assert ask(leader, "PUT", "/api/v1/namespaces/n/config/k", {"value": "v"}).status == 200
-        wait_for(lambda: metrics_of(leader).heartbeats.count > before.heartbeats.count + 3, "heartbeats go on")
+        wait_for(
+            lambda: metrics_of(leader).timing("heartbeats").count > before.timing("heartbeats").count + 3,
+            "heartbeats go on",
+        )
         did = metrics_of(leader).since(before, 0, 1)
         assert did.flushes.count >= 1
         assert did.heartbeats.count <= did.appends.count <= 2 * did.heartbeats.count + 2
@@ -92,7 +104,11 @@ def test_a_cluster_reports_its_elections_heartbeats_and_flushes(tmp_path):
 
         cluster.pause(leader)
         others = [url for url in cluster.urls if url != leader]
-        next_one = wait_for(lambda: next((url for url in others if metrics_of(url).to_leader), None), "another leader")
+        next_one = wait_for(
+            lambda: next((url for url in others if metrics_of(url).counts["to_leader"]), None), "another leader"
+        )
         cluster.resume(leader)
-        wait_for(lambda: metrics_of(leader).to_follower == before.to_follower + 1, "the old one follows")
-        assert metrics_of(next_one).to_candidate >= 1
+        wait_for(
+            lambda: metrics_of(leader).counts["to_follower"] == before.counts["to_follower"] + 1, "the old one follows"
+        )
+        assert metrics_of(next_one).counts["to_candidate"] >= 1

@@ -24,12 +24,13 @@ class Watched:
     def __init__(self, cluster, pace):
         self.cluster = cluster
         self.times = SharedWriteTimes()
+        self.polls = []
         self.modes: list[tuple[bool, str]] = []
         self.observer = Observer(
             ObserverOptions(cluster.urls, "key", pace),
             HistoryRecorder(self.times),
             self.times,
-            lambda poll: None,
+            self.polls.append,
             on_trouble=lambda text: None,
             on_mode=lambda fast, at, reason: self.modes.append((fast, reason)),
             clock=simulated_now,
@@ -63,6 +64,13 @@ async def watching(pace=None):
             yield watched
         finally:
             await watched.observer.stop()
+
+
+async def test_each_nodes_first_check_is_reported_sooner_than_a_normal_poll_could():
+    async with watching() as watched:
+        await until(lambda: len({poll.node for poll in watched.polls if poll.check and poll.check.at}) == 3)
+        assert simulated_now() - watched.polls[0].sent < MonitoringIntervals().poll_s
+        assert await watched.requests(1.0, fast=False) == ([4, 4, 4], 1)
 
 
 async def test_beside_reads_it_polls_each_node_four_times_a_second_and_writes_nothing():

@@ -8,6 +8,7 @@ import struct
 import sys
 import termios
 
+import psutil
 import pytest
 
 from confman_tui.observer.client import OBSERVER_MODULE
@@ -111,6 +112,15 @@ def test_a_signal_during_an_import_ends_the_program_in_order(held_at, module):
     assert screen.wait_end() == 130, screen.said()
     screen.wait_restored()
     assert not screen.shows("Traceback")
+
+
+def test_a_session_that_a_signal_has_closed_before_the_dashboard_opens_exits_with_130(held_at):
+    screen = held_at("textual")
+    wait_for(lambda: screen.of_module(OBSERVER_MODULE), screen.said)
+    screen.process.send_signal(signal.SIGTERM)
+    wait_for(lambda: not psutil.Process(screen.process.pid).children(), screen.said)
+    release(screen)
+    assert screen.wait_end() == 130, screen.said()
 
 
 def test_an_unusable_locust_is_one_sentence_and_exit_code_2(held_at):

@@ -121,7 +121,7 @@ async def test_the_row_says_that_it_is_verified_and_shows_no_single_second(tmp_p
         await board.emit(PhaseChanged(Phase.VERIFYING, T + 19))
         text = board.text()
         assert ("verifying" if size == (120, 40) else "results follow after verification") in text
-        assert "777" not in text
+        await until(lambda: "777" not in board.text(), "the graph's title, which comes with the renderer's series")
         assert "00:21/00:15" not in text
         board.clock.now = T + 26
         await board.emit(PhaseChanged(Phase.STOPPING, T + 26))

@@ -536,10 +536,16 @@ def test_the_verdict(
 
 async def test_writes_that_are_denied_after_the_fault_are_not_blamed_on_the_cluster():
     host = await warmed(SimulatedHost())
-    acknowledge = host.writes.acknowledged
-    host.writes.acknowledged = lambda at, started: (
-        host.writes.withdraw_start(started) if host.log.cycles else acknowledge(at, started)
-    )
+    acknowledge = host.writes.record_acknowledgements
+
+    def deny_after_the_fault(acks):
+        ((_at, started, _intended, _node),) = acks
+        if host.log.cycles:
+            host.writes.withdraw_start(started)
+        else:
+            acknowledge(acks)
+
+    host.writes.record_acknowledgements = deny_after_the_fault
     ended = await run_rounds(host, replace(PLAN, rounds=1))
     assert "throttled or denied" in ended.rounds[0].reason
     assert (str(verdict_of(ended)), verdict_of(ended).exit_code) == ("failed: no round checked", 1)

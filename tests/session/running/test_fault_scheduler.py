@@ -248,7 +248,7 @@ def test_an_outage_that_was_asked_for_lasts_as_long_as_planned(schedule):
 
 def test_a_leader_under_which_no_write_succeeds_does_not_count():
     host = SimulatedHost()
-    host.due.append((1002.0, lambda: setattr(host.writes, "acknowledged", lambda *_: None)))
+    host.due.append((1002.0, lambda: setattr(host.writes, "record_acknowledgements", lambda *_: None)))
     finding, records = conducted("kill follower @1s for 30s", host, 40.0)
     assert timeline(records)[1][0] < 18.0
     assert finding.brief == "no writes after the fault"
