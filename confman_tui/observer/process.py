@@ -142,7 +142,7 @@ class ObserverService:
         )
         self._voter_lists = VoterListReader(self._client)
         signs = signs_of(system)
-        self._compares_member_lists = signs is not None
+        self._has_own_health_checks = signs is not None
         self._checker = MemberChecker(
             signs or Signs(local_read_sign(system)),
             partial(transport_for, options.access.protocol, tls),
@@ -299,15 +299,15 @@ class ObserverService:
         membership = self._view_machine.membership
         poll = self._checker.attach(self._members.filter_poll(self._balancers.filter_poll(poll, membership)))
         poll = self._follower_checker.attach(self._connection_checker.attach(poll))
-        return self._voter_lists.attach(poll, membership) if self._compares_member_lists else poll
+        return self._voter_lists.attach(poll, membership) if self._has_own_health_checks else poll
 
     def _update_polling_mode(self, poll: Poll, view: ClusterView, *, changed: bool) -> None:
         last_start = self._probe_write_reporter.last_started() or 0.0
         last_acked_start = self._probe_write_reporter.last_acknowledged_start()
         switched = self._polling_mode.record_poll(poll, changed)
-        # At the start, the health waits for each node's first check, whose result comes with a later poll.
-        needs_fast_polls = bool(self._recovering_nodes) or self._checker.expects_first_result(view.at)
-        if not switched and not needs_fast_polls:
+        # Without health checks of its own, a cluster opens after each node's first read, which a later poll reports.
+        awaits_first_read = not self._has_own_health_checks and self._checker.expects_first_result(view.at)
+        if not (switched or self._recovering_nodes or awaits_first_read):
             switched = self._polling_mode.tick(view.at, view, last_start, last_acked_start)
         if switched:
             self._on_polling_mode_changed()

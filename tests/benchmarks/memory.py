@@ -93,19 +93,19 @@ class FedEngine:
     def set_targets(self, *_):
         """Nothing is sent anywhere."""
 
-    def run(self, plan: Any, *, on_sample: Any, observer: Any) -> Future[Any]:
+    def run(self, plan: Any, *, on_sample: Any, history: Any) -> Future[Any]:
         """See `confman_tui.load.engine.Engine.run`."""
         future: Future[Any] = Future()
-        self.task = asyncio.create_task(self._make_up(plan, on_sample, observer, future))
+        self.task = asyncio.create_task(self._make_up(plan, on_sample, history, future))
         return future
 
-    async def _make_up(self, plan: Any, on_sample: Any, observer: Any, future: Future[Any]) -> None:
+    async def _make_up(self, plan: Any, on_sample: Any, history: Any, future: Future[Any]) -> None:
         try:
-            future.set_result(await self._outcome(plan, on_sample, observer))
+            future.set_result(await self._outcome(plan, on_sample, history))
         except BaseException as error:
             future.set_exception(error)
 
-    def _record(self, plan: Any, observer: Any) -> tuple[Any, ...]:
+    def _record(self, plan: Any, history: Any) -> tuple[Any, ...]:
         """Everything that keeps something of a request, and the function that hands it one."""
         import locust.stats
         from locust.env import Environment
@@ -122,13 +122,13 @@ class FedEngine:
         environment: Any = Environment(events=Events())  # type: ignore[no-untyped-call]
         environment.create_local_runner()
         files = CsvFiles(environment, plan.csv_prefix)
-        shared = context.RunContext(plan, TargetBoard(), observer)
+        shared = context.RunContext(plan, TargetBoard(), history)
         self.block = json.loads(shared.writes.next().request.body)["value"]
         recorder, totals = Recorder(begun), RunTotals(begun, plan.warmup_s)
         environment.events.request.add_listener(recorder.on_request)
         return environment.events.request.fire, files, shared, recorder, totals
 
-    async def _outcome(self, plan: Any, on_sample: Any, observer: Any) -> Any:
+    async def _outcome(self, plan: Any, on_sample: Any, history: Any) -> Any:
         from dataclasses import replace
 
         from confman_tui.load import users
@@ -136,7 +136,7 @@ class FedEngine:
         from confman_tui.load.transport import failures
 
         clock, begun = self._clock, self._clock.now
-        fire, files, shared, recorder, totals = self._record(plan, observer)
+        fire, files, shared, recorder, totals = self._record(plan, history)
         chance = random.Random(7)
         latencies = [min(60_000.0, chance.lognormvariate(1.0, 0.7)) for _ in range(200_003)]
         step, number = 1.0 / self._rate, 0
@@ -152,9 +152,9 @@ class FedEngine:
                 is_write = chance.random() < plan.write_share
                 if is_write:
                     write = shared.writes.next()
-                    observer.started(at - taken / 1000)
+                    history.started(at - taken / 1000)
                     outcome = WriteOutcome.ACKNOWLEDGED if failure is None else WriteOutcome.UNKNOWN
-                    observer.ended(put(write.namespace, write.key, write.digest, at - taken / 1000, at, node, outcome))
+                    history.ended(put(write.namespace, write.key, write.digest, at - taken / 1000, at, node, outcome))
                 fire(
                     request_type="PUT" if is_write else "GET",
                     name=users.WRITE_NAME if is_write else users.READ_NAME,

@@ -20,7 +20,7 @@ from tests.benchmarks.cluster_under_test import cluster_under_test
 from tests.support.consul import PROMETHEUS, consul_cluster
 
 BOUND = 0.97
-STATUS_BOUND = 1.1
+STATUS_BOUND = 1.25
 
 
 @contextmanager

@@ -46,7 +46,7 @@ def test_the_nodes_report_the_metrics_that_are_read(cluster):
     answer = ask(leader, "GET", names.PATH, headers={})
     assert media_type_and_parameters(answer.headers["content-type"]) == media_type_and_parameters(names.CONTENT_TYPE)
     before = parse(answer.body.encode(), CONFMAN.metrics.series)
-    assert before.to_leader >= 1
+    assert before.counts["to_leader"] >= 1
     assert ask(leader, "PUT", "/api/v1/namespaces/rec-metrics/config/k", {"value": "v"}).status == 200
 
     def moved():
