@@ -11,7 +11,7 @@ from confman_tui.cluster.membership import Membership
 from confman_tui.cluster.states import Poll, PollKind
 from confman_tui.cluster.view import ViewMachine
 from confman_tui.presentation.tables.health_tables import health_headline
-from confman_tui.session.cluster_access.plugin_ids import require_matching_ids
+from confman_tui.session.cluster_access.one_cluster import require_matching_ids
 from confman_tui.session.cluster_access.wider_command import command_with_node
 from confman_tui.settings.command_line import parse
 from confman_tui.settings.resolution import resolve

@@ -24,7 +24,7 @@ from confman_tui.results.formatting import iso, wrap_for_terminal
 from confman_tui.session.cluster_access.connect_errors import ignored_variables_hint, why_no_leader
 from confman_tui.session.cluster_access.data_hashes import with_data_compared
 from confman_tui.session.cluster_access.monitored_cluster import MonitoredCluster
-from confman_tui.session.cluster_access.plugin_ids import require_matching_ids
+from confman_tui.session.cluster_access.one_cluster import require_matching_ids
 from confman_tui.session.watch.status_session import StatusSession
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
 from confman_tui.storage.files.health_json import health_document

@@ -169,7 +169,7 @@ class OpenedScenario(DetailsDialog, SavedRunDialog):
         head = self.query_one("#kept-head", Static)
         head.display = bool(problems)
         head.update(
-            Content("\n").join(Content.assemble((f"▲ {clean(one, 400)}", self.theme_styles.warn)) for one in problems)
+            Content("\n").join(Content.assemble((f"▲ {clean(text, 400)}", self.theme_styles.warn)) for text in problems)
         )
 
     def _draw_graphs(self) -> None:

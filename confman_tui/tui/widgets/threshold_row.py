@@ -32,7 +32,7 @@ class ThresholdRow(FrameLines):
             thresholds = result.thresholds
         if not thresholds:
             return (Content.assemble(("no threshold checked yet", theme.dim)),)
-        pieces = [(_threshold_text(one), _threshold_style(one, theme)) for one in thresholds]
+        pieces = [(_threshold_text(threshold), _threshold_style(threshold, theme)) for threshold in thresholds]
         if cell_len(_GAP.join(text for text, _ in pieces)) > width:
             pieces = _styled_texts_that_fit(thresholds, width, theme)
         return (Content(_GAP).join(map(Content.assemble, pieces)),)
@@ -58,7 +58,7 @@ def _styled_texts_that_fit(
 ) -> list[tuple[str, str]]:
     ordered = sorted(thresholds, key=lambda one: _STATES_BY_PRIORITY.index(one.state))
     for shown in range(len(ordered), 0, -1):
-        pieces = [(_threshold_text(one), _threshold_style(one, theme)) for one in ordered[:shown]]
+        pieces = [(_threshold_text(threshold), _threshold_style(threshold, theme)) for threshold in ordered[:shown]]
         rest = ordered[shown:]
         counts = {state: sum(one.state is state for one in rest) for state in _STATES_BY_PRIORITY}
         more = [f"{count} {THRESHOLD_GLYPHS[state]} {STATE_LABELS[state]}" for state, count in counts.items() if count]
