@@ -13,7 +13,7 @@ FIRST_FRAME = "first frame"
 ROLES = "roles shown"
 # Textual first draws the empty panes. A frame counts once it has the end of the key bar, which is its last line.
 TEXTS = {FIRST_FRAME: ("help",), ROLES: ("LEADER",)}
-ROLES_BOUND = 1.1
+ROLES_BOUND = 1.0
 """Against the latest release, a guard against a regression. The first frame has no bound."""
 TIMEOUT_S = 120
 

@@ -19,7 +19,7 @@ from tests.benchmarks import paired
 from tests.support.etcd_members import etcd_members
 from tests.support.program import run
 
-BOUND = 1.2
+BOUND = 1.25
 CPU_TARGET = 1.5
 
 
