@@ -40,12 +40,17 @@ def listen(name, response, response_length, context, exception, url, start_time,
     assert (user.node, user.failure, user.write, user.late_s, user.due) == (node, exception, None, 0, 0)
     assert response_length == len(response.content or b"") == len(response.text or "")
     assert response.request.method == "PUT" and response.request.body
+    assert b"".join(response) == (response.content or b"")
+    assert response.isclosed() and not response.readline() and not list(response.iter_content())
+    if response:
+        assert [name for name in dir(FastResponse) if name[0] != "_" and not hasattr(response, name)] == []
     seen.append([
         response.status_code,
         response.ok and response.json()["value"],
         response.headers and response.headers.get("X-TRACE"),
         exception is not None,
         user.redirect and response.url.startswith(user.redirect.node),
+        {cookie.name: cookie.value for cookie in response.cookies},
     ])
     if len(seen) == %d:
         print(json.dumps(seen))
@@ -70,7 +75,7 @@ def events_of(folder, host, count, attributes=""):
 def test_listeners_get_a_response_for_every_kind_of_result(tmp_path):
     def respond(asked):
         responses = [
-            http(200, asked.entry("first"), "X-Trace: 1"),
+            http(200, asked.entry("first"), "X-Trace: 1", "Set-Cookie: a=1", "Set-Cookie: b=2; Path=/"),
             http(200, asked.entry("unwanted")),
             http(500, b"broken", "Content-Type: text/plain"),
             http(307, b"", f"Location: {leader.url}/"),
@@ -80,11 +85,11 @@ def test_listeners_get_a_response_for_every_kind_of_result(tmp_path):
 
     with HostileServer(lambda asked: [http(200, asked.entry("moved"))]) as leader, HostileServer(respond) as node:
         assert events_of(tmp_path, node.url.replace("//", "//a:b@"), 5) == [
-            [200, "first", "1", False, None],
-            [200, "unwanted", None, True, None],
-            [500, False, None, True, None],
-            [200, "moved", None, False, True],
-            [0, False, None, True, None],
+            [200, "first", "1", False, None, {"a": "1", "b": "2"}],
+            [200, "unwanted", None, True, None, {}],
+            [500, False, None, True, None, {}],
+            [200, "moved", None, False, True, {}],
+            [0, False, None, True, None, {}],
         ]
     assert {(one.headers["x-team"], one.headers["authorization"]) for one in node.asked} == {("storage", "Basic YTpi")}
 

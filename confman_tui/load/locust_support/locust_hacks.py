@@ -58,7 +58,7 @@ def check_private_names(names: Iterable[str] | None = None) -> None:
     out, since its import also imports the installed plug-ins."""
     if names is None:
         names = [name for name in PRIVATE_NAMES if not name.startswith("locust.main:")]
-    require_private_names("Locust", names, oldest="2.47", newest="2.48")
+    require_private_names("Locust", names, oldest="2.47", newest="2.49")
 
 
 # -- users

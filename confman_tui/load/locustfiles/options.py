@@ -22,7 +22,7 @@ _OVERRIDDEN_FLAGS = {
             *("master", "master_bind_host", "master_bind_port", "expect_workers", "expect_workers_max_wait"),
             *("worker", "master_host", "master_port", "json", "json_file", "print_stats", "logfile"),
             *("headful", "autostart", "autoquit", "class_picker", "build_path", "tls_cert", "tls_key"),
-            *("web_host", "web_host_display_name", "web_port", "web_login", "web_base_path"),
+            *("web_host", "web_host_display_name", "web_port", "web_login", "web_base_path", "web_allowed_hosts"),
         )
     },
 }

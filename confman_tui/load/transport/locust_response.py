@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from functools import cached_property
+from http.client import HTTPMessage
+from http.cookiejar import CookieJar
+from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
 from geventhttpclient.header import Headers
@@ -49,6 +52,17 @@ class LocustResponse(FastResponse):
         node, (method, path, body, headers), identity = self._request_parts
         return FastRequest(node + path, method, Headers({**identity, **headers}), body)
 
+    @cached_property
+    def cookies(self) -> CookieJar:
+        jar = CookieJar()
+        if self._raw_response is not None:
+            headers = HTTPMessage()
+            for name, value in self._raw_response.headers():
+                headers[name] = value
+            urllib_response: Any = SimpleNamespace(info=lambda: headers)
+            jar.extract_cookies(urllib_response, self.request)
+        return jar
+
     @property
     def ok(self) -> bool:
         return 0 < self.status_code < 400
@@ -61,6 +75,20 @@ class LocustResponse(FastResponse):
 
     def read(self, n: int | None = None) -> bytes:
         return (self.content or b"")[:n]
+
+    def __iter__(self) -> Iterator[bytes]:
+        return iter([self.content] if self.content else [])
+
+    # The stream is at its end, as that of Locust's own response is when the request event fires.
+
+    def iter_content(self, chunk_size: int = 1024, decode_content: bool = True) -> Iterator[bytes]:
+        return iter(())
+
+    def readline(self) -> bytes:
+        return b""
+
+    def isclosed(self) -> bool:
+        return True
 
     def release(self) -> None:
         """Do nothing: the body has already been read."""

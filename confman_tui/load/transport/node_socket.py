@@ -24,7 +24,7 @@ PRIVATE_NAMES = tuple(
     f"geventhttpclient.connectionpool:ConnectionPool.{name}"
     for name in ("_resolve", "_connect_socket", "_setup_proxy", "_connection_host", "_connection_port", "_request_host")
 )
-require_private_names("geventhttpclient", PRIVATE_NAMES, oldest="2.6.1", newest="2.6")
+require_private_names("geventhttpclient", PRIVATE_NAMES, oldest="2.6.1", newest="2.7")
 
 CONNECTION_TIMEOUT_S = 1.0
 _RECEIVE_BYTES = 64 * 1024
