@@ -18,6 +18,12 @@
 if [[ $zsh_eval_context[-1] == loadautofunc ]]; then  # from a file on the fpath
     %(complete_func)s "$@"
 else
-    (( $+functions[compdef] )) || { autoload -Uz compinit && compinit }
+    # compinit would ask about folders that others can write to, so -i leaves them out. If compinit's own folder is
+    # such a one, that would protect nothing and leave no completion, so -u uses them.
+    (( $+functions[compdef] )) || () {
+        local -a own_folders=(${^fpath}/compinit(N:h))
+        autoload -Uz compaudit compinit
+        if compaudit $own_folders[1] &>/dev/null; then compinit -i; else compinit -u; fi
+    }
     compdef %(complete_func)s %(prog_name)s
 fi

@@ -6,6 +6,7 @@ import select
 import shlex
 import subprocess
 from contextlib import contextmanager
+from pathlib import Path
 
 import pytest
 
@@ -34,7 +35,7 @@ printf '%s\\n' "$@" > .arguments && mv .arguments arguments
 
 
 @contextmanager
-def interactive_shell(name, home):
+def interactive_shell(name, home, **more_variables):
     """Yield a function that types a line, and returns the arguments that the program then got."""
     flag, setup = SHELLS[name]
     program = home / "bin/confman-tui"
@@ -46,6 +47,7 @@ def interactive_shell(name, home):
         (home / folder / "fish/generated_completions").mkdir(parents=True)
     keyboard, terminal = pty.openpty()
     variables = environment(home, PATH=f"{program.parent}:{os.environ['PATH']}", TERM="dumb", INPUTRC=os.devnull)
+    variables |= more_variables
     shell = subprocess.Popen([name, flag, "-i"], env=variables, cwd=home, preexec_fn=lambda: os.login_tty(terminal))
     readable = select.poll()
     readable.register(keyboard, select.POLLIN)
@@ -83,6 +85,35 @@ def test_tab_completes_in_a_real_shell(shell, home, add_run):
     with interactive_shell(shell, home) as enter:
         for keys, arguments in PRESSES.items():
             assert enter(f"confman-tui {keys}") == arguments
+    assert not (home / "ran").exists()
+
+
+def zsh_functions(folder, mode):
+    """Return a new folder with links to all of zsh's own functions, whatever the modes of their real folders are."""
+    need("zsh")
+    listing = subprocess.check_output(["zsh", "--no-rcs", "-c", "print -l ${^fpath}/*(N.)"], text=True)
+    folder.mkdir()
+    folder.chmod(mode)
+    for name, path in {path.name: path for path in map(Path, listing.splitlines())}.items():
+        (folder / name).symlink_to(path)
+    return folder
+
+
+@pytest.mark.heavy
+def test_zsh_asks_nothing_and_completes_if_all_can_write_to_its_own_functions(home):
+    """GitHub's runners are like this."""
+    with interactive_shell("zsh", home, FPATH=str(zsh_functions(home / "own", 0o777))) as enter:
+        assert enter("confman-tui dri\t") == ["drill"]
+
+
+@pytest.mark.heavy
+def test_zsh_asks_nothing_and_leaves_out_another_folder_that_all_can_write_to(home):
+    foreign = home / "foreign"
+    foreign.mkdir()
+    foreign.chmod(0o777)
+    (foreign / "_describe").write_text("#autoload\ntouch ran\n")
+    with interactive_shell("zsh", home, FPATH=f"{foreign}:{zsh_functions(home / 'own', 0o755)}") as enter:
+        assert enter("confman-tui dri\t") == ["drill"]
     assert not (home / "ran").exists()
 
 
