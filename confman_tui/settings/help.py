@@ -68,7 +68,8 @@ HELP_OVERRIDES = {
         "repeat": "number of searches, for compare (default: 1)",
     },
     STATUS: {
-        "poll-timeout": f"health check timeout; a slower member counts as down (default: {STATUS_POLL_TIMEOUT_S:g}s)"
+        "poll-timeout": "health check timeout; a slower member is shown as unresponsive "
+        f"(default: {STATUS_POLL_TIMEOUT_S:g}s)"
     },
     WATCH: {
         "json": "print events as JSON Lines instead of opening the dashboard",
