@@ -93,7 +93,7 @@ def test_each_heading_and_reason_in_the_source_is_explained(collect):
         ("no request succeeded in 2 of 3 runs", "metrics: Failed requests"),
         ("NOSPACE alarm", "health: Findings"),
         ("B is worse than A", "runs: The statistical test"),
-        ("has not noticed yet", "health: A node's state"),
+        ("has not noticed yet", "dashboard: A node's state"),
         ("event-loop lag, load, ms", "metrics: Limited by this machine"),
         ("not judged", "runs: Verdict"),
     ],

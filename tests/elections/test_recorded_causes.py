@@ -13,7 +13,7 @@ from tests.support.scoreboard import Outcome, saved_recordings, table
 
 CONFMAN = Path(__file__).parents[1] / "data" / "confman-outside-causes.tar.xz"
 """Cut down to the events that concern elections. ``nodes.log`` has the lines of the nodes' own files."""
-MANUAL = Path(__file__).parents[2] / "confman_tui" / "docs" / "elections.md"
+RESULTS = Path(__file__).parents[1] / "benchmarks" / "README.md"
 CONFMANS_CAUSES = {
     **{f"all-cut-{load}": "links" for load in ("load", "quiet", "reads")},
     **{f"followers-killed-{load}": "no_quorum" for load in ("load", "quiet", "reads")},
@@ -42,8 +42,8 @@ def test_the_scoreboard_notices_a_wrong_cause_and_a_wrong_node():
         assert next(falsified.outcomes(with_logs=True)) is Outcome.WRONG
 
 
-def test_the_manual_has_the_scoreboards_figures():
-    assert table(saved_recordings()) in MANUAL.read_text()
+def test_the_benchmarks_results_have_the_scoreboards_figures():
+    assert table(saved_recordings()) in RESULTS.read_text()
 
 
 @pytest.fixture(scope="module")

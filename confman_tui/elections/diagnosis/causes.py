@@ -7,20 +7,30 @@ from enum import StrEnum
 
 
 class DiagnosedCause(StrEnum):
-    """The manual's page on elections says what each means, and what shows it."""
+    """The manual's page on elections says what each means. Where that is not the whole rule, it is given here."""
 
     FAULT = "fault"
     LEADER_ENDED = "leader_ended"
     LEADER_LEFT = "leader_left"
+    """It handed over or stepped down, and then stopped, left or was sealed; or it logged its shutdown."""
     LEADER_SILENT = "leader_silent"
     LEADER_CUT_OFF = "leader_cut_off"
+    """It did not hear of its successor for 1 s, although it stepped down or its disk was fast."""
     SLOW_DISK = "slow_disk"
+    """An fsync of about 1 s or more was under way; on Confman, a long apply on one node."""
     LINKS = "links"
+    """The followers had no leader for two of the system's default timeouts, or failed three times each. On Confman:
+    for one timeout in an unchanged term, or they logged timeouts to each other."""
     RETURNING_MEMBER = "returning_member"
+    """A member, voter or not, had been down or without a leader, and brought a higher term. Not if it had followed
+    since, or passed a pre-vote."""
     TRANSFER = "transfer"
+    """A successor led at once, and no follower had given up; or the leader logged its handover."""
     NO_QUORUM = "no_quorum"
     RESTART = "restart"
     OVERLOAD = "overload"
+    """Before the loss, the leader used half a core and three times its usual CPU, a snapshot took 1 s, or applies took
+    1.5 s on most nodes."""
     UNKNOWN = "unknown"
 
 

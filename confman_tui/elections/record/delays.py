@@ -42,12 +42,16 @@ class DelayKind(Enum):
     DETECTION = auto()
     """The time until a follower gave up the leader, if it may hold more than a timeout."""
     SPLIT_VOTE = auto()
+    """Two voters campaigned for one term, and rejected each other at once. On DotNext without debug lines: both passed
+    a pre-vote, and no request between them timed out. Like every lost term, it lasts until the next term begins."""
     OLDER_LOG = auto()
+    """Voters logged that reason at once, and with their votes the candidate would have had a quorum."""
     NO_WINNER = auto()
     NO_WINNER_SEEN = auto()
     """Polls showed no leader in these terms, but may have missed a brief one."""
     WINNER_FELL = auto()
     SILENT_NODE = auto()
+    """DotNext's winner waited for a request to time out. Its pre-vote's wait is taken to be as long as its vote's."""
     VOTING = auto()
     SLOW_LEADER = auto()
 
