@@ -13,6 +13,7 @@ from confman_tui.settings.command_line import parse
 from confman_tui.settings.command_table import DOCS, SUBCOMMANDS
 from confman_tui.settings.help import help_text
 from confman_tui.settings.options import SETTINGS
+from confman_tui.settings.scenarios import CATALOGUE
 from confman_tui.tui.keys.table import ACTIONS, format_key
 from tests.support.launches import write_manual_files, write_program
 
@@ -34,10 +35,22 @@ def shell_lines():
     return sorted(line for line in lines if line.startswith("confman-tui "))
 
 
-def test_every_key_is_named():
-    named = set(re.findall(r"`([^`]+)`", FENCED.sub("", MANUAL["dashboard"]))) | set("123456")
-    wanted = {format_key(action.key).replace("−", "-") for action in ACTIONS}
-    assert wanted | {"tab", "enter", "home", "end", "pgup", "pgdn", "↑", "↓"} <= named
+def test_every_key_has_one_row_of_its_own():
+    tables = MANUAL["dashboard"].partition("## Keys")[2]
+    cells = [cell for cell in re.findall(r"^\| (.+?) \|", tables, flags=re.MULTILINE) if cell != "key"]
+    keys = {format_key(action.key).replace("−", "-") for action in ACTIONS}
+    keys |= {"A", "tab", "esc", "home", "end", "pgup", "pgdn", "↑", "↓", "^L"}
+    assert sorted(cells) == sorted(f"`{key}`" for key in keys)
+
+
+def test_the_three_pages_on_the_dashboard_stay_short():
+    assert sum(len(MANUAL[topic].split()) for topic in ("start", "dashboard", "elections")) <= 3_500
+
+
+def test_the_readme_has_the_default_scenarios_with_their_keys_and_lengths():
+    rows = re.findall(r"^\| `(\d)` \| (\S+) \| .* for (\d+) s \|$", README, flags=re.MULTILINE)
+    defaults = [scenario for scenario in CATALOGUE if scenario.in_suite]
+    assert rows == [(scenario.key, scenario.name, f"{scenario.duration_s:g}") for scenario in defaults]
 
 
 def test_every_exit_code_has_its_row():
