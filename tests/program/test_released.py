@@ -179,6 +179,18 @@ def test_explained_elections_and_a_hunt_with_a_keys_history_of_0_8_0(tmp_path, s
     assert main(["check", "trial", *where]) == 5
 
 
+def test_a_suite_a_diagnosis_from_own_logs_and_a_restart_of_0_9_0(tmp_path, said):
+    where = ("--output-dir", str(shutil.copytree(STORED / "results-10", tmp_path / "results")))
+    assert "problems" not in json.loads(said("runs", "--json", *where))
+    assert said("runs", "show", "suite", *where).startswith("passed: 2 scenarios, max 1,299 req/s")
+    (election,) = json.loads(said("runs", "show", "23.21-write", "--json", *where))["result"]["elections"]
+    assert election["diagnosis"]["causes"] == ["leader_ended"]
+    assert ("win", "log") in {(event["kind"], event["source"]) for event in election["events"]}
+    assert "1.57 ± 0.11 s" in said("report", "23.21-write", "--format", "markdown", *where)
+    assert "durability passed: 0 lost" in said("check", "23.21-write", *where)
+    assert "the cluster was restarted, and was away for 2.5 s" in said("runs", "show", "watch", *where)
+
+
 def test_settings_of_0_2_0_may_bind_keys_that_later_versions_use(tmp_path, said):
     file = tmp_path / "config" / "confman-tui" / "config.toml"
     file.parent.mkdir(parents=True)
