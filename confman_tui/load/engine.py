@@ -83,11 +83,6 @@ class Engine:
         `EngineBusyError` during another run, `EngineClosedError` after `close`, or the error that broke the run."""
         return self._submit(partial(self._begin_run, plan, on_sample, history))
 
-    @property
-    def thread_id(self) -> int | None:
-        """The native ID of the engine's thread; None before `start`."""
-        return self._thread.native_id if self._thread is not None else None
-
     def wait_for_workers(self, plan: WorkerPlan, *, on_wait: Callable[[WaitProgress], None]) -> Future[str]:
         """Start the missing local workers and wait for the remote ones. Workers stay until different ones are requested
         or the engine ends. ``on_wait`` is called on the engine's thread several times a second, and `stop_run` ends the

@@ -7,11 +7,10 @@ flight are waited for, and a last sample is taken."""
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from math import inf
-from typing import Any, NamedTuple
+from typing import Any
 
 import gevent
 from locust.env import Environment
@@ -26,6 +25,7 @@ from confman_tui.load import context, users
 from confman_tui.load.base_run import LAST_SECOND_EXTENSION_S, BaseRun, ticks
 from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.locust_support.batched_stats import BatchedStats
+from confman_tui.load.metrics.cpu_wait import ThreadMoment
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.stalls import oldest_s
@@ -60,17 +60,6 @@ class EngineDefect(RuntimeError):
     """A bug in the engine itself: the run's metrics can't be trusted."""
 
 
-class ThreadMoment(NamedTuple):
-    """A time on the clock, with the CPU time that the load's thread has used until then."""
-
-    at: float
-    thread_cpu_s: float
-
-    @classmethod
-    def now(cls) -> ThreadMoment:
-        return cls(now(), time.thread_time())
-
-
 class Run(BaseRun):
     """A load run in this process. Call `execute` once, in a greenlet, and other methods on the same thread."""
 
@@ -100,7 +89,7 @@ class Run(BaseRun):
         self._max_user_count = plan.users
         """Keeps removed users, which end only after their think time, out of `_user_count`."""
         self._requested_users: int | None = None
-        self._last_thread_cpu_s = 0.0
+        self._second_began = ThreadMoment.now()
 
     @property
     def health(self) -> EngineHealth:
@@ -185,7 +174,7 @@ class Run(BaseRun):
         seconds = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
         self._context.begin(started, seconds)
         self.began = started
-        self._last_thread_cpu_s = time.thread_time()
+        self._second_began = ThreadMoment.now()
         sampling = [self._spawn(self._tick), self._spawn(self._sample_each_second, started)]
         self._runner.start(plan.users, spawn_rate=spawn_rate(plan.users))
         self._runner.spawning_greenlet.link_exception(lambda dead: self._fail(dead.exception))
@@ -241,12 +230,9 @@ class Run(BaseRun):
 
     def _close_second(self, end: ThreadMoment) -> SecondCounts:
         """End the current second, and return its request counts, CPU use and lag."""
-        seconds = end.at - self._recorder.second_start
-        cpu_share = (end.thread_cpu_s - self._last_thread_cpu_s) / seconds if seconds > 0 else 0.0
-        counts = self._recorder.close_second(
-            end.at, self._context, users=self._user_count, engine_cpu=cpu_share, hub_lag_s=self._lag_s
-        )
-        self._last_thread_cpu_s = end.thread_cpu_s
+        counts = self._recorder.close_second(end.at, self._context, users=self._user_count, hub_lag_s=self._lag_s)
+        end.measure(counts, since=self._second_began)
+        self._second_began = end
         self._lag_s = 0.0
         return counts
 

@@ -84,7 +84,6 @@ class FedEngine:
         self._clock = clock
         self._seconds = seconds
         self._rate = rate
-        self.thread_id = None
         self.each_second: Any = None
         self.task: Any = None
         self.block = ""
@@ -170,7 +169,8 @@ class FedEngine:
                 if index % (self._rate // 5) == 0:
                     self.each_second(at, False)
             clock.now = begun + second + 1
-            bucket = recorder.close_second(clock.now, shared, users=plan.users, engine_cpu=0.6, hub_lag_s=0.001)
+            bucket = recorder.close_second(clock.now, shared, users=plan.users, hub_lag_s=0.001)
+            bucket.engine_cpu = 0.6
             self.each_second(clock.now, True)
             sample = totals.add(bucket)
             files.add_sample(sample)

@@ -56,6 +56,7 @@ def test_samples_totals_files_and_the_server_agree(engine, server, tmp_path):
     assert all(sample.end - outcome.started > number - 0.01 for number, sample in enumerate(samples[:-1], 1))
     assert samples[-1].end - outcome.started > 2
     assert all(sample.users == 5 and 0 < sample.engine_cpu <= 1.05 for sample in samples)
+    assert all((sample.engine_wait is not None) == (sys.platform == "linux") for sample in samples)
     # Locust's own files
     assert [path.name for path in outcome.files] == [f"small-mixed{suffix}" for suffix in SUFFIXES]
     history = rows(tmp_path / "small-mixed_stats_history.csv")

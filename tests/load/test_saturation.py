@@ -118,7 +118,14 @@ def test_a_worker_that_waits_for_a_core_is_over_its_limit_too():
     assert verdict.advice == "a machine with a free core, or fewer users", "more workers would wait too"
 
 
-def test_waiting_for_a_core_counts_as_using_it():
+def test_a_seconds_own_wait_for_a_core_counts_as_using_it():
+    """The machine's reading can be a second old, and as recorded here would leave a saturated thread at 81 %."""
+    late = replace(WATCHED, engine_wait=0.269)
+    assert exceeded_limit(replace(IDLE, engine_cpu=0.538, engine_wait=0.46), late) is GeneratorLimit.THREAD
+    assert exceeded_limit(replace(IDLE, engine_cpu=0.7, engine_wait=0.0), late) is None
+
+
+def test_the_wait_counts_as_an_earlier_version_saved_it():
     starved = replace(IDLE, engine_cpu=0.6)
     assert exceeded_limit(starved, replace(WATCHED, engine_wait=0.35)) is GeneratorLimit.THREAD
     assert exceeded_limit(starved, replace(WATCHED, engine_wait=0.25)) is None

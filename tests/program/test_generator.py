@@ -48,8 +48,9 @@ def starved(rows, cpu, wait):
 
 
 @pytest.mark.slow
+@pytest.mark.alone
 def test_a_saturated_generator_is_exit_6_where_that_is_wanted(node, tmp_path):
-    """Many users without a pause: the thread that makes the load has work all the time, on a busy machine too."""
+    """Many users without a pause: the thread that makes the load has work as long as the server gets a core."""
     arguments = ["--headless", "--nodes", node, "--scenario", "read-10u", "--users", "100"]
     arguments += ["--duration", "3.5", "--strict"]
     ended, rows, tmp_path = recorded_run(

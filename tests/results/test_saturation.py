@@ -34,7 +34,6 @@ WATCHED = GeneratorSample(
     program_cpu=1.2,
     conductor_lag_s=0.0015,
     screen_lag_s=0.004,
-    engine_wait=0.05,
     node_cpu={result_samples.NODES[0]: 0.3, "http://elsewhere:1": 9.0},
 )
 
@@ -42,10 +41,9 @@ WATCHED = GeneratorSample(
 def test_the_timeline_has_a_row_a_second_of_it(tmp_path):
     writer = TimelineWriter(tmp_path / "a.csv", result_samples.NODES)
     busy = result_samples.sample(0, worker_cpu={"worker-1": 0.5, "worker-2": 0.75}, worker_wait={"worker-1": 0.25})
+    busy = replace(busy, engine_wait=0.05)
     writer.append_row(busy, result_samples.view(), [f"generator-bound: {BOUND.reason}"], generator=WATCHED)
-    writer.append_row(
-        result_samples.sample(1), generator=replace(WATCHED, machine_cpu=None, screen_lag_s=None, engine_wait=None)
-    )
+    writer.append_row(result_samples.sample(1), generator=replace(WATCHED, machine_cpu=None, screen_lag_s=None))
     writer.append_row(result_samples.sample(2))
     path = writer.close()
     assert path is not None

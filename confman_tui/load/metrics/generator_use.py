@@ -79,7 +79,7 @@ def gauges_of(sample: SecondSample, generator: GeneratorSample | None) -> dict[s
     tui_lag_s = generator.screen_lag_s if generator is not None else None
     return {
         "engine_cpu": sample.engine_cpu,
-        "engine_wait": generator.engine_wait if generator is not None else None,
+        "engine_wait": sample.engine_wait,
         "worker_cpu_max": max(sample.worker_cpu.values(), default=None),
         "worker_wait_max": max(sample.worker_wait.values(), default=None),
         "program_cpu": generator.program_cpu if generator is not None else None,

@@ -203,11 +203,9 @@ class Recorder:
         self._reads_ok = 0
         self._reads_failed = 0
 
-    def close_second(
-        self, at: float, context: UsersState, *, users: int, engine_cpu: float = 0.0, hub_lag_s: float = 0.0
-    ) -> SecondCounts:
-        """Return the counts of the current second, which ends at ``at``, and begin the next. ``engine_cpu`` is the load
-        thread's share of one core, and ``hub_lag_s`` the max lag of gevent's event loop."""
+    def close_second(self, at: float, context: UsersState, *, users: int, hub_lag_s: float = 0.0) -> SecondCounts:
+        """Return the counts of the current second, which ends at ``at``, and begin the next. ``hub_lag_s`` is the max
+        lag of gevent's event loop."""
         self.mark_reads(at)
         for group, latencies in self._latencies.items():
             for counts in self._counts_of(group):
@@ -228,7 +226,6 @@ class Recorder:
         second.oldest_in_flight_s = oldest_s(context.in_flight, at)
         second.waiting_by_node = _waiting_by_node(context, at)
         second.client_stall_s, second.stalled, second.still_stalled = context.stalls.close_interval(at)
-        second.engine_cpu = engine_cpu
         second.hub_lag_s = hub_lag_s
         schedule = context.schedule
         if schedule is not None:

@@ -54,7 +54,7 @@ class GeneratorSample:
     screen_lag_s: float | None
     """The longest delay of a timer on the TUI's loop; None when headless."""
     engine_wait: float | None = None
-    """The share of time in which the load's thread was ready to run but had no core; None outside Linux."""
+    """Only versions up to 0.8.0 saved it here: see `SecondSample.engine_wait`."""
     node_cpu: Mapping[str, float] = field(default_factory=dict)
     """CPU of each node's process (by base URL), in cores, where it runs on this machine and is known."""
     others_cpu: float | None = None
@@ -144,7 +144,7 @@ class _SaturatedPeriod:
         assert limit is not None
         seconds = sample.end - sample.start
         cpu = sample.engine_cpu
-        wait = engine_cpu_wait(generator)
+        wait = _load_thread_wait(sample, generator)
         if sample.worker_cpu and limit is not GeneratorLimit.MASTER:
             workers = {name: (used, sample.worker_wait.get(name, 0.0)) for name, used in sample.worker_cpu.items()}
             self.busy_workers |= {name for name, each in workers.items() if sum(each) > CPU_LIMIT}
@@ -238,8 +238,12 @@ def _format_cpu_use(prefix: str, cpu: float, wait_share: float) -> str:
 
 
 def engine_cpu_wait(generator: GeneratorSample | None) -> float:
-    """Return the share of time that the load thread waited for a core; 0 if unknown."""
+    """Return the load thread's wait for a core as versions up to 0.8.0 saved it; 0 if unknown."""
     return generator.engine_wait or 0.0 if generator is not None else 0.0
+
+
+def _load_thread_wait(sample: SecondSample, generator: GeneratorSample | None) -> float:
+    return engine_cpu_wait(generator) if sample.engine_wait is None else sample.engine_wait
 
 
 def exceeded_limit(sample: SecondSample, generator: GeneratorSample | None = None) -> GeneratorLimit | None:
@@ -248,7 +252,7 @@ def exceeded_limit(sample: SecondSample, generator: GeneratorSample | None = Non
         return GeneratorLimit.LOCAL_RESOURCE
     if any(cpu + sample.worker_wait.get(name, 0.0) > CPU_LIMIT for name, cpu in sample.worker_cpu.items()):
         return GeneratorLimit.WORKER
-    if sample.engine_cpu + engine_cpu_wait(generator) > CPU_LIMIT:
+    if sample.engine_cpu + _load_thread_wait(sample, generator) > CPU_LIMIT:
         return GeneratorLimit.MASTER if sample.worker_cpu else GeneratorLimit.THREAD
     return GeneratorLimit.LAG if sample.hub_lag_s > LAG_LIMIT_S else None
 

@@ -116,6 +116,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     oldest_in_flight_s: Seconds = 0.0
     engine_cpu: Seconds = 0.0
     """The CPU seconds that the load thread used per second, that is, its share of one core."""
+    engine_wait: Seconds | None = None
+    """The share of the time in which it was ready to run but had no core; None outside Linux."""
     hub_lag_s: Seconds = 0.0
     """The longest delay of a timer on gevent's event loop."""
     not_started: Annotated[int, Meta(ge=0, le=10**12)] = 0

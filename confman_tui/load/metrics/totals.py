@@ -195,6 +195,7 @@ class RunTotals:
             oldest_in_flight_s=second.oldest_in_flight_s,
             per_node={node: count for node, count in request_counts(second.by_node).items() if node != NO_NODE},
             engine_cpu=second.engine_cpu,
+            engine_wait=second.engine_wait,
             hub_lag_s=second.hub_lag_s,
             reads_failed=sum(part.failed for part in reads),
             writes_failed=sum(part.failed for part in writes),

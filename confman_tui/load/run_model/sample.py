@@ -145,6 +145,9 @@ class SecondSample(ShownPercentiles):
     """The other failures of this second, as in `RunOutcome.client_errors`."""
     by_node: Mapping[str, NodeSample] | None = None
     """The nodes that had requests. None if saved by 0.7.0 or earlier."""
+    engine_wait: float | None = None
+    """The share of time in which the engine's thread was ready to run but had no core; None outside Linux, or if saved
+    by 0.8.0 or earlier."""
 
     def of_node(self, node: str) -> NodeSample | None:
         """Return a node's requests; None if they are unknown. That a node had none is only known if the load has

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import time
 from typing import Any, Protocol
 
 import gevent
@@ -15,10 +14,10 @@ from confman_tui.history.operation import Operation
 from confman_tui.load import context
 from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.locust_support import locust_hacks
-from confman_tui.load.metrics.cpu_wait import WorkerCpu
+from confman_tui.load.metrics.cpu_wait import ThreadMoment, WorkerCpu
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.stalls import oldest_s
-from confman_tui.load.run import SHORTEST_SAMPLE_S, Run, ThreadMoment, user_class
+from confman_tui.load.run import SHORTEST_SAMPLE_S, Run, user_class
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.user_numbers import UserNumbers
@@ -151,7 +150,8 @@ class WorkerRun(Run):
         # the workers' requests are due in turn, not all at the same moment
         turn = self._share.index / (self._share.count * plan.rate) if plan.rate else 0.0
         self._context.begin(started + turn, None if plan.duration_s is None else plan.warmup_s + plan.duration_s - turn)
-        self._last_thread_cpu_s, self._cpu = time.thread_time(), WorkerCpu(self._share.name)
+        self._second_began = ThreadMoment.now()
+        self._cpu = WorkerCpu(self._share.name)
         sampling = [self._spawn(self._tick), self._spawn(self._sample_each_second, started)]
         reporting = [self._spawn(self._report_writes), self._spawn(self._report_status)]
         left = None if plan.duration_s is None else started + plan.warmup_s + plan.duration_s - now()

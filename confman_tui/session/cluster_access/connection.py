@@ -148,12 +148,10 @@ class ClusterConnection(MonitoredCluster):
 
     def make_cpu_meter(self) -> CpuMeter:
         demo = self.demo
-        engine = self._engine
         return CpuMeter(
             self.nodes,
             demo_pids=(lambda: demo.pids) if demo is not None else None,
             responding=self.monitor.responding_nodes,
-            load_thread=lambda: engine.thread_id,
         )
 
     @property

@@ -18,7 +18,6 @@ import psutil
 from confman_tui.core.clock import Clock, now
 from confman_tui.core.event_loop import cancel_and_wait, sleep_or_until_set
 from confman_tui.core.machine.core_load import CoreLoad, CoreMeter
-from confman_tui.core.machine.core_wait import run_queue_wait_s
 from confman_tui.core.machine.cores import affinity
 from confman_tui.core.machine.cpu_use import CpuUse
 from confman_tui.core.machine.processes import PROCESS_ERRORS
@@ -53,8 +52,6 @@ class CpuReading:
     """CPU use of this program's processes without the nodes, in cores."""
     nodes: Mapping[str, float]
     """CPU use of each node on this machine, in cores."""
-    load_wait: float | None = None
-    """Share of the time that the load's thread was ready to run but had no core."""
     node_starts: Mapping[str, float] = field(default_factory=dict)
     """When each running process started that is known to be a node itself, in epoch seconds."""
     node_pids: Mapping[str, int] = field(default_factory=dict)
@@ -78,15 +75,13 @@ class CpuMeter:
         *,
         demo_pids: Callable[[], Mapping[str, int]] | None,
         responding: Callable[[], Collection[str]],
-        load_thread: Callable[[], int | None] = lambda: None,
         monotonic: Callable[[], float] = time.monotonic,
     ) -> None:
         """``demo_pids`` returns the demo nodes' pids; if it is None, the processes behind the ports of the responding
-        nodes are looked up. ``load_thread`` returns the native ID of the load's thread."""
+        nodes are looked up."""
         self._nodes = tuple(nodes)
         self._get_demo_pids = demo_pids
         self._responding = responding
-        self._load_thread = load_thread
         self._monotonic = monotonic
         self._local_nodes: tuple[str, ...] | None = None
         self._bridged_nodes: tuple[str, ...] = ()
@@ -101,8 +96,6 @@ class CpuMeter:
         self._node_search_interval_s = MIN_NODE_SEARCH_INTERVAL_S
         self._last_read_at: float | None = None
         self._cores = CoreMeter()
-        self._last_wait: tuple[int, float] | None = None
-        """The load's thread, and how long it had waited for a core at the last reading."""
         self._cpu_s_by_pid: dict[int, float] = {}
 
     def read(self) -> CpuReading:
@@ -115,7 +108,6 @@ class CpuMeter:
         seconds = at - self._last_read_at if self._last_read_at is not None else 0.0
         self._last_read_at = at
         load = self._cores.read(seconds)
-        wait = self._read_run_queue_share(seconds)
         spent: dict[int, float] = {self._pid: time.process_time()}
         _collect_cpu_times(self._children, spent)
         _collect_cpu_times(self._node_processes, spent)
@@ -136,7 +128,7 @@ class CpuMeter:
         ours = sum(used[pid] for pid in (self._pid, *self._children) if pid in used)
         machine = None if load is None else load.busy_share
         usable = None if load is None else self._divide(load, ours / seconds, of_nodes)
-        return CpuReading(seconds, machine, ours / seconds, of_nodes, wait, starts, pids, usable)
+        return CpuReading(seconds, machine, ours / seconds, of_nodes, starts, pids, usable)
 
     def _divide(self, load: CoreLoad, program: float, of_nodes: Mapping[str, float]) -> CpuUse:
         by_affinity: defaultdict[frozenset[int], float] = defaultdict(float)
@@ -149,16 +141,6 @@ class CpuMeter:
         if self._get_demo_pids is None:
             return self._identifier.nodes_among(self._node_processes, at)
         return self._node_processes
-
-    def _read_run_queue_share(self, seconds: float) -> float | None:
-        thread = self._load_thread()
-        before, self._last_wait = self._last_wait, None
-        if thread is None or (wait := run_queue_wait_s(thread)) is None:
-            return None
-        self._last_wait = (thread, wait)
-        if before is None or before[0] != thread or seconds <= 0:
-            return None
-        return min(1.0, max(0.0, (wait - before[1]) / seconds))
 
     def rescan_children(self) -> None:
         """Search for this program's child processes, and for missing nodes, at the next reading. Thread-safe."""
@@ -320,7 +302,6 @@ class GeneratorMonitor:
                 program_cpu=reading.program,
                 conductor_lag_s=loop_lag,
                 screen_lag_s=self._tui_lag_s(at),
-                engine_wait=reading.load_wait,
                 node_cpu=reading.nodes,
                 others_cpu=reading.other_programs,
                 usable_cpu=reading.usable,

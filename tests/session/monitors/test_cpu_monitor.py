@@ -4,7 +4,6 @@ import asyncio
 import socket
 import subprocess
 import sys
-import threading
 import time
 from contextlib import contextmanager
 from types import SimpleNamespace
@@ -12,7 +11,6 @@ from types import SimpleNamespace
 import psutil
 import pytest
 
-from confman_tui.core.machine.core_wait import run_queue_wait_s
 from confman_tui.faults.local_nodes import bridged_nodes, local_nodes, processes_of
 from confman_tui.session.events import Event, GeneratorWatched
 from confman_tui.session.monitors import cpu_monitor
@@ -58,13 +56,8 @@ class Ahead:
         return time.monotonic() + self.ahead
 
 
-def meter(
-    *nodes,
-    own_pids=None,
-    clock=time.monotonic,
-    load_thread=lambda: None,
-):
-    return CpuMeter(nodes, demo_pids=own_pids, responding=lambda: nodes, load_thread=load_thread, monotonic=clock)
+def meter(*nodes, own_pids=None, clock=time.monotonic):
+    return CpuMeter(nodes, demo_pids=own_pids, responding=lambda: nodes, monotonic=clock)
 
 
 TICKS_S = 0.05
@@ -175,35 +168,6 @@ def test_a_proxy_is_not_the_node(monkeypatch):
         assert processes_of([node]).keys() == {node}
         monkeypatch.setattr(psutil.Process, "name", lambda self: "docker-proxy")
         assert processes_of([node]) == {}
-
-
-def test_waiting_for_a_core_is_that_of_the_loads_thread():
-    end = threading.Event()
-
-    def work():
-        while not end.is_set():
-            pass
-
-    threads = [threading.Thread(target=work) for _ in range(2)]
-    for thread in threads:
-        thread.start()
-    watched = threads[0].native_id
-    assert watched is not None
-    try:
-        before = run_queue_wait_s(watched)
-        measure = meter(load_thread=lambda: watched)
-        assert measure.read().load_wait is None
-        burn(0.1)
-        reading, after = measure.read(), run_queue_wait_s(watched)
-    finally:
-        end.set()
-        for thread in threads:
-            thread.join()
-    if before is None or after is None:
-        pytest.skip("this system does not count it")
-    assert reading.load_wait is not None
-    assert 0.0 <= reading.load_wait * reading.seconds <= after - before
-    assert meter(load_thread=lambda: 1 << 22).read().load_wait is None, "no such thread"
 
 
 def _cpu(pid):

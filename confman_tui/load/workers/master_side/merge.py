@@ -4,11 +4,11 @@ nothing is dropped and the samples add up to the total."""
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterable
 from math import inf
 
 from confman_tui.core.clock import now
+from confman_tui.load.metrics.cpu_wait import ThreadMoment
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.run_model.sample import SecondSample
@@ -98,7 +98,7 @@ class SampleEmitter(SecondsMerger):
         self.totals = RunTotals(started, warmup_s)
         self._on_sample = on_sample
         self._on_error = on_error
-        self._last_thread_cpu_s = time.thread_time()
+        self._last_emitted = ThreadMoment.now()
 
     def emit_complete(self) -> None:
         self._emit(self.pop_complete(now()))
@@ -110,9 +110,9 @@ class SampleEmitter(SecondsMerger):
         for second in seconds:
             # the CPU is this thread's, but the lag is only the workers': a late hub there delays requests, while a late
             # master only delays the samples
-            cpu = time.thread_time()
-            second.engine_cpu = (cpu - self._last_thread_cpu_s) / max(second.end - second.start, 1e-9)
-            self._last_thread_cpu_s = cpu
+            moment = ThreadMoment.now()
+            moment.measure(second, since=self._last_emitted)
+            self._last_emitted = moment
             try:
                 self._on_sample(self.totals.add(second))
             except BaseException as error:
