@@ -110,6 +110,7 @@ def test_more_users_than_the_system_allows_files_are_refused_before_the_run(tmp_
 
 
 @pytest.mark.slow
+@pytest.mark.alone
 def test_a_saturated_worker_is_named(node, tmp_path):
     arguments = ["--headless", "--nodes", node, "--scenario", "read-10u", "--users", "100", "--workers", "1"]
     ended, rows, tmp_path = recorded_run(

@@ -182,13 +182,13 @@ def test_explained_elections_and_a_hunt_with_a_keys_history_of_0_8_0(tmp_path, s
 def test_a_suite_a_diagnosis_from_own_logs_and_a_restart_of_0_9_0(tmp_path, said):
     where = ("--output-dir", str(shutil.copytree(STORED / "results-10", tmp_path / "results")))
     assert "problems" not in json.loads(said("runs", "--json", *where))
-    assert said("runs", "show", "suite", *where).startswith("passed: 2 scenarios, max 1,299 req/s")
-    (election,) = json.loads(said("runs", "show", "23.21-write", "--json", *where))["result"]["elections"]
+    assert said("runs", "show", "suite", *where).startswith("passed: 2 scenarios, max 3,225 req/s")
+    (election,) = json.loads(said("runs", "show", "49.46-write", "--json", *where))["result"]["elections"]
     assert election["diagnosis"]["causes"] == ["leader_ended"]
     assert ("win", "log") in {(event["kind"], event["source"]) for event in election["events"]}
-    assert "1.57 ± 0.11 s" in said("report", "23.21-write", "--format", "markdown", *where)
-    assert "durability passed: 0 lost" in said("check", "23.21-write", *where)
-    assert "the cluster was restarted, and was away for 2.5 s" in said("runs", "show", "watch", *where)
+    assert "1.43 ± 0.08 s" in said("report", "49.46-write", "--format", "markdown", *where)
+    assert "durability passed: 0 lost" in said("check", "49.46-write", *where)
+    assert "the cluster was restarted, and was away for 2.1 s" in said("runs", "show", "watch", *where)
 
 
 def test_settings_of_0_2_0_may_bind_keys_that_later_versions_use(tmp_path, said):
