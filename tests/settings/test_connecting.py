@@ -161,3 +161,10 @@ def test_a_malformed_context_names_the_file(config, text):
 def test_a_comma_in_a_rate_is_decimal_or_separates_steps():
     texts = ("2,5", "500/s", "100,200,400", "50,100", "500,1000", "1, 2")
     assert list(map(values.parse_rates, texts)) == [(2.5,), (500,), (100, 200, 400), (50, 100), (500, 1000), (1, 2)]
+    assert list(map(values.parse_rates, ("20,40", "50,25", "0,75", "1,25"))) == [(20, 40), (50.25,), (0.75,), (1.25,)]
+
+
+@pytest.mark.parametrize("text", ["50,75", "50,75/s"])
+def test_two_plausible_rates_that_are_also_a_decimal_are_refused_with_both_spellings(text):
+    with pytest.raises(ValueError, match=r"write 50\.75, or '50, 75' for a series"):
+        values.parse_rates(text)

@@ -174,12 +174,28 @@ def ascending_list_parser(parse: Callable[[str], int], example: str) -> Callable
 
 def parse_rates(text: str) -> tuple[float, ...]:
     """Parse one rate or a list of rates. A single comma is a decimal comma (``2,5``) unless both numbers are plausible
-    as ascending rates (``50,100``)."""
+    as ascending rates. They are then a list if no decimal is written so (``50,100``), and else ambiguous."""
     typed = normalise_input(text)
     if pair := re.fullmatch(r"(?a)([1-9]\d{0,5}),([1-9]\d{2,5}|[1-9]0)", typed):
-        if not int(pair[1]) < int(pair[2]) <= 10 * int(pair[1]) and len(pair[2]) <= 3:
+        if not _are_plausible_steps(*pair.groups()) and len(pair[2]) <= 3:
             return (parse_rate(text),)
         typed = typed.replace(",", ", ")
     elif _can_parse(parse_rate, text) or not re.search(",.*,|, |;", typed):
-        return (parse_rate(text),)
+        rate = parse_rate(text)
+        _refuse_decimal_that_may_be_two_rates(text)
+        return (rate,)
     return ascending_list_parser(integer_parser(1, int(MAX_RATE)), "100,200,400")(typed)
+
+
+def _are_plausible_steps(first: str, second: str) -> bool:
+    return int(first) < int(second) <= 10 * int(first)
+
+
+def _refuse_decimal_that_may_be_two_rates(text: str) -> None:
+    amount, _unit = split_unit(normalise_input(text))
+    pair = re.fullmatch(r"(?a)([1-9]\d*),([1-9]\d+)", amount)
+    if pair and _are_plausible_steps(*pair.groups()):
+        first, second = pair.groups()
+        raise AmbiguousNumberError(
+            f"{quote_input(text)} can mean one rate or two; write {first}.{second}, or '{first}, {second}' for a series"
+        )
