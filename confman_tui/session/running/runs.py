@@ -14,7 +14,7 @@ from dataclasses import replace
 from typing import Literal
 
 from confman_tui.load.run_model.plan import RunPlan
-from confman_tui.results.model import ScenarioResult
+from confman_tui.results.model import ScenarioResult, SeriesKind
 from confman_tui.results.thresholds.selection import configured_thresholds, thresholds_for_run
 from confman_tui.results.tree import runs_in
 from confman_tui.session.events import Phase, ScenarioEnded, ScenarioStarted
@@ -30,7 +30,7 @@ from confman_tui.session.running.planning import SeriesStep, effective_settings,
 from confman_tui.session.running.progress_check.monitor import ProgressMonitor, checking_progress
 from confman_tui.session.running.read_back.canaries import write_canaries
 from confman_tui.session.running.seeded_keys import return_to_seeded_keys
-from confman_tui.session.running.seeding import reset_to_seeded, seed_if_needed
+from confman_tui.session.running.seeding import reseed_if_payload_changed, reset_to_seeded, seed_if_needed
 from confman_tui.session.running.warmup import after_separate_warmup, recount_keys_after_warmup, with_warmup_keys_seeded
 from confman_tui.session.saving.run_recorder import ScenarioRun, name_of_run
 from confman_tui.session.session import Session
@@ -95,6 +95,8 @@ async def _prepare_run(
         return None
     if session.is_restart_unchecked:
         await seed_if_needed(session)
+    if step is None or step.kind not in (SeriesKind.PAYLOAD, SeriesKind.ENTRIES):  # these seed their own data
+        await reseed_if_payload_changed(session, scenario.workload)
     if cluster.dataset.maybe_overwritten and scenario.write_share < 1 and not scenario.workload.locustfile:
         session.report_phase(Phase.SEEDING, "again, after a locustfile")  # built-in reads check the seeded values
         await cluster.dataset.reseed(cluster.dataset.seeded_value_bytes)

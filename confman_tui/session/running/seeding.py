@@ -12,6 +12,7 @@ from confman_tui.session.events import Phase
 from confman_tui.session.session import Session
 from confman_tui.settings import volume
 from confman_tui.settings.volume import SeedVolume
+from confman_tui.settings.workload import Workload
 from confman_tui.systems.signs import signs_of
 
 
@@ -42,6 +43,18 @@ async def seed_if_needed(session: Session) -> None:
     await session.check_after_restart()
     if not session.cluster.dataset.seeded and not session.stops.exiting.is_set():
         await seed(session)
+
+
+async def reseed_if_payload_changed(session: Session, *workloads: Workload) -> None:
+    """Give the seeded values the current payload's size, if a workload reads them. May raise UnconfirmedVolumeError."""
+    dataset = session.cluster.dataset
+    size = dataset.default_value_bytes
+    reads_tier = any(workload.locustfile or (workload.write_share < 1 and not workload.keys) for workload in workloads)
+    if not reads_tier or dataset.seeded_value_bytes == size or session.settings.read_only or session.stopping():
+        return
+    check_volume(session, payload_steps=())
+    session.report_phase(Phase.SEEDING, str(SeedVolume(dataset.tier.key_count, size)))
+    await dataset.reseed(size)
 
 
 async def reset_to_seeded(session: Session) -> None:

@@ -20,7 +20,7 @@ from confman_tui.session.events import Level, Phase, SeriesEnded, SeriesStepEnde
 from confman_tui.session.running.planning import SeriesStep, effective_settings, plan_for
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import run_scenario
-from confman_tui.session.running.seeding import check_volume, reset_to_seeded, seed_if_needed
+from confman_tui.session.running.seeding import check_volume, reseed_if_payload_changed, reset_to_seeded, seed_if_needed
 from confman_tui.session.session import Session
 from confman_tui.settings import Settings
 from confman_tui.settings.command_table import SWEEP
@@ -109,6 +109,8 @@ async def run_scenarios_in_turn(
     ]
     await preflight(session, plans * session.settings.repeat)
     await seed_if_needed(session)
+    if not session.settings.payload_steps:  # now, so that a suite's readers find the keys of its writers
+        await reseed_if_payload_changed(session, *(plan.workload for plan in plans))
     done: list[ScenarioResult] = []
     for is_in_suite, group in groupby(names, lambda name: suite is None or name in suite):
         scenarios = [session.settings.scenario(name) for name in group]
@@ -232,6 +234,7 @@ async def run_sweep(session: Session) -> None:
         extra_keys=max(0, sizes[-1] - dataset.tier.key_count),
     )
     await seed_if_needed(session)
+    await reseed_if_payload_changed(session, *(session.settings.scenario(name).workload for name in SWEEP_SCENARIOS))
     if not session.stopping():
         try:
             await _run_sweep_steps(session)
