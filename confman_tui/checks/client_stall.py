@@ -16,6 +16,8 @@ class ClientStall(NamedTuple):
     seconds: float
     users: int
     """How many users had a failed request or waited for at least a second."""
+    is_lower_bound: bool = False
+    """Whether a stall had not ended when the load did."""
 
     def __str__(self) -> str:
         return f"{CHECK} {self.value_text}"
@@ -24,13 +26,14 @@ class ClientStall(NamedTuple):
     def value_text(self) -> str:
         """The stall as text, such as ``7.02 s (10 users)``."""
         users = f" ({counted(self.users, 'user')})" if self.users else ""
-        return f"{self.seconds:.2f} s{users}"
+        return f"{'≥ ' if self.is_lower_bound else ''}{self.seconds:.2f} s{users}"
 
 
 class LongestStall(Note, frozen=True):
     kind = "client_stall"
     max_s: float
     users: int
+    is_lower_bound: bool = False
 
 
 class HasStall(Protocol):
@@ -44,14 +47,21 @@ class HasStall(Protocol):
     def stalled_users(self) -> int: ...
 
 
-def worst_stall(results: Iterable[HasStall]) -> ClientStall | None:
-    stalls = (
-        ClientStall(part.client_stall_s, part.stalled_users) for part in results if part.client_stall_s is not None
+def worst_stall(results: Iterable[HasStall], *, is_lower_bound: bool = False) -> ClientStall | None:
+    return longest_stall(
+        ClientStall(part.client_stall_s, part.stalled_users, is_lower_bound)
+        for part in results
+        if part.client_stall_s is not None
     )
-    return max(stalls, default=None)
+
+
+def longest_stall(stalls: Iterable[ClientStall | None]) -> ClientStall | None:
+    """Return the maximum, which is a lower bound if any of the stalls is."""
+    known = list(filter(None, stalls))
+    return max(known)._replace(is_lower_bound=any(stall.is_lower_bound for stall in known)) if known else None
 
 
 def stall_finding(stall: ClientStall) -> Finding:
     status = FindingStatus.WARNING if stall.users else FindingStatus.PASSED
-    statement = LongestStall(max_s=stall.seconds, users=stall.users)
-    return Finding.of_check(CHECK, status, statement, metrics=statement.saved_values())
+    statement = LongestStall(max_s=stall.seconds, users=stall.users, is_lower_bound=stall.is_lower_bound)
+    return Finding.of_check(CHECK, status, statement, metrics={"max_s": stall.seconds, "users": stall.users})

@@ -4,6 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
+from itertools import pairwise
+
+_MAX_READING_GAP_S = 3.0
+"""Readings come every second. A shorter gap than this is a hiccup of a busy machine."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,6 +27,8 @@ class NodeResources:
     peak_memory_bytes: int | None = None
     disk_start_bytes: int | None = None
     disk_end_bytes: int | None = None
+    has_gaps: bool = False
+    """Whether readings are missing, so that the peak is a lower bound."""
 
 
 class UsageTotals:
@@ -41,17 +47,25 @@ class UsageTotals:
         for node, readings in self._readings.items():
             last = next((at for at, _ in readings if at >= end), end)
             memory = [one.memory_bytes for at, one in readings if start <= at <= last and one.memory_bytes is not None]
-            resources = NodeResources(node, max(memory, default=None))
+            has_gaps = _has_gaps([at for at, _ in readings], start, end)
+            resources = NodeResources(node, max(memory, default=None), has_gaps=has_gaps)
             disk = [(at, one.disk_bytes) for at, one in readings if one.disk_bytes is not None]
             found.append(replace(resources, disk_start_bytes=_at(disk, start), disk_end_bytes=_at(disk, last)))
         return tuple(found)
 
 
+def _has_gaps(read_at: list[float], start: float, end: float) -> bool:
+    edges = [start, *(at for at in read_at if start < at < end), end]
+    return read_at[-1] < end or any(later - earlier > _MAX_READING_GAP_S for earlier, later in pairwise(edges))
+
+
 def _at(readings: list[tuple[float, int]], moment: float) -> int | None:
     """Interpolate between the readings around a moment. The first reading stands for earlier moments, because it is
-    taken as the load starts; a moment after the last reading is unknown."""
+    taken as the load starts; a moment after the last reading, or far from any, is unknown."""
     for index, (at, value) in enumerate(readings):
         if at >= moment:
             before_at, before = readings[max(0, index - 1)]
+            if min(at - moment, abs(moment - before_at)) > _MAX_READING_GAP_S:
+                return None
             return round(before + (value - before) * (moment - before_at) / (at - before_at)) if index else value
     return None

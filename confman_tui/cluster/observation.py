@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
+from confman_tui.cluster.missed_terms import MissedTerms
 from confman_tui.cluster.polling_mode import MonitoringIntervals
 from confman_tui.cluster.states import REFUSAL_STATES, ClusterView, Fact, FactKind, Poll, PollKind
 from confman_tui.cluster.unobserved import Blindness, Unobserved, UnobservedTime
@@ -32,6 +33,7 @@ class Observation:
         """``explain_stall`` returns the `Unobserved.stalled_by` of so many seconds without polls, which end now."""
         self._explain_stall = explain_stall
         self.unobserved = UnobservedTime()
+        self.missed_terms = MissedTerms()
         self._poll_s, self._timeout_s = intervals.poll_s, intervals.poll_timeout_s
         self._polled_until: float | None = None
         self._suspended_s: float | None = None
@@ -70,6 +72,9 @@ class Observation:
         found += self._node_changes(poll, view)
         for interval in found:
             self.unobserved.add(interval)
+            self.missed_terms.record_unobserved(interval)
+        if not self._outdated_nodes:
+            self.missed_terms.record_poll(poll, view)
         return found
 
     def conclude(self, now: float, suspended_s: float = 0.0) -> list[Unobserved]:
@@ -77,6 +82,7 @@ class Observation:
         found = [*self._unpolled_until(now, self._timeout_s), *self._slept(now, suspended_s)]
         for interval in found:
             self.unobserved.add(interval)
+            self.missed_terms.record_unobserved(interval)
         return found
 
     def _unpolled_until(self, at: float, in_flight_s: float = 0.0) -> Iterator[Unobserved]:

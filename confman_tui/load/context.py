@@ -8,10 +8,10 @@ import re
 from collections import defaultdict
 from collections.abc import Callable, Mapping
 from contextlib import suppress
-from math import inf
 from pathlib import Path
 from typing import Any, Protocol
 
+from gevent.event import Event
 from gevent.lock import BoundedSemaphore
 
 from confman_tui.clients.addresses import normalise
@@ -32,6 +32,7 @@ from confman_tui.load.operations.value_check import ValueCheck
 from confman_tui.load.routing import Balancer
 from confman_tui.load.run_model.failure_causes import SAVED_CAUSE_TEXT
 from confman_tui.load.run_model.plan import RunPlan
+from confman_tui.load.run_model.window import MeasuredWindow
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.targets import ROUTES, TargetBoard, Targets
 from confman_tui.load.transport.client_pool import ClientPool
@@ -56,7 +57,7 @@ _MAX_ERROR_TEXTS = 40
 
 
 class RequestCounter(Protocol):
-    """Counts a request that has ended. `Recorder.on_request` explains the last four arguments."""
+    """Counts a request that has ended. `Recorder.on_request` explains the last five arguments."""
 
     def __call__(
         self,
@@ -68,6 +69,7 @@ class RequestCounter(Protocol):
         member: str | None,
         late_us: int | None,
         redirect_us: int | None,
+        began: float,
     ) -> None: ...
 
 
@@ -123,6 +125,9 @@ class RunContext:
             )
         self._report_trouble: Callable[[str], None] | None = getattr(history, "trouble", None)
         self._trouble_reported_at = 0.0
+        self.users_exist = Event()
+        self.load_begun = Event()
+        """Users wait for `begin`, so that creating them takes nothing from the run and adds to no latency."""
         self.stopping = False
         """Whether the run is ending: users begin no request and stop waiting for a leader. Set by `stop`."""
         self.in_flight: dict[int, float] = {}
@@ -160,16 +165,18 @@ class RunContext:
 
     def stop(self) -> None:
         self.stopping = True
+        self.load_begun.set()
         if self.balancer is not None:
             self.balancer.stop()
         if self.schedule is not None:
             self.schedule.stop(now())
 
-    def begin(self, started: float, seconds: float | None) -> None:
-        """Start the warm-up and an open loop's schedule at ``started``, for ``seconds`` (None: until the run ends)."""
-        self.writes.warmup_ends = started + self.plan.warmup_s
+    def begin(self, window: MeasuredWindow, first_due_after_s: float = 0.0) -> None:
+        """Let the users send, and start the warm-up and an open loop's schedule."""
+        self.writes.warmup_ends = window.start
         if self.schedule is not None:
-            self.schedule.begin(started, inf if seconds is None else started + seconds)
+            self.schedule.begin(window.load_began + first_due_after_s, window.planned_end)
+        self.load_begun.set()
 
     def set_rate(self, rate: float) -> None:
         if self.schedule is not None and not self.stopping:

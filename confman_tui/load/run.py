@@ -1,9 +1,9 @@
 """One run of Locust, from its first user to its last request; lives on the engine's thread.
 
-Locust starts the users, and each of them reports its finished requests to the `Recorder`. Two greenlets run beside
-them: `_sample_each_second` closes the recorder's second, which `RunTotals` turns into a `SecondSample`, and `_tick`
-watches for lag and stalled requests. When the time is up or the run is stopped, no further request begins, those in
-flight are waited for, and a last sample is taken."""
+Locust starts the users, and the run begins once they exist. Each reports its finished requests to the `Recorder`. Two
+greenlets run beside them: `_sample_each_second` closes the recorder's second, which `RunTotals` turns into a
+`SecondSample`, and `_tick` watches for lag and stalled requests. When the time is up or the run is stopped, the
+measured window ends, the requests in flight are waited for, and a last sample is taken."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from confman_tui.core.clock import now
 from confman_tui.core.errors import UsageError
 from confman_tui.history.operation import OperationSink
 from confman_tui.load import context, users
-from confman_tui.load.base_run import LAST_SECOND_EXTENSION_S, BaseRun, ticks
+from confman_tui.load.base_run import LAST_SECOND_EXTENSION_S, TICK_S, BaseRun, ticks, wait_until
 from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.locust_support.batched_stats import BatchedStats
 from confman_tui.load.metrics.cpu_wait import ThreadMoment
@@ -34,6 +34,7 @@ from confman_tui.load.open_files import raise_open_file_limit
 from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.load.run_model.plan import LOCUST_ROWS, RunPlan
 from confman_tui.load.run_model.sample import EngineHealth, SecondSample
+from confman_tui.load.run_model.window import MeasuredWindow
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.load.transport.node_socket import CONNECTION_TIMEOUT_S
@@ -45,6 +46,8 @@ LONGEST_REQUEST_S = CONNECTION_TIMEOUT_S + REQUEST_TIMEOUT_S
 """The default time limit of a request that is not redirected. Stopping a run waits this long, plus `STOP_GRACE_S`."""
 SHORTEST_SAMPLE_S = 0.001
 """A run's last sample is left out if it is shorter than this and has no requests."""
+LAST_SENDS_S = TICK_S
+"""An open loop may still send for this long after its window, so that a late timer leaves no request unsent."""
 _DRAIN_CHECK_INTERVAL_S = 0.002
 _MAX_SPAWN_RATE = 5000
 """The most users that are started per second: creating one takes some 30 µs on gevent's event loop."""
@@ -65,6 +68,7 @@ class Run(BaseRun):
 
     _recorder: Recorder
     _totals: RunTotals
+    _window: MeasuredWindow
 
     def __init__(
         self,
@@ -89,6 +93,8 @@ class Run(BaseRun):
         self._max_user_count = plan.users
         """Keeps removed users, which end only after their think time, out of `_user_count`."""
         self._requested_users: int | None = None
+        self._requests_before_reset = 0
+        """The requests that Locust's statistics forgot at the end of the warm-up."""
         self._second_began = ThreadMoment.now()
 
     @property
@@ -105,7 +111,8 @@ class Run(BaseRun):
         """Begin no more requests, and wait at most ``within_s`` seconds for those in flight."""
         self._stopped_early = True
         self._drain_limit_s = min(self._drain_limit_s, inf if within_s is None else within_s)
-        self._context.stop()
+        if self._context.schedule is None:
+            self._context.stop()
         self._stop_requested.set()
 
     def set_rate(self, rate: float) -> None:
@@ -156,47 +163,69 @@ class Run(BaseRun):
             member: str | None,
             late_us: int | None,
             redirect_us: int | None,
+            began: float,
         ) -> None:
             request_type, name = LOCUST_ROWS[kind]
             stats.log_request(request_type, name, took_ms, body_bytes)
             if failure is not None:
                 stats.log_error(request_type, name, failure)
-            self._recorder.on_request(request_type, took_ms, failure, late_us, node, redirect_us, member)
+            self._recorder.on_request(request_type, took_ms, failure, late_us, node, redirect_us, member, None, began)
 
         self._context.count_request = count
 
     def _run_users(self, environment: Any) -> RunOutcome:
         """Start the users and, at the run's end, wait for their requests, take the last sample, and return totals."""
         plan = self._plan
-        started = now()
-        recorder = self._recorder = Recorder(started)
-        totals = self._totals = RunTotals(started, plan.warmup_s)
-        seconds = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
-        self._context.begin(started, seconds)
-        self.began = started
-        self._second_began = ThreadMoment.now()
-        sampling = [self._spawn(self._tick), self._spawn(self._sample_each_second, started)]
         self._runner.start(plan.users, spawn_rate=spawn_rate(plan.users))
         self._runner.spawning_greenlet.link_exception(lambda dead: self._fail(dead.exception))
-        self._stop_requested.wait(None if seconds is None else started + seconds - now())
+        # The first user's signal arrives after all that were created with it have started.
+        gevent.wait([self._context.users_exist, self._stop_requested], count=1)
+        environment.stats.reset_all()  # Locust's rates count from here
+        started = now()
+        totals = self._totals = RunTotals(started, plan.warmup_s)
+        sampling = self._begin_load(started)
+        self._stop_requested.wait(self._window.seconds_left(now()))
         end = self._drain_and_stop(environment, sampling, self._runner.quit)
         if self._fatal_error is not None:
             raise self._fatal_error
-        if recorder.pending_requests or end.at - recorder.second_start >= SHORTEST_SAMPLE_S:
+        if self._needs_last_sample(end):
             self._take_sample(end)
         counted = environment.stats.total.num_requests
-        outcome = totals.outcome(end.at, stopped_early=self._stopped_early)
-        # Locust's statistics were reset when the warm-up ended; before, they count what the outcome leaves out
-        expected = outcome.requests if totals.warmup_over else totals.requests
+        expected = totals.requests - self._requests_before_reset
         if counted != expected:
             raise EngineDefect(f"Locust counted {counted} requests and the recorder {expected}.")
-        return outcome
+        return totals.outcome(end.at, self._recorder.load_end(end.at, self._context), stopped_early=self._stopped_early)
+
+    def _begin_load(self, started: float, first_due_after_s: float = 0.0) -> list[Any]:
+        """Let the users send, and return the greenlets that take the samples."""
+        self._window = self._plan.window_from(started)
+        self._recorder = Recorder(started, warmup_s=self._plan.warmup_s)
+        self._context.begin(self._window, first_due_after_s)
+        self.began = started
+        self._second_began = ThreadMoment.now()
+        return [self._spawn(self._tick), self._spawn(self._sample_each_second, started)]
+
+    def _needs_last_sample(self, end: ThreadMoment) -> bool:
+        return self._recorder.pending_requests > 0 or end.at - self._recorder.second_start >= SHORTEST_SAMPLE_S
+
+    def _end_window(self) -> None:
+        """Stop the load. However late this is called, no request of an open loop was due after the planned end."""
+        schedule = self._context.schedule
+        if schedule is None:
+            self._recorder.end_window(now(), self._context)
+        else:
+            planned_end = self._window.planned_end
+            stopped_at = min(now(), planned_end) if self._stop_requested.is_set() else planned_end
+            schedule.end_at(stopped_at)
+            self._recorder.end_window(stopped_at, self._context)
+            wait_until(LAST_SENDS_S, lambda: not schedule.not_started(stopped_at))
+        self._context.stop()
 
     def _drain_and_stop(
         self, environment: Any, sampling_greenlets: list[Any], stop_users: Callable[[], None]
     ) -> ThreadMoment:
         """Wait for requests in flight and stop the users. Return the moment at which the run has ended."""
-        self._context.stop()
+        self._end_window()
         drained = self._wait_for_requests()
         gevent.killall(sampling_greenlets)
         at_drain = ThreadMoment.now()
@@ -244,6 +273,7 @@ class Run(BaseRun):
         if was_in_warmup and totals.warmup_over:
             # no request can end between the cut and this line: neither yields to the hub
             self._runner.stats.reset_all()
+            self._requests_before_reset = totals.requests
         self._publish_sample(sample)
 
     def _tick(self) -> None:
@@ -254,6 +284,7 @@ class Run(BaseRun):
                 self._apply_requested_users()
                 self._user_count = min(self._runner.user_count, self._max_user_count)
             self._recorder.mark_reads(at)
+            self._recorder.read_backlog(at, self._context)
             self._settle_write_log()
             if oldest_s(self._context.in_flight, at) > self._stall_threshold_s:
                 self._context.report_trouble(at, "a request is stalled")

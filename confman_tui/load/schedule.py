@@ -20,14 +20,13 @@ import gevent
 from gevent.hub import Waiter
 
 from confman_tui.core.clock import Clock, now
+from confman_tui.load.run_model.window import TIME_TOLERANCE_S
 from confman_tui.load.timer import HubTimer, make_timer
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S
 
 MAX_DEFAULT_USERS = 256
 BACKLOG_GRACE_S = 0.01
 """A request that has been due for less than this long is about to begin, and does not count as backlog."""
-_TOLERANCE_S = 5e-7
-"""The tolerance for comparing due times, since a float of seconds since the epoch is only exact to 0.24 µs."""
 
 
 def default_open_loop_users(rate: float, scenario_users: int, request_timeout_s: float = REQUEST_TIMEOUT_S) -> int:
@@ -54,10 +53,10 @@ class _RateSegment:
         if period == inf:
             self.count = 0
         elif until < inf:
-            self.count = max(0, ceil((until - base - _TOLERANCE_S) / period))
+            self.count = max(0, ceil((until - base - TIME_TOLERANCE_S) / period))
 
     def count_due(self, at: float) -> float:
-        return 0 if at < self.base else min(self.count, floor((at - self.base + _TOLERANCE_S) / self.period) + 1)
+        return 0 if at < self.base else min(self.count, floor((at - self.base + TIME_TOLERANCE_S) / self.period) + 1)
 
 
 class Schedule:
@@ -79,9 +78,10 @@ class Schedule:
         self._closed = False
 
     def begin(self, at: float, until: float = inf) -> None:
-        """Make requests due from the time ``at`` to ``until``. If not called, they start at the first `take_due`."""
-        self._ends_at = until
-        self._segments = deque((_RateSegment(at, _request_interval_s(self.rate), until),))
+        """Make requests due from the time ``at`` to ``until``. None is due before this call."""
+        self._ends_at = min(self._ends_at, until)
+        self._segments = deque((_RateSegment(at, _request_interval_s(self.rate), self._ends_at),))
+        self._arm_timer()
 
     # -- what the users do
 
@@ -89,9 +89,6 @@ class Schedule:
         """Claim the next request and return its due time, or None if none is due at ``at``. Takes about 1 µs."""
         due = self._next_due_time()
         if due is None or due > at:
-            if not self._segments:
-                self.begin(at)
-                return self.take_due(at)
             return None
         self._taken_from_first_segment += 1
         self._claimed_count += 1
@@ -166,7 +163,8 @@ class Schedule:
     def set_rate(self, rate: float, at: float) -> None:
         """Change the requests per second from the time ``at`` on. Requests that are already due keep their times."""
         if not self._segments:
-            self.begin(at, self._ends_at)
+            self.rate = rate
+            return
         last = self._segments[-1]
         due = last.count_due(at)
         period = _request_interval_s(rate)
@@ -179,6 +177,17 @@ class Schedule:
     def stop(self, at: float) -> None:
         """End the schedule at ``at``: nothing is due after it, and no user is woken for earlier requests."""
         self.close()
+        self.end_at(at)
+
+    def drop_due_before(self, at: float) -> None:
+        """Forget the waiting requests that were due before this time, so that they hold up no later ones."""
+        while (due := self._next_due_time()) is not None and due < at - TIME_TOLERANCE_S:
+            first = self._segments[0]
+            dropped = max(1, floor((at - due) / first.period))
+            self._taken_from_first_segment = int(min(first.count, self._taken_from_first_segment + dropped))
+
+    def end_at(self, at: float) -> None:
+        """Make no request due after ``at``. Earlier ones are still handed to the users."""
         if at >= self._ends_at:
             return
         self._ends_at = at
@@ -196,8 +205,12 @@ class Schedule:
     def pop_max_lag_s(self, at: float) -> float:
         """Return and reset the max delay of a request's start, including requests that are still overdue at ``at``."""
         late, self._max_late_s = self._max_late_s, 0.0
+        return max(late, self.overdue_s(at))
+
+    def overdue_s(self, at: float) -> float:
+        """Return for how long the next request has been waiting for a user."""
         due = self._next_due_time()
-        return late if due is None else max(late, min(at, self._ends_at) - due)
+        return 0.0 if due is None else max(0.0, min(at, self._ends_at) - due)
 
     def close(self) -> None:
         """Release the timer. Users that are waiting are not woken; the caller must end them."""

@@ -145,7 +145,7 @@ class ConfmanUser(FastHttpUser):
 
     def on_stop(self) -> None:
         """Close the connections: Locust leaves them to the garbage collector."""
-        self.shared.stalls.end_wait(self.number, now())
+        self.shared.stalls.on_user_stopped(self.number, now())
         self.shared.node_getters.pop(self.number, None)
         self.shared.user_numbers.release(self.number)
         self._sender.close()
@@ -154,6 +154,9 @@ class ConfmanUser(FastHttpUser):
     def _send_until_stopped(self) -> None:
         """Do what Locust's task loop does for a single task, at a fraction of its cost."""
         numbers = self.shared.user_numbers
+        self.shared.users_exist.set()
+        if self.shared.schedule is None:  # in an open loop, the users wait for their first request instead
+            self.shared.load_begun.wait()
         while self.number < numbers.limit and not locust_hacks.is_stopping(self):
             self.one_request()
             gevent.sleep(self.wait_time())
@@ -222,7 +225,15 @@ class ConfmanUser(FastHttpUser):
         kind = OperationKind.PUT if shared.plan.write_share else OperationKind.GET
         if shared.count_request is not None:
             shared.count_request(
-                kind, took_ms=0, body_bytes=0, failure=failure, node=node, member=None, late_us=None, redirect_us=None
+                kind,
+                took_ms=0,
+                body_bytes=0,
+                failure=failure,
+                node=node,
+                member=None,
+                late_us=None,
+                redirect_us=None,
+                began=now(),
             )
         else:
             request_type, name = LOCUST_ROWS[kind]
@@ -236,7 +247,7 @@ class ConfmanUser(FastHttpUser):
         shared = self.shared
         failed_at = now()
         if shared.stopping:
-            shared.stalls.end_wait(self.number, failed_at)
+            shared.stalls.on_user_stopped(self.number, failed_at)
             return
         if shared.balancer is not None:
             responds = partial(ping, shared, client_options(self, shared))
@@ -262,7 +273,7 @@ class ConfmanUser(FastHttpUser):
         sender = self._sender
         write = self.write
         ended = now()
-        del shared.in_flight[self.number]
+        sent_at = shared.in_flight.pop(self.number)
         self.failure = failure
         self.write = None
         if failure is None:
@@ -284,7 +295,9 @@ class ConfmanUser(FastHttpUser):
         took_ms = took_s * 1000
         if shared.count_request is not None:
             body_bytes = len(sender.body)
-            shared.count_request(kind, took_ms, body_bytes, failure, self.node, sender.member, late_us, redirect_us)
+            shared.count_request(
+                kind, took_ms, body_bytes, failure, self.node, sender.member, late_us, redirect_us, due or sent_at
+            )
         else:
             self._fire_request_event(kind, took_ms, late_us, redirect_us)
 

@@ -13,6 +13,8 @@ from confman_tui.settings.faults.kinds import FaultKind
 
 OWN_STALL_CAUSE = "not caused by the cluster: this program was stalled"
 """The `Outage.cause` if this program stood still for most of the outage."""
+_LATE_ACK_S = 0.5
+"""Writes that resume this soon after the load's end did so with its last requests."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,6 +104,9 @@ class Outage:
     def began_before(self, at: float) -> bool:
         """Return whether it began so much earlier that nothing at this time can have caused it."""
         return self.start + (self.start_uncertainty_s or self.uncertainty_s) + SAME_ONSET_S < at
+
+    def outlasts(self, load_ended: float) -> bool:
+        return self.lasting or self.latest_end > load_ended + _LATE_ACK_S
 
     @property
     def end(self) -> float:

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from enum import StrEnum, auto
 
-from confman_tui.checks.client_stall import stall_finding
+from confman_tui.checks.client_stall import longest_stall, stall_finding
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.checks.downtime import downtime_finding
 from confman_tui.checks.durability.finding import durability_finding
@@ -83,14 +83,15 @@ def _derive_findings(runs: Sequence[ScenarioResult | DrillEnded]) -> Iterator[Fi
     scenarios = [run for run in runs if isinstance(run, ScenarioResult)]
     yield from _scenario_downtime_findings(scenarios, verification)
     yield from _drill_downtime_findings([run for run in runs if isinstance(run, DrillEnded)])
-    if stalls := [run.stall for run in runs if run.stall]:
-        yield stall_finding(max(stalls))
+    if stall := longest_stall(run.stall for run in runs):
+        yield stall_finding(stall)
 
 
 def _scenario_downtime_findings(runs: Sequence[ScenarioResult], verification: Verification | None) -> Iterator[Finding]:
     if any(run.outages or (run.watch and _has_recorded_writes(run)) for run in runs):
         outages = [outage for run in runs for outage in run.outages]
-        yield _outages_finding(outages, verification)
+        if outages or not any(run.unobserved_writes_s for run in runs):
+            yield _outages_finding(outages, verification)
 
 
 def _outages_finding(outages: Sequence[Outage], verification: Verification | None) -> Finding:

@@ -8,12 +8,13 @@ import msgspec
 
 from confman_tui.core.errors import Bottleneck, ExitReason, Reason
 from confman_tui.history.finding import Finding
-from confman_tui.results.metrics import values_in
+from confman_tui.results.metrics import lower_bounds_in, values_in
 from confman_tui.results.model import DrillEnded, RunSeries, ScenarioResult
 from confman_tui.results.verdict import Verdict, label_of, verdict_of
 from confman_tui.settings.scenarios import shown_run_name
 
-SCHEMA_VERSION = 7
+SCHEMA_VERSION = 8
+_FIRST_VERSION_WITH_WINDOW = 8
 """Version of ``run.json``, to be raised by one with every addition."""
 
 RunKind = Literal["scenario", "step", "series", "drill", "sweep", "watch", "experiment", "hunt"]
@@ -95,6 +96,8 @@ class ManifestMetrics(msgspec.Struct, frozen=True, kw_only=True):
     """Whether write downtime still lasted when the run ended, so that the longest is a lower bound."""
     client_stall_s: float | None = None
     """The longest time that a user went without a successful request."""
+    lower_bounds: tuple[str, ...] = ()
+    """The names of the metrics whose true value may be higher."""
     lost: int | None = None
     """Acknowledged writes that were lost; None if nothing was read back."""
     verdict: str = ""
@@ -147,6 +150,8 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     """Requests per second that an open loop was started with; None: closed loop."""
     duration_s: float | None = None
     """The measured duration in seconds. While the run is in progress, the planned one, or None if it has no limit."""
+    final_wait_s: float = 0.0
+    """The part of ``duration_s`` in which the run only waited for its last responses."""
     payload_bytes: int | None = None
     workload: str = ""
     """A description of the workload file or preset that the run used; empty if it used none."""
@@ -227,6 +232,10 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
         return shown_run_name(self.scenario, self.users or 0, self.rate) or self.kind
 
     @property
+    def has_measured_window(self) -> bool:
+        return self.schema_version >= _FIRST_VERSION_WITH_WINDOW
+
+    @property
     def has_newer_schema(self) -> bool:
         return self.schema_version > SCHEMA_VERSION
 
@@ -264,6 +273,7 @@ def manifest_fields_of(result: ScenarioResult) -> dict[str, Any]:
         "ended": outcome.ended,
         "stopped_early": outcome.stopped_early,
         "duration_s": result.duration_s,
+        "final_wait_s": outcome.final_wait_s,
         "entries_before": result.entries_before if result.entries_before >= 0 else None,
         "metrics": scenario_run_metrics(result),
     }
@@ -281,7 +291,12 @@ def manifest_fields_of(result: ScenarioResult) -> dict[str, Any]:
 def scenario_run_metrics(result: ScenarioResult) -> ManifestMetrics:
     listed: dict[str, Any] = {row.listed_as: value for row, value in values_in(result, lambda row: row.listed_as)}
     unfinished = any(outage.lasting for outage in result.outages)
-    return ManifestMetrics(**listed, downtime_unfinished=unfinished, **verdict_fields(verdict_of(result)))
+    return ManifestMetrics(
+        **listed,
+        downtime_unfinished=unfinished,
+        lower_bounds=lower_bounds_in(result),
+        **verdict_fields(verdict_of(result)),
+    )
 
 
 def series_run_metrics(series: RunSeries) -> ManifestMetrics:
@@ -299,6 +314,7 @@ def series_run_metrics(series: RunSeries) -> ManifestMetrics:
         longest_without_writes_s=max((item.seconds for one in results for item in one.outages), default=None),
         downtime_unfinished=any(item.lasting for one in results for item in one.outages),
         client_stall_s=max((one.stall.seconds for one in results if one.stall), default=None),
+        lower_bounds=lower_bounds_in(*results),
         lost=sum(one.lost for one in verified) if verified else None,
         **verdict_fields(verdict_of(series)),
     )

@@ -9,6 +9,7 @@ from operator import attrgetter
 
 from confman_tui.core.percentiles import PERCENTILES, Percentile, histogram_percentiles
 from confman_tui.core.text.numbers import milliseconds, rate, seconds, three_digits
+from confman_tui.results import lower_bounds
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult, Unit
 from confman_tui.settings.values import format_size
@@ -53,6 +54,8 @@ class RunMetric:
     read: Callable[[ScenarioResult], float | None] | None = None
     """Returns the value in a result's latest run, or None if unknown. Metrics of elections and series have none."""
     _: KW_ONLY
+    why_lower_bound: Callable[[ScenarioResult], str] = lambda result: ""
+    """Returns why the true value may be higher than the one that is ``read``; nothing if that is exact."""
     more_is_better: bool = False
     min_change: float | None = None
     """The smallest change that counts in a comparison: a fraction of the old value or, for a share, a difference.
@@ -180,6 +183,7 @@ METRICS: tuple[RunMetric, ...] = (
         "client_stall_s",
         "client stall",
         read=attrgetter("outcome.client_stall_s"),
+        why_lower_bound=lower_bounds.of_client_stall,
         floor=0.3,
         is_secondary=True,
         listed_as="client_stall_s",
@@ -189,6 +193,7 @@ METRICS: tuple[RunMetric, ...] = (
         "peak memory",
         Unit.BYTES,
         _peak_memory,
+        why_lower_bound=lower_bounds.of_memory,
         min_change=MIN_TAIL_CHANGE,
         is_secondary=True,
         threshold="memory.max",
@@ -215,6 +220,7 @@ METRICS: tuple[RunMetric, ...] = (
         "elections",
         Unit.COUNT,
         lambda result: sum(not one.stalled for one in result.elections),
+        why_lower_bound=lower_bounds.of_elections,
         listed_as="elections",
     ),
     RunMetric(
@@ -222,6 +228,7 @@ METRICS: tuple[RunMetric, ...] = (
         "longest write downtime",
         Unit.SECONDS,
         lambda result: max((one.seconds for one in result.outages), default=None),
+        why_lower_bound=lower_bounds.of_downtime,
         listed_as="longest_without_writes_s",
     ),
     RunMetric("lost", "lost writes", Unit.COUNT, _lost_writes, listed_as="lost"),
@@ -237,7 +244,16 @@ def values_in(
     return ((metric, metric.read(result)) for metric in METRICS if metric.read is not None and wanted(metric))
 
 
+def lower_bounds_in(*results: ScenarioResult) -> tuple[str, ...]:
+    """Return the names of the metrics whose value is only a lower bound in any of the results."""
+    return tuple(metric.name for metric in METRICS if any(map(metric.why_lower_bound, results)))
+
+
 def further_metric_texts(result: ScenarioResult) -> list[tuple[str, str]]:
     """Return (label, value with its unit) of each known metric that has no column or tile of its own."""
     further = values_in(result, attrgetter("is_further"))
-    return [(metric.label, metric.format(value)) for metric, value in further if value is not None]
+    return [
+        (metric.label, f"{'≥ ' if metric.why_lower_bound(result) else ''}{metric.format(value)}")
+        for metric, value in further
+        if value is not None
+    ]

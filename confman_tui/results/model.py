@@ -53,7 +53,8 @@ class Trend:
     first_rps: float
     last_rps: float
     piled_up_keys: int = 0
-    """The keys that the run added, if its throughput fell and they made the store much fuller."""
+    """The keys that the run added, if its throughput fell and they made the store much fuller. That proves no
+    cause, so only JSON has it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,6 +147,8 @@ class Comparison:
     """Whether ``compare`` accepts the two runs. None if saved by 0.7.0 or earlier."""
     new_nodes: Literal["old", "new"] | None = None
     """Which of the two runs began on newly started nodes, if the other is not known to have done so too."""
+    more_failures: Literal["old", "new"] | None = None
+    """Which of the two runs had clearly more failed requests. The changes then have no known noise."""
 
 
 class Unit(StrEnum):
@@ -167,6 +170,8 @@ class ThresholdState(StrEnum):
     FAILED = "broken"
     UNKNOWN = "unknown"
     """There was no data to check, which also fails the run."""
+    INCONCLUSIVE = "inconclusive"
+    """The value is only a lower bound, and the limit lies above it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -183,6 +188,13 @@ class ThresholdOutcome:
     """Why the value is unknown, or a remark about the value; may be empty."""
     aborted: bool = False
     """Whether the threshold failed and, having the ``abort`` option, stopped the run."""
+    is_lower_bound: bool = False
+    with_timeouts: float | None = None
+    """Of a latency limit that passed: the value at which the requests that timed out would have failed it."""
+
+    @property
+    def is_in_doubt(self) -> bool:
+        return self.state is ThresholdState.INCONCLUSIVE or self.with_timeouts is not None
 
     @property
     def failed(self) -> bool:
@@ -208,7 +220,7 @@ class ScenarioResult(UsedParameters):
     """The name of the size preset (``--tier``), such as ``small``."""
     users: int
     duration_s: float
-    """The measured duration, from the first user's start to the last request's end."""
+    """From the end of any warm-up to the last request's end. Rates are over `RunOutcome.measured_s` instead."""
     payload_bytes: int
     """Size of the values that were written or, if none were, of those that were read; 0: not known."""
     entries_before: int
@@ -295,6 +307,10 @@ class ScenarioResult(UsedParameters):
     parts: tuple[ScenarioResult, ...] = ()
     """Each repeat's own result, from which the verdict follows; the other fields only give their totals. Empty for one
     run, and for the repeats that releases up to 0.6.0 saved."""
+    missed_elections: int | None = 0
+    """The most elections that the ``unobserved`` intervals can hide, plus one that had not ended; None: any number."""
+    unobserved_writes_s: tuple[float, ...] = ()
+    """The length of each unobserved time that can hide write downtime."""
 
     @property
     def machine(self) -> CpuUse | None:
@@ -304,16 +320,25 @@ class ScenarioResult(UsedParameters):
     @property
     def stall(self) -> ClientStall | None:
         """The longest time that a user went without a successful request, over all repeats; None without a stall."""
-        return worst_stall((self.outcome, *self.repeats))
+        return worst_stall((self.outcome, *self.repeats), is_lower_bound=self.has_unfinished_stall)
+
+    @property
+    def has_unfinished_stall(self) -> bool:
+        if self.parts:
+            return any(part.has_unfinished_stall for part in self.parts)
+        outcome = self.outcome
+        ended_in_outage = any(outage.outlasts(outcome.ended) for outage in self.outages)
+        return outcome.stall_unfinished or (outcome.stalled_users > 0 and ended_in_outage)
 
     @property
     def mean_users(self) -> float:
         """The number of users, averaged over the measured time."""
-        if not (self.user_changes and self.duration_s):
+        measured_s = self.duration_s - self.outcome.final_wait_s
+        if not self.user_changes or measured_s <= 0:
             return self.users
         counts = [self.users, *(change.users for change in self.user_changes)]
-        times = [min(max(change.after_s, 0.0), self.duration_s) for change in self.user_changes]
-        return fmean(counts, [end - start for start, end in pairwise([0.0, *times, self.duration_s])])
+        times = [min(max(change.after_s, 0.0), measured_s) for change in self.user_changes]
+        return fmean(counts, [end - start for start, end in pairwise([0.0, *times, measured_s])])
 
     @property
     def catalogue_name(self) -> str:
@@ -412,7 +437,8 @@ class DrillEnded:
 
     @property
     def stall(self) -> ClientStall | None:
-        return worst_stall((self.load_totals, *self.rounds))
+        is_lower_bound = self.load is not None and self.load.has_unfinished_stall
+        return worst_stall((self.load_totals, *self.rounds), is_lower_bound=is_lower_bound)
 
     @property
     def is_rolling_restart(self) -> bool:

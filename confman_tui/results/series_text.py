@@ -3,22 +3,26 @@ with the number of keys (the slope)."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from itertools import pairwise
 
 from confman_tui.core.errors import common_bottleneck
-from confman_tui.core.text.numbers import milliseconds, plural_s, rate
+from confman_tui.core.text.numbers import milliseconds, name_list, plural_s, rate
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
-from confman_tui.results.model import Measure, RunSeries, SeriesKind
+from confman_tui.results.model import Measure, RunSeries, SeriesKind, SeriesPoint
 from confman_tui.results.statistics.curve import (
     MIN_KNEE_POINTS,
+    CurveShape,
     LinearFit,
+    achieved_rate,
     knee_of,
     median_rps,
+    shape_of,
     slope_of,
     usable_points,
 )
 from confman_tui.results.statistics.noise import difference, relative_margin_text
-from confman_tui.results.statistics.repeats import median_of, values_of
+from confman_tui.results.statistics.repeats import median_of, repetitions_of, values_of
 from confman_tui.results.thresholds.objective import fell_behind
 from confman_tui.settings.values import format_size
 
@@ -41,10 +45,44 @@ def series_headline_metrics(series: RunSeries) -> list[HeadlineMetric]:
     if series.capacity is not None:
         return [HeadlineMetric(HeadlineTopic.CAPACITY, series.capacity.result_text, series.capacity.short_result_text)]
     if series.kind is SeriesKind.RATE:
-        return [highest_sustained_rate_summary(series)]
-    if series.kind is SeriesKind.ENTRIES:
-        return [metric for name in series.scenarios if (metric := _latency_slope_summary(series, name))]
-    return [_knee_summary(series)]
+        shape = [highest_sustained_rate_summary(series)]
+    elif series.kind is SeriesKind.ENTRIES:
+        shape = [metric for name in series.scenarios if (metric := _latency_slope_summary(series, name))]
+    else:
+        shape = [_knee_summary(series)]
+    return [*shape, *_failed_steps_summary(series)]
+
+
+def _failed_steps_summary(series: RunSeries) -> list[HeadlineMetric]:
+    failed = [step_value_text(series.kind, point.value) for point in series.points if _has_failed_requests(point)]
+    if not failed:
+        return []
+    where = name_list(failed) if len(failed) <= 2 else f"{failed[0]} and in {len(failed) - 1} later steps"
+    return [HeadlineMetric(HeadlineTopic.THROUGHPUT, f"requests failed at {where}")]
+
+
+def _has_failed_requests(point: SeriesPoint) -> bool:
+    """Return whether any repeat had failures, or ran to its end without any response."""
+    runs = (run for result in point.results for run in repetitions_of(result))
+    return any(run.failures or not (run.requests or run.stopped_early) for run in runs)
+
+
+def _shape_text(points: Sequence[SeriesPoint]) -> str:
+    """Say what throughput did in a series of users."""
+
+    def step_text(point: SeriesPoint) -> str:
+        return f"{rate(median_rps(point))} req/s at {step_value_text(SeriesKind.USERS, point.value)}"
+
+    match shape_of(points):
+        case CurveShape.GREW:
+            return f"throughput grew to {step_text(points[-1])}"
+        case CurveShape.FELL:
+            return f"throughput fell from {step_text(max(points, key=median_rps))} to {step_text(points[-1])}"
+        case CurveShape.LEVELLED_OFF:
+            return f"throughput levelled off, with {step_text(points[-1])}"
+        case CurveShape.UNCLEAR:
+            rates = [rps for point in points for rps in values_of(point.results[0], "rps")]
+            return f"throughput was between {rate(min(rates))} and {rate(max(rates))} req/s"
 
 
 def _knee_summary(series: RunSeries) -> HeadlineMetric:
@@ -57,7 +95,7 @@ def _knee_summary(series: RunSeries) -> HeadlineMetric:
         return HeadlineMetric(HeadlineTopic.OTHER, f"no knee: {whole}, and a bend shows with {MIN_KNEE_POINTS} or more")
     if knee is None:
         if series.kind is SeriesKind.USERS:
-            return HeadlineMetric(HeadlineTopic.OTHER, "no knee: throughput keeps growing with users")
+            return HeadlineMetric(HeadlineTopic.THROUGHPUT, f"no knee: {_shape_text(points)}")
         rates = [median_rps(point) for point in points]
         share = f"{rates[-1] / max(rates) * 100:.0f} % of the best throughput"
         return HeadlineMetric(
@@ -65,16 +103,17 @@ def _knee_summary(series: RunSeries) -> HeadlineMetric:
         )
     rps, p99 = (median_of(knee.results[0], measure) for measure in ("rps", "p99_us"))
     line = f"knee at {step_value_text(series.kind, knee.value)}: {rate(rps)} req/s, p99 {milliseconds(p99)} ms"
-    beyond = [(median_rps(point), point) for point in points if point.value > knee.value]
-    detail = ""
-    if beyond and rps:
-        best, at = max(beyond, key=lambda pair: pair[0])
-        if series.kind is SeriesKind.PAYLOAD:
-            detail = f"; beyond it throughput falls to {rate(min(rate for rate, _ in beyond))} req/s"
-        elif best > 1.005 * rps:
-            detail = f"; {step_value_text(series.kind, at.value)} bring {(best / rps - 1) * 100:.0f} % more"
-        else:
-            detail = "; more users add no throughput"
+    best = max((point for point in points if point.value >= knee.value), key=median_rps)
+    if shape_of([knee, points[-1]]) is CurveShape.FELL:
+        lowest = min(median_rps(point) for point in points if point.value >= knee.value)
+        return HeadlineMetric(HeadlineTopic.THROUGHPUT, f"{line}; beyond it throughput falls to {rate(lowest)} req/s")
+    gain = median_rps(best) / median_rps(knee) - 1
+    if series.kind is SeriesKind.PAYLOAD:
+        detail = ""
+    elif gain > 0.005:
+        detail = f"; {step_value_text(series.kind, best.value)} bring {gain * 100:.0f} % more"
+    else:
+        detail = "; more users add no throughput"
     return HeadlineMetric.with_detail(HeadlineTopic.THROUGHPUT, line, detail)
 
 
@@ -115,14 +154,16 @@ def insignificant_change_lines(series: RunSeries) -> list[str]:
 
 
 def highest_sustained_rate_summary(series: RunSeries) -> HeadlineMetric:
-    """Describe the highest rate at which every request was served in time, and what the next rate achieved."""
+    """Describe the highest rate that every repeat achieved without a failure, and what the next rate achieved."""
     steps = [(point.value, point.results[0]) for point in series.points if not point.results[0].outcome.stopped_early]
     idle_s = min((result.outcome.p50_us or 0 for _, result in steps), default=0) / 1e6
     kept_up: list[str] = []
     for offered, result in steps:
-        if result.outcome.failures or fell_behind(result, series.step_s, idle_s):
-            failed = f", {result.outcome.failures:,} failed" if result.outcome.failures else ""
-            clauses = [*kept_up, f"{offered:,}/s achieved {rate(median_of(result, 'rps'))} req/s{failed}"]
+        has_failures = any(run.failures for run in repetitions_of(result))
+        piled_up = any(fell_behind(run, series.step_s, idle_s) for run in result.parts or [result])
+        if has_failures or piled_up or not achieved_rate(result, offered):
+            worst = " in its worst run" if result.repeats else ""
+            clauses = [*kept_up, f"{offered:,}/s achieved {rate(min(values_of(result, 'rps')))} req/s{worst}"]
             return HeadlineMetric(HeadlineTopic.THROUGHPUT, "; ".join(clauses), clauses[0])
         kept_up = [f"keeps up with {offered:,} req/s at p99 {milliseconds(median_of(result, 'p99_us'))} ms"]
     if not kept_up:

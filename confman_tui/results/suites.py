@@ -81,6 +81,7 @@ def _totals(parts: list[ManifestMetrics]) -> ManifestMetrics:
         lost=_sum_of_known(part.lost for part in parts),
         longest_without_writes_s=_max_of_known(part.longest_without_writes_s for part in parts),
         downtime_unfinished=any(part.downtime_unfinished for part in parts),
+        lower_bounds=tuple(dict.fromkeys(name for part in parts for name in part.lower_bounds)),
         client_stall_s=_max_of_known(part.client_stall_s for part in parts),
     )
 

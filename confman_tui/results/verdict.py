@@ -168,8 +168,14 @@ def reasons_of_part(parent: object, part: AnyResult, name: str) -> Iterator[Verd
 
 def verdict_of_reasons(reasons: Iterable[VerdictReason]) -> Verdict:
     """Put the reasons into the order of their exit codes; those with the same code stay in theirs."""
-    place_of = {code: place for place, code in enumerate(EXIT_ORDER)}
-    return Verdict(tuple(sorted(reasons, key=lambda reason: place_of.get(reason.code, len(place_of)))))
+    return Verdict(tuple(sorted(reasons, key=_place_in_verdict)))
+
+
+def _place_in_verdict(reason: VerdictReason) -> int:
+    """An inconclusive threshold follows every failure, whose exit code stays, and precedes the warnings."""
+    if reason.code not in EXIT_ORDER:
+        return len(EXIT_ORDER) + 1
+    return len(EXIT_ORDER) if reason.word == Reason.THRESHOLD_INCONCLUSIVE else EXIT_ORDER.index(reason.code)
 
 
 def verdict_from_reasons(saved: Iterable[ExitReason]) -> Verdict:

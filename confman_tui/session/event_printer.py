@@ -153,7 +153,7 @@ class Printer(WarningsOnlyPrinter):
     def _print_sample(self, event: SampleRecorded, scenario: ScenarioStarted) -> None:
         sample = event.sample
         warmup_s = scenario.warmup_s
-        speed = f"{sample.ok / max(sample.end - sample.start, 1e-9):.0f} req/s"
+        speed = f"{sample.rps:.0f} req/s"
         speed += f", p99 {sample.p99_us / 1000:.1f} ms" if sample.p99_us is not None else ""
         speed += f", {sample.failures} failed" if sample.failures else ""
         speed += f", {sample.not_started} queued" if sample.not_started else ""

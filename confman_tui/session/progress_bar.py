@@ -80,7 +80,7 @@ class ProgressBar:
 
     def _follow_sample(self, event: events.SampleRecorded, started: events.ScenarioStarted) -> None:
         sample = event.sample
-        speed = f"{rate(sample.ok / max(sample.end - sample.start, 1e-9))} req/s"
+        speed = f"{rate(sample.rps)} req/s"
         if self._searching and started.rate is not None:  # a trial is known by its rate, as in its table and graphs
             speed = f"{started.rate:,.0f}/s offered"
         parts = ["warming up" if sample.warmup else "", speed]

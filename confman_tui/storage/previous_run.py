@@ -11,6 +11,7 @@ from confman_tui.results.comparison.comparability import same_settings
 from confman_tui.results.comparison.compare import are_comparable
 from confman_tui.results.comparison.disturbances import can_be_baseline
 from confman_tui.results.comparison.new_nodes import side_on_new_nodes
+from confman_tui.results.comparison.withheld import side_with_more_failures
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import Comparison, Measure, ScenarioResult
 from confman_tui.results.statistics.noise import difference
@@ -50,7 +51,11 @@ def manifest_of(result: ScenarioResult, runs_folder: Path) -> Manifest | None:
     if not result.run_id:
         return None
     try:
-        return msgspec.structs.replace(read_manifest(runs_folder / result.run_id), duration_s=result.duration_s)
+        return msgspec.structs.replace(
+            read_manifest(runs_folder / result.run_id),
+            duration_s=result.duration_s,
+            final_wait_s=result.outcome.final_wait_s,
+        )
     except ResultsError:
         return None
 
@@ -63,6 +68,9 @@ def compared_with(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, Sce
     changes = tuple(filter(None, found))
     if not (changes and same_settings(old_manifest, new_manifest)):
         return result
+    more_failures = side_with_more_failures(_failure_rates(saved), _failure_rates(result))
+    if more_failures is not None:
+        changes = tuple(replace(change, noise=None) for change in changes)
     comparison = Comparison(
         kept_at=saved.outcome.ended,
         runs_before=len(repetitions_of(saved)),
@@ -71,5 +79,10 @@ def compared_with(old: tuple[Manifest, ScenarioResult], new: tuple[Manifest, Sce
         changes=changes,
         comparable=are_comparable(old, new),
         new_nodes=side_on_new_nodes([old_manifest], [new_manifest]),
+        more_failures=more_failures,
     )
     return replace(result, comparison=comparison)
+
+
+def _failure_rates(result: ScenarioResult) -> list[float]:
+    return [run.failures / run.requests for run in repetitions_of(result) if run.requests]

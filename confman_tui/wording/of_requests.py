@@ -8,6 +8,7 @@ from confman_tui.checks.client_stall import ClientStall, LongestStall
 from confman_tui.checks.downtime import WriteDowntime
 from confman_tui.checks.failed_requests import UnexplainedFailures
 from confman_tui.core.errors import Reason
+from confman_tui.core.text.numbers import counted
 from confman_tui.load.metrics.failure_rows import shown_error_text
 from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, Cause
 from confman_tui.results.client_findings import (
@@ -17,7 +18,7 @@ from confman_tui.results.client_findings import (
     RequestsThrottled,
 )
 from confman_tui.results.findings import LocustfileProblem, LocustfileRan
-from confman_tui.results.reasons.statements import NoSuccess, SearchThrottled
+from confman_tui.results.reasons.statements import NeverSent, NoSuccess, RequestsHung, SearchThrottled
 from confman_tui.results.shown_names import NodeNames
 from confman_tui.wording.base import (
     REMOVE_THE_CAUSE,
@@ -46,7 +47,31 @@ class LongestStallWording(NoteWording[LongestStall]):
     label = "client stall"
 
     def sentence(self, found: LongestStall, names: NodeNames) -> str:
-        return ClientStall(found.max_s, found.users).value_text
+        return ClientStall(found.max_s, found.users, found.is_lower_bound).value_text
+
+
+class NeverSentWording(Wording[NeverSent]):
+    advice = Advice(Reason.NEVER_SENT, "lower --rate, or add --users")
+    in_outage = advice.unless("after a fault or downtime", "let the run go on for longer, so that it can catch up")
+    generator_bound = advice.unless("this machine was the limit", "remove that limit first")
+
+    def sentence(self, found: NeverSent, names: NodeNames) -> str:
+        return f"{found.count:,} of {found.due:,} requests were scheduled but never sent: they are not in the results"
+
+    def advice_on(self, found: NeverSent, context: AdviceContext) -> Advice:
+        if any(run.generator_bound for run in context.runs):
+            return self.generator_bound
+        # in an outage all users wait, however many there are
+        return (
+            self.in_outage if any(run.outages or run.elections or run.faults for run in context.runs) else self.advice
+        )
+
+
+class RequestsHungWording(Wording[RequestsHung]):
+    advice = Advice(Reason.REQUESTS_HUNG, "give the locustfile's requests a timeout, or give Locust a stop timeout")
+
+    def sentence(self, found: RequestsHung, names: NodeNames) -> str:
+        return f"the results leave out {counted(found.count, 'request')} that still hung when the users were stopped"
 
 
 class UnexplainedFailuresWording(Wording[UnexplainedFailures]):

@@ -48,6 +48,10 @@ class ThresholdNotMetWording(Wording[ThresholdNotMet]):
         label_of(Reason.THRESHOLD_UNKNOWN), "choose a scenario and flags that give the data that it lacks"
     )
     imprecise = without_data.unless("the limit is within a downtime's ±", MEASURE_PRECISELY)
+    inconclusive = Advice(Reason.THRESHOLD_INCONCLUSIVE, "run it again, and for longer if something had not ended")
+    omits_timeouts = Advice(
+        Reason.THRESHOLD_OMITS_TIMEOUTS, "add a threshold on failures, or raise the request timeout"
+    )
 
     def sentence(self, found: ThresholdNotMet, names: NodeNames) -> str:
         return threshold_failure_text(found.threshold)
@@ -55,6 +59,8 @@ class ThresholdNotMetWording(Wording[ThresholdNotMet]):
     def advice_on(self, found: ThresholdNotMet, context: AdviceContext) -> Advice:
         if found.threshold.state is ThresholdState.UNKNOWN:
             return self.without_data if found.threshold.value is None else self.imprecise
+        if found.threshold.is_in_doubt:
+            return self.inconclusive if found.threshold.with_timeouts is None else self.omits_timeouts
         if context.report_command:
             return replace(self.advice, text=f"look at the graphs of `{context.report_command}`")
         return self.advice
@@ -79,7 +85,6 @@ class NotSteadyWording(Wording[NotSteady]):
     advice = Advice(Reason.NOT_STEADY, "look at the graphs of the run's report for when it changed")
     climbed = advice.unless("throughput climbed", "leave the climb out with --warmup")
     generator_bound = advice.unless("it fell while this machine was the limit", "remove that limit first")
-    keys_piled_up = advice.unless("it fell as the run's keys piled up", "measure with a workload that adds no keys")
 
     def sentence(self, found: NotSteady, names: NodeNames) -> str:
         return not_steady_text(found.trend)
@@ -89,7 +94,7 @@ class NotSteadyWording(Wording[NotSteady]):
             return replace(self.climbed, text=f"leave the climb out with {context.more_warmup}")
         if any(run.generator_bound for run in context.runs):
             return self.generator_bound
-        return self.keys_piled_up if found.trend.piled_up_keys else self.advice
+        return self.advice
 
 
 class StoppedEarlyWording(Wording[StoppedEarly]):

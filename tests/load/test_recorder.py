@@ -199,7 +199,8 @@ def test_a_warmup_is_in_the_samples_and_not_in_the_outcome():
     samples = []
     for second, latency in enumerate([9000, 8000, 10, 20, 30]):
         assert totals.warmup_over == (second >= 2)
-        samples.append(totals.add(a_second(100.0 + second, [latency])))
+        counts = a_second(100.0 + second, [latency])
+        samples.append(totals.add(counts if second >= 2 else SecondCounts(counts.start, counts.end, of_warmup=counts)))
     outcome = totals.outcome(105.0, stopped_early=False)
     assert [sample.warmup for sample in samples] == [True, True, False, False, False]
     assert (outcome.requests, outcome.max_us, outcome.started) == (3, 30, 102.0)

@@ -165,6 +165,8 @@ def test_requests_due_after_a_stop_are_assigned_to_no_user():
 
 def test_a_request_that_begins_in_time_is_not_late():
     schedule = Schedule(10.0)
+    assert schedule.take_due(EPOCH) is None
+    schedule.begin(EPOCH)
     assert schedule.take_due(EPOCH) == EPOCH
     assert schedule.record_start(EPOCH, EPOCH - 1e-7) == 0.0
     assert (schedule.not_started(EPOCH), schedule.pop_max_lag_s(EPOCH)) == (0, 0.0)
@@ -248,3 +250,13 @@ def test_a_timer_fires_once_for_its_last_setting(kind):
     alarm.close()
     gevent.sleep(0.02)
     assert len(rung) == 2
+
+
+@pytest.mark.parametrize("rate", [0.5, 3.0, 130.0, 100_000.0])
+def test_the_backlog_of_the_warm_up_is_dropped_and_nothing_else(rate):
+    schedule = Schedule(7.0)
+    schedule.begin(EPOCH, EPOCH + 7)
+    schedule.set_rate(rate, EPOCH + 1)
+    schedule.drop_due_before(EPOCH + 3)
+    assert schedule.not_started(EPOCH + 7) == 4 * rate
+    assert schedule.take_due(EPOCH + 7) == pytest.approx(EPOCH + 3, abs=1e-6)

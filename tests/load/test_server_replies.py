@@ -103,7 +103,7 @@ def test_replies_beyond_the_limits_are_only_counted():
 
 def test_the_replies_of_workers_add_up_on_the_masters_clock_without_the_warm_up():
     totals = RunTotals(0, warmup_s=1)
-    totals.add(SecondCounts(0, 1, server_replies=(reply("cold"),)))
+    totals.add(SecondCounts(0, 1, of_warmup=SecondCounts(0, 1, server_replies=(reply("cold"),))))
     ahead = SecondCounts(101, 102, server_replies=(reply("busy", 101.5),))
     ahead.shift_clock(-100)
     totals.add(SecondCounts.merged([ahead, SecondCounts(1, 2, server_replies=(reply("busy", 1.25),))]))

@@ -2,6 +2,7 @@
 
 import pytest
 
+from confman_tui.checks.client_stall import ClientStall
 from confman_tui.load.metrics.stalls import StallMeter
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.run_model.failure_causes import Cause
@@ -67,8 +68,8 @@ def test_a_stall_counts_to_its_end_for_the_period_it_began_in():
         log.add(
             totals.add(second_of(at, at + 1, users=5, client_stall_s=stall_s, stalled=users, still_stalled=ongoing))
         )
-    assert log.stall_between(1.1, 1.5) == (2.5, 2)
-    assert log.stall_between(4.1, 4.5) == (0.1, 0)
+    assert log.stall_between(1.1, 1.5) == ClientStall(2.5, 2)
+    assert log.stall_between(4.1, 4.5) == ClientStall(0.1, 0)
     assert log.stall_between(10, 11) is None
     assert (log.all_stalls_over(1.5), log.all_stalls_over(5.5)) == (True, False)
 
@@ -80,7 +81,7 @@ def test_a_request_that_has_waited_for_less_than_a_second_keeps_a_short_election
     assert not log.all_stalls_over(0.9)
     log.add(totals.add(second_of(1, 2, users=5, client_stall_s=1.8, stalled=[0])))
     assert log.all_stalls_over(0.9)
-    assert log.stall_between(0.1, 0.9) == (1.8, 1)
+    assert log.stall_between(0.1, 0.9) == ClientStall(1.8, 1)
 
 
 @pytest.mark.parametrize(("origin", "is_others"), [(1.0, False), (4.0, True)])

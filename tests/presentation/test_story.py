@@ -14,7 +14,7 @@ from confman_tui.history.log import OperationLog
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.saturation import GeneratorBound
 from confman_tui.load.run_model.outcome import OpeningSeconds
-from confman_tui.presentation.building.advice import kind_and_advice
+from confman_tui.presentation.building.advice import advice_for_run, kind_and_advice
 from confman_tui.presentation.building.run_pages import scenarios_page
 from confman_tui.presentation.tables import result_notes, run_tables
 from confman_tui.results.client_findings import RequestsThrottled
@@ -25,6 +25,7 @@ from confman_tui.results.reasons.statements import DowntimeNotChecked, RoundsNot
 from confman_tui.results.shown_names import NO_NAMES
 from confman_tui.results.statistics.repeats import repeated, spread_by_metric
 from confman_tui.results.timeline.run_timeline import outages_from_elections
+from confman_tui.results.verdict import verdict_of
 from confman_tui.session.event_text import log_line_of
 from confman_tui.session.events import ScenarioStarted
 from confman_tui.settings.faults.kinds import FaultKind
@@ -101,12 +102,20 @@ def test_more_users_are_advised_only_where_they_help(statement):
 
 
 def test_unsent_requests_need_more_users_only_without_another_cause():
-    behind = {"rate": 100.0, "outcome": outcome(not_started=50)}
-    assert "--users" in result_notes.unsent_requests_note(calm(**behind))
-    for cause in ({"generator_bound": BOUND}, {"faults": (KILL,)}):
-        note = result_notes.unsent_requests_note(calm(**behind, **cause))
-        assert "never sent" in note
-        assert "--users" not in note
+    def advice(**cause):
+        run = calm(rate=100.0, outcome=outcome(not_started=50, window_s=15.0), **cause)
+        (finding,) = (reason.finding for reason in verdict_of(run).reasons if reason.word == "never sent")
+        return advice_for_run(finding, run)
+
+    assert "--users" in advice()
+    assert "--users" not in advice(generator_bound=BOUND)
+    assert "--users" not in advice(faults=(KILL,))
+
+
+def test_a_run_without_a_measured_window_keeps_its_verdict_and_its_note_on_unsent_requests():
+    run = calm(rate=100.0, outcome=outcome(not_started=50))
+    assert verdict_of(run).reasons == ()
+    assert "50 of 1,382 requests were scheduled but never sent" in result_notes.unsent_requests_note(run)
 
 
 def test_no_warmup_is_advised_for_a_dip_of_our_own_making():

@@ -46,6 +46,7 @@ def test_each_node_has_its_metrics_and_they_add_up():
         "reads_failed": 0,
         "writes_failed": 0,
         "rps": 60.0,
+        "backlog": 0,
         "p50_us": 2_000,
         "p99_us": 9_000,
     }

@@ -35,9 +35,54 @@ def test_the_table_of_a_series_of_users():
     ]
 
 
-def test_a_missing_knee_is_stated():
-    growing = result_samples.user_series({1: 100, 10: 990, 20: 1950})
-    assert series_headline_texts(growing) == ["no knee: throughput keeps growing with users"]
+@pytest.mark.parametrize(
+    ("rates", "said"),
+    [
+        ({1: 100, 10: 990, 20: 1950}, "no knee: throughput grew to 1,950 req/s at 20 users"),
+        ({20: 200, 21: 210, 22: 220}, "no knee: throughput grew to 220.0 req/s at 22 users"),
+        ({20: 50, 24: 51, 28: 52}, "no knee: throughput levelled off, with 52.0 req/s at 28 users"),
+        (
+            {10: 92, 20: 156, 25: 184, 30: 24},
+            "no knee: throughput fell from 184.0 req/s at 25 users to 24.0 req/s at 30 users",
+        ),
+        ({20: 100, 24: 40, 28: 140}, "no knee: throughput was between 40.0 and 140.0 req/s"),
+        (
+            {1: 100, 10: 900, 100: 90},
+            "knee at 10 users: 900.0 req/s, p99 9.00 ms; beyond it throughput falls to 90.0 req/s",
+        ),
+    ],
+)
+def test_a_series_of_users_says_what_its_steps_show(rates, said):
+    assert series_headline_texts(result_samples.user_series(rates)) == [said]
+
+
+def with_last_step(series, *repeats):
+    last = replace(series.points[-1], results=(result_samples.as_repeats(*repeats),))
+    return replace(series, points=(*series.points[:-1], last))
+
+
+def test_one_repeat_that_collapsed_is_no_growth():
+    series = result_samples.user_series({10: 100, 20: 200, 30: 300})
+    series = with_last_step(series, *map(result_samples.run, (20, 300, 300)))
+    assert series_headline_texts(series) == ["no knee: throughput was between 20.0 and 300.0 req/s"]
+
+
+def test_a_step_whose_requests_all_failed_is_named():
+    failed = result_samples.run(0)
+    failed = replace(failed, outcome=replace(failed.outcome, requests=50, failures=50))
+    series = with_last_step(result_samples.user_series({10: 100, 20: 200, 30: 300, 40: 400}), failed)
+    assert series_headline_texts(series) == [
+        "no knee: throughput grew to 300.0 req/s at 30 users",
+        "requests failed at 40 users",
+    ]
+
+
+def test_a_rate_is_kept_only_if_every_repeat_achieved_it():
+    series = result_samples.user_series({40: 40, 60: 60}, kind=SeriesKind.RATE)
+    assert series_headline_texts(series) == ["keeps up with 60 req/s at p99 9.00 ms"]
+    assert series_headline_texts(with_last_step(series, *map(result_samples.run, (50, 60, 60)))) == [
+        "keeps up with 40 req/s at p99 9.00 ms; 60/s achieved 50.0 req/s in its worst run"
+    ]
 
 
 def test_two_points_have_no_knee_and_the_reason_is_stated():

@@ -26,6 +26,8 @@ class Node:
     listings: int = 0
     reads: int = 0
     puts: int = 0
+    latest_head: str = ""
+    """The request line and headers of the request that has just arrived."""
     down: bool = False
     """Answers every request with 503 "Read barrier failed"."""
 
@@ -95,6 +97,7 @@ class Trio:
                         (int(line[15:]) for line in head.lower().split("\r\n") if line.startswith("content-length:")), 0
                     )
                     body = await reader.readexactly(length)
+                    node.latest_head = head
                     answer = await self._answer(node, method, path, body)
                     if answer is None:
                         return

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 from confman_tui.cluster.unobserved import Blindness
+from confman_tui.core.silence import MIN_DOWNTIME_S
 
 
 class DowntimeKind(StrEnum):
@@ -110,6 +111,12 @@ class WriteWindow:
     is when the attempts ceased, if they have. Early versions recorded neither."""
     parts: tuple[DowntimePart, ...] = ()
     """Its causes in their order, while ``reason`` describes only how it ended. Empty if they are not known."""
+
+    def began_under_load(self, stopped_at: float) -> bool:
+        """Return False if this is only the wait for the last responses of a load that stopped at this time: it began
+        later, or just before and without any further attempt to write."""
+        is_last_request = self.intended <= 1 and stopped_at - self.start < MIN_DOWNTIME_S
+        return self.start < stopped_at and not is_last_request
 
     @property
     def likely_start(self) -> float:

@@ -11,12 +11,14 @@ from hashlib import blake2b
 from math import inf
 from typing import Any
 
-from gevent import getcurrent
+from gevent import GreenletExit, getcurrent
 from locust.exception import CatchResponseError
+from msgspec import structs
 
 from confman_tui.clients.node_names import short_names
 from confman_tui.core.clock import now
 from confman_tui.load.locust_support.batched_stats import BatchedStats
+from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.second_counts import MAX_TEXT_LENGTH, NO_NODE, SecondCounts
 from confman_tui.load.metrics.stalls import StallMeter
@@ -64,6 +66,7 @@ class Meter:
         self.unclassified_type = ""
         """The first request type that was counted as a write only because nothing is known about it."""
         self.last_request_at = -inf
+        self._first_user_at: float | None = None
         self.unreported_stats: Any = BatchedStats(use_response_times_cache=False)
         """The requests since the last `close_second` in Locust's format, for the CSV files."""
         self._is_read = is_read
@@ -78,10 +81,30 @@ class Meter:
         self._node_names = short_names(targets.nodes)
         self._node_by_address = targets.others | {node: node for node in targets.nodes}
 
+    def begin(self, started: float, warmup_s: float) -> None:
+        self.recorder = Recorder(started, warmup_s=warmup_s)
+        self.last_request_at = -inf
+
+    def add_user(self, greenlet: Any, number: int) -> None:
+        self.user_numbers[greenlet] = number
+        self.recorder.reopen_window()
+        if self._first_user_at is None:
+            # If a listener has sent requests before, these count, and so does their time.
+            self._first_user_at = now() if self.last_request_at == -inf else -inf
+
+    def end_window(self, **_: Any) -> None:
+        """Note that Locust stops the users now. A process without any, such as the master, has no say in that."""
+        if self._first_user_at is not None:
+            self.recorder.end_window(now(), self)
+
+    def load_end(self, started: float) -> LoadEnd:
+        after_s = None if self._first_user_at is None else max(0.0, self._first_user_at - started)
+        return structs.replace(self.recorder.load_end(now(), self), first_user_after_s=after_s)
+
     def forget_user(self, greenlet: Any) -> None:
         number = self.user_numbers.pop(greenlet)
         self._destinations.pop(number, None)
-        self.stalls.end_wait(number, now())
+        self.stalls.on_user_stopped(number, now())
 
     def node_in_flight(self, user: int) -> str | None:
         base_url, url = map(str, self._destinations.get(user, ("", "")))
@@ -104,6 +127,9 @@ class Meter:
             self.stalls.on_request_sent(user_number, at)
             try:
                 return request(*arguments, **keywords)
+            except GreenletExit:
+                self.stalls.on_request_cut_off(user_number, at, now())
+                raise
             finally:
                 self.in_flight.pop(user_number, None)
 
@@ -134,14 +160,15 @@ class Meter:
         )
         took_ms = response_time if response_time is not None and 0 <= response_time < _MAX_LATENCY_MS else None
         failure = self._classify_failure(exception, response, node, url) if exception else None
-        self.recorder.on_request("GET" if reads else "PUT", took_ms, failure, None, node, None, None, label)
+        at = self.last_request_at = now()
+        sent_at = at - (took_ms or 0.0) / 1000
+        self.recorder.on_request("GET" if reads else "PUT", took_ms, failure, None, node, None, None, label, sent_at)
         self.unreported_stats.log_request(method, shown_name, took_ms, response_length or 0)
         if failure is not None:
             self.unreported_stats.log_error(method, shown_name, failure.text)
-        at = self.last_request_at = now()
         if (number := self.user_numbers.get(getcurrent())) is None:
             return
-        self.stalls.on_request_sent(number, at - (took_ms or 0.0) / 1000)
+        self.stalls.on_request_sent(number, sent_at)
         if failure is None:
             self.stalls.on_success(number, at, node)
             return

@@ -113,7 +113,8 @@ class UserPlacement:
         for session in _sessions_of(user):
             self._prepare_session(session, user_class, number)
         greenlet = user.start(self._environment.runner.user_greenlets)
-        self._placed[greenlet], self._meter.user_numbers[greenlet] = (number, user, host), number
+        self._placed[greenlet] = (number, user, host)
+        self._meter.add_user(greenlet, number)
         greenlet.rawlink(self._forget_user)
         return user
 

@@ -10,6 +10,7 @@ import msgspec
 from msgspec import Struct
 
 from confman_tui.core.secret import decode_secret, encode_secret
+from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.second_counts import SecondCounts
 from confman_tui.load.run_model.outcome import TaskError
 from confman_tui.load.run_model.plan import RunPlan
@@ -102,6 +103,7 @@ class LocustfileFinished(Struct, tag=True):
     exit_code: int
     set_by_file: bool
     """Whether the file chose the exit code, so that it does not just follow from failed requests and exceptions."""
+    load_end: LoadEnd
 
 
 Message = (

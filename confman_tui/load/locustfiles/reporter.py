@@ -22,6 +22,7 @@ from confman_tui.load.locustfiles.protocol import (
 )
 from confman_tui.load.locustfiles.task_errors import TaskErrorCounter
 from confman_tui.load.metrics.cpu_wait import WorkerCpu
+from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.stalls import oldest_s
 from confman_tui.load.workers.protocol.messages import TroubleSeen, sanitize_own_text
 
@@ -45,11 +46,15 @@ class Reporter:
         self._users = self._second_number = self._errors_sent = 0
         self._remarked = False
 
-    def begin(self, started: float, clock_offset_s: float) -> None:
+    def begin(self, started: float, warmup_s: float, clock_offset_s: float) -> None:
         """Drop the requests so far. ``clock_offset_s`` converts this process's times to the main process's."""
         self._started, self._next_report_at, self._clock_offset_s = started, started + 1, clock_offset_s
         self.drop_unreported()
+        self._meter.begin(started, warmup_s)
         self._cpu = WorkerCpu(self._name)
+
+    def load_end(self) -> LoadEnd:
+        return self._meter.load_end(self._started)
 
     def drop_unreported(self) -> None:
         self._meter.close_second(max(self._started, self._meter.recorder.second_start), 0, 0.0)

@@ -27,6 +27,7 @@ from confman_tui.load.locustfiles.protocol import (
     TaskErrorsReport,
     UsersStopping,
 )
+from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.run_model.outcome import RunOutcome, TaskError
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.run_model.sample import EngineHealth, SecondSample
@@ -152,7 +153,7 @@ class LocustfileRun(BaseRun):
     def _run_to_end(self) -> RunOutcome:
         plan = self._plan
         self.began = started = now()
-        ends = float("inf") if plan.duration_s is None else started + plan.warmup_s + plan.duration_s
+        ends = plan.window_from(started).planned_end
         emitter = SampleEmitter(started, plan.warmup_s, self._publish_sample, self._fail)
         self._broadcast(StartUsers(started, ends))
         self.set_targets(self._board.current)
@@ -169,7 +170,9 @@ class LocustfileRun(BaseRun):
         if self._fatal_error is not None:
             raise self._fatal_error
         ended = stopped_at if self._problems else emitter.ended
-        outcome = emitter.totals.outcome(max(ended, emitter.ended), stopped_early=min(stopped_at, ended) < ends - 0.01)
+        load_end = LoadEnd.merged([finished.load_end for finished in self._exits])
+        stopped_early = min(stopped_at, ended) < ends - 0.01
+        outcome = emitter.totals.outcome(max(ended, emitter.ended), load_end, stopped_early=stopped_early)
         self._give_task_errors_to_locust()
         return self._with_reports_of_workers(outcome, by_request=by_request)
 
@@ -238,9 +241,10 @@ class LocustfileRun(BaseRun):
                 self._latest_reports[worker] = message
                 self._environment.runner.user_count = self.health.users
                 self._peak_users = max(self._peak_users, counts.users)
-                if counts.start >= (warm_at := emitter.started + self._plan.warmup_s) - 0.0005:
+                window = emitter.totals.window
+                if not window.is_warming_up_at(counts.start):
                     self._environment.events.worker_report.fire(client_id=worker, data=stats)
-                    self._environment.stats.total.start_time = warm_at  # Locust's rates count from there
+                    self._environment.stats.total.start_time = window.start  # Locust's rates count from there
                 emitter.add(worker, number, counts)
                 if len(self._stopping_workers) < len(self._workers):
                     emitter.emit_complete()

@@ -155,6 +155,7 @@ class LocustfileWorker:
         self._placement.attach(targets)
         errors.listen(environment.events)
         environment.events.request.add_listener(meter.on_request)
+        environment.events.test_stopping.add_listener(meter.end_window)
         environment.events.spawning_complete.add_listener(self._on_spawning_complete)
         self._resets = listeners.ResetWatcher(environment, self._on_stats_reset)
         if self._to_master is not None:
@@ -188,7 +189,7 @@ class LocustfileWorker:
         self._send(self._description())
         start: StartUsers = self._receive()
         offset_s = ClockOffset(self._job.clock_anchor).seconds
-        self._reporter.begin(start.started - offset_s, offset_s)
+        self._reporter.begin(start.started - offset_s, self._job.plan.warmup_s, offset_s)
         self._began = True
         if self._to_master is not None:
             self._to_master.run_began.set()
@@ -257,14 +258,15 @@ class LocustfileWorker:
         self._reporter.stop()
         self._resets.finish()
         self._reporter.report_since_stop()
+        load_end = self._reporter.load_end()
         environment = self._environment
         if self._to_master is not None and self._locust_shut_down:
             if environment.process_exit_code:
                 self._send(RemarkReport("a worker set process_exit_code, but as under Locust only the master's counts"))
-            self._send(LocustfileFinished(0, set_by_file=True))
+            self._send(LocustfileFinished(0, set_by_file=True, load_end=load_end))
             return
         set_by_file = environment.process_exit_code is not None or not environment.parsed_options.exit_code_on_error
-        self._send(LocustfileFinished(exit_code, set_by_file or not self._locust_shut_down))
+        self._send(LocustfileFinished(exit_code, set_by_file or not self._locust_shut_down, load_end))
 
     def _receive(self) -> Any:
         message = next(self._messages, None)

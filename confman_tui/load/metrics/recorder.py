@@ -2,14 +2,19 @@
 
 A request must cost little, so a successful one only appends its latency to a list in `_recent`. Several times a second,
 `_count_recent` moves these lists into the current slice (100 ms, for the graphs) and into `_latencies`. `close_second`
-hands the counts over; `RunTotals` computes the metrics from them, possibly in another process."""
+hands the counts over; `RunTotals` computes the metrics from them, possibly in another process.
+
+The requests of a warm-up go to a second recorder, since they may end at any time of the measured window."""
 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
+from math import inf
 from typing import Any, Protocol
 
 from confman_tui.core.clock import Clock, now
+from confman_tui.load.metrics.backlog import BacklogMeter
+from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.second_counts import (
     MAX_NUMBER,
     MAX_SLICES,
@@ -24,11 +29,14 @@ from confman_tui.load.metrics.stalls import StallMeter, oldest_s
 from confman_tui.load.run_model.failure_causes import LOCAL_CAUSES, NOT_THE_CLUSTERS_CAUSES, Cause, ServerReply
 from confman_tui.load.run_model.plan import LOCUST_ROWS
 from confman_tui.load.run_model.sample import MIN_WAITING_S, SLICES_PER_S
+from confman_tui.load.run_model.window import MeasuredWindow
 from confman_tui.load.schedule import Schedule
 from confman_tui.load.transport.failures import RequestFailure
 from confman_tui.settings.workload import READ_KINDS
 
 _KIND_BY_REQUEST_TYPE = {request_type: kind for kind, (request_type, _name) in LOCUST_ROWS.items()}
+_TIMEOUT_CAUSES = (Cause.TIMEOUT, Cause.NOT_REPLICATED)
+"""The client's timeout, and the server's own."""
 _SLICE_MASKS = tuple(-1 << max(0, bits - 6) for bits in range(64))
 """By a latency's length in bits, the mask of the six significant bits that a slice counts: 32 values per doubling."""
 
@@ -58,10 +66,21 @@ def _waiting_by_node(users: UsersState, at: float) -> dict[str, float]:
     return waiting
 
 
+def _backlog_size_and_age(users: UsersState, schedule: Schedule, at: float) -> tuple[int, float]:
+    return len(users.in_flight) + schedule.not_started(at), oldest_s(users.in_flight, at) + schedule.overdue_s(at)
+
+
 class Recorder:
     """Counts the requests of one Locust environment. Used on the thread that runs the users."""
 
-    def __init__(self, started: float, clock: Clock = now) -> None:
+    def __init__(self, started: float, clock: Clock = now, warmup_s: float = 0.0) -> None:
+        self.stopped_at: float | None = None
+        """When the measured window ended; None while the load goes on."""
+        self._window = MeasuredWindow(started, warmup_s)
+        self._warmup_requests_before = self._window.warmup_requests_before
+        self._of_warmup = Recorder(started, clock) if warmup_s else None
+        self._backlog = BacklogMeter()
+        self._backlog_was_growing = False
         self._second = SecondCounts(start=started, end=started)
         self._clock = clock
         self._slice = SliceCounts(start_ms=0)
@@ -83,7 +102,8 @@ class Recorder:
     @property
     def pending_requests(self) -> int:
         """The number of requests counted so far in the current second."""
-        return sum(part.requests for part in self._second.slices) + sum(map(len, self._recent.values()))
+        own = sum(part.requests for part in self._second.slices) + sum(map(len, self._recent.values()))
+        return own if self._of_warmup is None else own + self._of_warmup.pending_requests
 
     def on_request(
         self,
@@ -95,12 +115,19 @@ class Recorder:
         redirect_us: int | None = None,
         member: str | None = None,
         label: str | None = None,
+        began: float = inf,
         **_: Any,
     ) -> None:
         """Count a request that has ended; ``response_time`` is in ms, or None if unknown. ``late_us`` is how long
         after its due time an open loop's request began, which counts as latency. ``node`` is where the request was sent
         first, and ``redirect_us`` the time until it was redirected (None: it was not). ``member`` responded behind a
-        load balancer. ``label`` is the request's key in `SecondCounts.named`."""
+        load balancer. ``label`` is the request's key in `SecondCounts.named`. ``began`` is when it was sent or,
+        in an open loop, was due."""
+        if began < self._warmup_requests_before and self._of_warmup is not None:
+            self._of_warmup.on_request(
+                request_type, response_time, exception, late_us, node, redirect_us, member, label
+            )
+            return
         if (at := self._clock()) >= self._slice_ends:
             self._begin_slice(at)
         second = self._second
@@ -112,13 +139,14 @@ class Recorder:
         if exception is not None:
             self._count_failure(group, exception, response_time, late_us or 0, at)
         elif response_time is None:
-            self._count_successes(request_type, 1)
+            self._count_successes(group, 1)
             for counts in self._counts_of(group):
                 counts.untimed += 1
         elif late_us is None:
             self._recent[group].append(int(response_time * 1000))
         else:
             took_us = int(response_time * 1000)
+            self._backlog.timeouts_since_success = 0
             second.uncorrected[took_us] = second.uncorrected.get(took_us, 0) + 1
             self._recent[group].append(took_us + late_us)
 
@@ -140,12 +168,18 @@ class Recorder:
         second = self._second
         kind = _KIND_BY_REQUEST_TYPE[request_type]
         took_us = int((took_ms or 0) * 1000)
+        waited_ms = min(max(took_us + late_us, 0) // 1000, MAX_NUMBER)
+        has_timed_out = failure.cause in _TIMEOUT_CAUSES
+        if has_timed_out:
+            self._backlog.timeouts_since_success += 1
         for counts in self._counts_of(group):
             counts.failed += 1
+            if has_timed_out:
+                add_counts(counts.timeouts, {waited_ms * 1000: 1})
         second.longest_failure_s = max(second.longest_failure_s, took_us / 1e6)
         add_counts(self._slice.failed, {failure.cause: 1})
         if took_ms is not None:
-            self._slice.note_failed_wait(failure.cause, min(max(took_us + late_us, 0) // 1000, MAX_NUMBER))
+            self._slice.note_failed_wait(failure.cause, waited_ms)
         # a request that never left this machine says nothing about an election
         if kind in READ_KINDS and failure.cause not in LOCAL_CAUSES | NOT_THE_CLUSTERS_CAUSES:
             self._reads_failed += 1
@@ -167,7 +201,11 @@ class Recorder:
         if failure.local_limit is not None:
             add_counts(second.unsent, {failure.local_limit: 1})
 
-    def _count_successes(self, request_type: str, count: int) -> None:
+    def _count_successes(self, group: _Group, count: int) -> None:
+        _node, request_type, _member, _label = group
+        if self.stopped_at is not None:
+            for counts in self._counts_of(group):
+                counts.ok_after_window += count
         if _KIND_BY_REQUEST_TYPE[request_type] in READ_KINDS:
             self._reads_ok += count
             self._slice.reads_ok += count
@@ -176,8 +214,7 @@ class Recorder:
 
     def _count_recent(self) -> None:
         for group, latencies in self._recent.items():
-            _node, request_type, _member, _label = group
-            self._count_successes(request_type, len(latencies))
+            self._count_successes(group, len(latencies))
             self._latencies[group].update(latencies)
             rounded = [us & _SLICE_MASKS[us.bit_length()] for us in latencies]
             add_counts(self._slice.latencies, Counter(rounded))
@@ -193,6 +230,8 @@ class Recorder:
 
     def mark_reads(self, at: float) -> None:
         """Record how many reads ended since the last call, for the sub-second resolution that election timing needs."""
+        if self._of_warmup is not None:
+            self._of_warmup.mark_reads(at)
         self._count_recent()
         if self._reads_ok or self._reads_failed:
             begin_ms, end_ms = (
@@ -203,9 +242,40 @@ class Recorder:
         self._reads_ok = 0
         self._reads_failed = 0
 
-    def close_second(self, at: float, context: UsersState, *, users: int, hub_lag_s: float = 0.0) -> SecondCounts:
-        """Return the counts of the current second, which ends at ``at``, and begin the next. ``hub_lag_s`` is the max
-        lag of gevent's event loop."""
+    def read_backlog(self, at: float, context: UsersState) -> None:
+        """Follow an open loop's backlog; call it at regular intervals."""
+        if context.schedule is not None and at >= self._window.start:
+            self._backlog.add_reading(*_backlog_size_and_age(context, context.schedule, at))
+
+    def end_window(self, at: float, context: UsersState) -> None:
+        """Note that the load was told to stop at this time. Only the first call counts."""
+        if self.stopped_at is not None:
+            return
+        self._count_recent()
+        self.stopped_at = at
+        if context.schedule is not None:
+            self._backlog_was_growing = self._backlog.is_growing(*_backlog_size_and_age(context, context.schedule, at))
+        if self._of_warmup is not None:
+            self._of_warmup.end_window(at, context)
+
+    def reopen_window(self) -> None:
+        """Note that a locustfile has started users again after it had stopped them."""
+        self._count_recent()
+        self.stopped_at = None
+
+    def load_end(self, at: float, context: UsersState) -> LoadEnd:
+        """Return what was unfinished when the last user had stopped."""
+        if self._window.is_warming_up_at(self.stopped_at or at):
+            return LoadEnd()
+        return LoadEnd(
+            never_sent=0 if context.schedule is None else context.schedule.not_started(at),
+            backlog_was_growing=self._backlog_was_growing,
+            all_were_failing=context.stalls.are_all_failing,
+            failed_wait_s=context.stalls.failed_wait_s,
+            cut_off_s=tuple(context.stalls.cut_off_s),
+        )
+
+    def _take_requests(self, at: float) -> SecondCounts:
         self.mark_reads(at)
         for group, latencies in self._latencies.items():
             for counts in self._counts_of(group):
@@ -221,6 +291,15 @@ class Recorder:
         self._replies = ReplyCollector()
         second.client_errors = self._client_errors.replies
         self._client_errors = ReplyCollector()
+        return second
+
+    def close_second(self, at: float, context: UsersState, *, users: int, hub_lag_s: float = 0.0) -> SecondCounts:
+        """Return the counts of the current second, which ends at ``at``, and begin the next. ``hub_lag_s`` is the max
+        lag of gevent's event loop."""
+        second = self._take_requests(at)
+        if self._of_warmup is not None and (of_warmup := self._of_warmup._take_requests(at)).requests:
+            second.of_warmup = of_warmup
+        second.stopped_at = self.stopped_at
         second.users = users
         second.in_flight = len(context.in_flight)
         second.oldest_in_flight_s = oldest_s(context.in_flight, at)
@@ -232,4 +311,6 @@ class Recorder:
             second.rate = schedule.rate
             second.not_started = schedule.not_started(at)
             second.schedule_lag_s = schedule.pop_max_lag_s(at)
+            if self._window.is_warming_up_at(second.start) and not self._window.is_warming_up_at(at):
+                schedule.drop_due_before(self._window.start)
         return second

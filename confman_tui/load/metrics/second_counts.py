@@ -63,6 +63,10 @@ class OperationCounts(Struct, array_like=True):
     failed: Number = 0
     untimed: Number = 0
     """The successful requests that a locustfile reported without a response time."""
+    ok_after_window: Number = 0
+    """How many of the successful requests ended after the load was told to stop."""
+    timeouts: Latencies = {}
+    """How long the failed requests that timed out had waited, rounded down to whole milliseconds."""
 
     @property
     def ok(self) -> int:
@@ -149,6 +153,10 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     """Likewise, the failures without an error response."""
     waiting_by_node: Annotated[dict[Text, Seconds], Meta(max_length=MAX_NODES)] = {}
     """The age of each node's oldest open request, from `MIN_WAITING_S` on."""
+    stopped_at: Timestamp | None = None
+    """The end of the measured window; None while the load goes on."""
+    of_warmup: SecondCounts | None = None
+    """The warm-up's requests that ended in this second, if any. No other field counts them."""
 
     @classmethod
     def merged(cls, parts: Iterable[SecondCounts]) -> SecondCounts:
@@ -179,7 +187,19 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
             whole.stalled += part.stalled
             whole.worker_cpu.update(part.worker_cpu)
             whole.worker_wait.update(part.worker_wait)
+        if not any(part.users and part.stopped_at is None for part in parts):
+            whole.stopped_at = max(filter(None, (part.stopped_at for part in parts)), default=None)
+        if of_warmup := [part.of_warmup for part in parts if part.of_warmup is not None]:
+            whole.of_warmup = cls.merged(of_warmup)
         return whole
+
+    def with_warmup(self) -> SecondCounts:
+        """Return the counts of all requests that ended in this second."""
+        if self.of_warmup is None:
+            return self
+        whole = SecondCounts.merged((self, self.of_warmup))
+        whole.move_start(self.start)
+        return structs.replace(whole, end=self.end, engine_wait=self.engine_wait, of_warmup=None)
 
     def by_operation(self) -> dict[OperationKind, OperationCounts]:
         whole: dict[OperationKind, OperationCounts] = {}
@@ -189,7 +209,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
 
     @property
     def requests(self) -> int:
-        return sum(request_counts(self.by_node).values())
+        """All requests that ended in this second, with those of the warm-up."""
+        return sum(request_counts(self.by_node).values()) + (0 if self.of_warmup is None else self.of_warmup.requests)
 
     def shift_clock(self, offset_s: float) -> None:
         """Convert all times to a clock that is ``offset_s`` ahead."""
@@ -197,6 +218,10 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
         self.end += offset_s
         self.server_replies = _shift_replies(self.server_replies, offset_s)
         self.client_errors = _shift_replies(self.client_errors, offset_s)
+        if self.stopped_at is not None:
+            self.stopped_at += offset_s
+        if self.of_warmup is not None:
+            self.of_warmup.shift_clock(offset_s)
 
     def move_start(self, start: float) -> None:
         """Change ``start``; `slices` and the intervals in `read_marks` keep their absolute times."""
@@ -224,6 +249,8 @@ def _add_operations(into: dict[_Key, OperationCounts], added: Mapping[_Key, Oper
         add_counts(whole.latencies, counts.latencies)
         whole.failed += counts.failed
         whole.untimed += counts.untimed
+        whole.ok_after_window += counts.ok_after_window
+        add_counts(whole.timeouts, counts.timeouts)
 
 
 def _shift_replies(replies: Iterable[ServerReply], offset_s: float) -> tuple[ServerReply, ...]:

@@ -4,11 +4,13 @@ is not."""
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
-from confman_tui.core.silence import STALL_THRESHOLD_S
+from confman_tui.core.silence import MIN_DOWNTIME_S, STALL_THRESHOLD_S
 from confman_tui.load.run_model.failure_causes import NOT_THE_CLUSTERS_CAUSES, Cause
+from confman_tui.settings.values import MAX_USERS
 
 _IDLE_SCAN_EVERY_S = 0.02
 """Idle users are scanned at most this often per node, because there can be thousands."""
@@ -33,13 +35,26 @@ class StallMeter:
 
     def __init__(self) -> None:
         self._waiting_since: dict[int, float] = {}
-        self._failing: set[int] = set()
+        self.failed_wait_s = 0.0
+        """The longest wait, up to its last failure, of a user that stopped without another success."""
+        self.cut_off_s = deque[float](maxlen=MAX_USERS)
+        """The ages of the long requests that were cut off without being counted."""
+        self._failing: dict[int, float] = {}
+        """By user whose latest request failed, how long it had waited by then."""
+        self._all_failing_since: float | None = None
+        self._last_failure_at = 0.0
         self._wait_before_think_s: dict[int, float] = {}
         """How long each user had waited when its think time after a failure began."""
         self._would_use_by_idle_user: dict[int, Callable[[str], bool]] = {}
         self._idle_scanned_at: dict[str, float] = {}
         self._longest_s = 0.0
         self._stalled_users: set[int] = set()
+
+    @property
+    def are_all_failing(self) -> bool:
+        """Whether the failures since anybody's last success span more than the shortest downtime."""
+        since = self._all_failing_since
+        return since is not None and self._last_failure_at - since > MIN_DOWNTIME_S
 
     def on_request_sent(self, user: int, at: float) -> None:
         if user not in self._failing:
@@ -51,6 +66,7 @@ class StallMeter:
 
     def on_success(self, user: int, at: float, node: str) -> None:
         """End the user's wait, and that of each idle user (see `mark_idle`) that would have retried on ``node``."""
+        self._all_failing_since = None
         self.end_wait(user, at)
         if self._would_use_by_idle_user and at >= self._idle_scanned_at.get(node, 0.0) + _IDLE_SCAN_EVERY_S:
             self._idle_scanned_at[node] = at
@@ -61,7 +77,10 @@ class StallMeter:
         """Begin or continue a stall, or end the wait if the request was refused, which is no stall. An earlier stall
         goes on while the user is throttled, because the cluster may still be failing."""
         if cause not in NOT_THE_CLUSTERS_CAUSES:
-            self._failing.add(user)
+            self._failing[user] = at - self._waiting_since.get(user, at)
+            self._last_failure_at = at
+            if self._all_failing_since is None:
+                self._all_failing_since = at
         elif cause is not Cause.THROTTLED or user not in self._failing:
             self.end_wait(user, at)
 
@@ -76,6 +95,15 @@ class StallMeter:
         if user in self._failing:
             self._would_use_by_idle_user[user] = would_use
 
+    def on_user_stopped(self, user: int, at: float) -> None:
+        self.failed_wait_s = max(self.failed_wait_s, self._failing.get(user, 0.0))
+        self.end_wait(user, at)
+
+    def on_request_cut_off(self, user: int, sent_at: float, at: float) -> None:
+        if at - sent_at >= STALL_THRESHOLD_S:
+            self.cut_off_s.append(at - sent_at)
+        self.on_user_stopped(user, at)
+
     def end_wait(self, user: int, at: float) -> None:
         since = self._waiting_since.pop(user, None)
         if since is None:
@@ -84,7 +112,7 @@ class StallMeter:
         if waited_s >= STALL_THRESHOLD_S or user in self._failing:
             waited_s = self._wait_before_think_s.pop(user, waited_s)
             self._stalled_users.add(user)
-            self._failing.discard(user)
+            self._failing.pop(user, None)
             self._would_use_by_idle_user.pop(user, None)
         if waited_s > self._longest_s:
             self._longest_s = waited_s
@@ -93,7 +121,7 @@ class StallMeter:
         """Return the stalls since the previous call. A wait that still goes on counts with its length so far, and
         counts again in the next interval."""
         waits = {user: self._wait_before_think_s.get(user, at - since) for user, since in self._waiting_since.items()}
-        ongoing = self._failing | {user for user, waited_s in waits.items() if waited_s >= STALL_THRESHOLD_S}
+        ongoing = self._failing.keys() | {user for user, waited_s in waits.items() if waited_s >= STALL_THRESHOLD_S}
         stalls = Stalls(max([self._longest_s, *waits.values()]), sorted(self._stalled_users | ongoing), len(ongoing))
         self._longest_s, self._stalled_users = 0.0, set()
         return stalls

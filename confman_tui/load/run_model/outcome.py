@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from confman_tui.core.percentiles import AllPercentiles, MedianAndTail, ShownPercentiles
 from confman_tui.load.run_model.failure_causes import Cause, ServerReply
-from confman_tui.settings.workload import OperationKind
+from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +50,8 @@ class NodeOutcome(MedianAndTail):
     writes_ok: int
     reads_failed: int
     writes_failed: int
+    backlog: int = 0
+    """See `OperationOutcome.backlog`."""
 
     @property
     def ok(self) -> int:
@@ -81,6 +83,8 @@ class OperationOutcome(ShownPercentiles):
     p999_us: int | None = field(kw_only=True)
     histogram: str
     """Encoded like `RunOutcome.histogram`."""
+    backlog: int = 0
+    """The successes that are not throughput: those by which an open loop's growing backlog outlasted the window."""
 
     @property
     def requests(self) -> int:
@@ -168,12 +172,53 @@ class RunOutcome(AllPercentiles):
     """The error responses, in the order of their first occurrence. Empty if saved by 0.7.0 or earlier."""
     client_errors: tuple[ServerReply, ...] = ()
     """The failures without an error response, such as timeouts. Their ``text`` is the client's, and may be empty."""
+    window_s: float | None = None
+    """The length of the measured window. None if saved by 0.9.0 or earlier, whose rates are over the whole duration."""
+    final_wait_s: float = 0.0
+    """The time from the window's end to ``ended``, in which the run only waited for its last responses."""
+    ok_from_warmup: int = 0
+    """The warm-up's requests that succeeded in the window. Locust's statistics count them, these totals don't."""
+    hung_requests: int = 0
+    """A locustfile's requests that had waited unusually long when their users were stopped. They are in no count."""
+    stall_unfinished: bool = False
+    """Whether a user was stopped in the middle of a stall."""
 
     def first_request_at(self, planned_warmup_s: float) -> float:
         """Return the time at which the load began, including any warm-up."""
         return self.started - (planned_warmup_s if self.left_out_s is None else self.left_out_s)
 
     @property
+    def stopped_at(self) -> float:
+        """The end of the measured window."""
+        return self.ended - self.final_wait_s
+
+    @property
+    def measured_s(self) -> float:
+        """The time that all of the run's rates are over."""
+        return self.ended - self.started if self.window_s is None else self.window_s
+
+    def backlog_of(self, kinds: Collection[OperationKind] = tuple(OperationKind)) -> int:
+        return sum(part.backlog for kind, part in self.operations.items() if kind in kinds)
+
+    @property
     def rps(self) -> float:
-        seconds = self.ended - self.started
-        return (self.reads_ok + self.writes_ok) / seconds if seconds > 0 else 0.0
+        return self._per_second(self.reads_ok + self.writes_ok - self.backlog_of())
+
+    @property
+    def unserved(self) -> int:
+        """By how many requests an open loop had fallen behind at its end."""
+        return self.not_started + self.backlog_of()
+
+    @property
+    def read_rps(self) -> float:
+        return self._per_second(self.reads_ok - self.backlog_of(READ_KINDS))
+
+    @property
+    def write_rps(self) -> float:
+        return self._per_second(self.writes_ok - self.backlog_of(WRITE_KINDS))
+
+    def rps_of(self, part: OperationOutcome | NodeOutcome) -> float:
+        return self._per_second(part.ok - part.backlog)
+
+    def _per_second(self, count: int) -> float:
+        return count / self.measured_s if self.measured_s > 0 else 0.0

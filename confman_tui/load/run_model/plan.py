@@ -7,6 +7,7 @@ from pathlib import Path
 
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS, TlsOptions
 from confman_tui.core.secret import Secret
+from confman_tui.load.run_model.window import MeasuredWindow
 from confman_tui.settings.options.run_parameters import RunParameters
 from confman_tui.settings.scenarios import REQUEST_TIMEOUT_S, ReadRouting, Routing, Target
 from confman_tui.settings.workload import OperationKind, Workload
@@ -52,6 +53,9 @@ class RunPlan(RunParameters):
     """``--check-values``, or ``off`` if the run does not know every write to the keys that it reads."""
     file_sets_users: bool = False
     """Whether a locustfile decides the number of users, by a load shape or by fixed counts."""
+
+    def window_from(self, load_began: float) -> MeasuredWindow:
+        return MeasuredWindow(load_began, self.warmup_s, self.duration_s)
 
     @property
     def write_share(self) -> float:

@@ -20,6 +20,10 @@ class OperationSample(MedianAndTail):
     failed: int
     latencies: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
     """The number of successful requests by latency in µs. Empty after `SecondSample.compacted`."""
+    ok_after_window: int = 0
+    """How many of the successful requests ended after the load was told to stop."""
+    timeouts: Mapping[int, int] = field(default_factory=dict, compare=False, repr=False)
+    """Like `latencies`, for the failed requests that timed out."""
 
     @classmethod
     def merged(cls, parts: Collection[OperationSample], latencies: Mapping[int, int] | None = None) -> OperationSample:
@@ -27,7 +31,9 @@ class OperationSample(MedianAndTail):
         if latencies is None:
             latencies = merged_latencies(part.latencies for part in parts)
         ok, failed = sum(part.ok for part in parts), sum(part.failed for part in parts)
-        return cls(ok, failed, latencies, **cls.no_percentiles())
+        ok_after_window = sum(part.ok_after_window for part in parts)
+        timeouts = merged_latencies(part.timeouts for part in parts)
+        return cls(ok, failed, latencies, ok_after_window, timeouts, **cls.no_percentiles())
 
 
 def merged_latencies(parts: Iterable[Mapping[int, int]]) -> Mapping[int, int]:
@@ -74,6 +80,8 @@ class NodeSample(MedianAndTail):
 
 
 MIN_WAITING_S = 0.25
+MIN_RATE_SAMPLE_S = 0.5
+"""A shorter time, as at the end of a run, gives no reliable rate."""
 UNKNOWN_NODE = "elsewhere"
 """The node of a request whose URL has none of the cluster's addresses."""
 
@@ -148,6 +156,27 @@ class SecondSample(ShownPercentiles):
     engine_wait: float | None = None
     """The share of time in which the engine's thread was ready to run but had no core; None outside Linux, or if saved
     by 0.8.0 or earlier."""
+    stopped_at: float | None = None
+    """The end of the measured window; None while the load goes on, or if saved by 0.9.0 or earlier."""
+    without_warmup: SecondSample | None = field(default=None, compare=False, repr=False)
+    """Set if requests of the warm-up ended in this second of the measured window. None after `compacted`."""
+
+    @property
+    def measured(self) -> SecondSample:
+        """This second of the measured window, with only the run's own requests."""
+        return self.without_warmup or self
+
+    @property
+    def load_s(self) -> float:
+        """The sample's length without the wait for the last responses."""
+        return max(0.0, min(self.end, self.stopped_at or self.end) - self.start)
+
+    @property
+    def rps(self) -> float:
+        """The successes per second while the load went on or, if it hardly did any more, in the whole sample."""
+        if self.load_s < MIN_RATE_SAMPLE_S:
+            return self.ok / max(self.end - self.start, 1e-3)
+        return (self.ok - sum(part.ok_after_window for part in self.operations.values())) / self.load_s
 
     def of_node(self, node: str) -> NodeSample | None:
         """Return a node's requests; None if they are unknown. That a node had none is only known if the load has
@@ -168,9 +197,9 @@ class SecondSample(ShownPercentiles):
 
     def compacted(self) -> SecondSample:
         """Return a copy that takes less memory: it has no per-operation latencies and no list of stalled users."""
-        operations = {kind: replace(part, latencies={}) for kind, part in self.operations.items()}
-        named = {name: replace(part, latencies={}) for name, part in self.named.items()}
-        return replace(self, stalled=(), operations=operations, named=named)
+        operations = {kind: replace(part, latencies={}, timeouts={}) for kind, part in self.operations.items()}
+        named = {name: replace(part, latencies={}, timeouts={}) for name, part in self.named.items()}
+        return replace(self, stalled=(), operations=operations, named=named, without_warmup=None)
 
     @property
     def ok(self) -> int:

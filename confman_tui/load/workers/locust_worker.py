@@ -234,6 +234,11 @@ class LocustWorker(WorkerRunner):
             gevent.sleep(0.01)
         self.send(PlanTaken(prepared.run))
 
+    def spawning_complete(self, user_count: int) -> None:
+        """Report the users once their greenlets have started, since the master then begins the run."""
+        gevent.sleep(0)
+        super().spawning_complete(sum(self.user_classes_count.values()))  # type: ignore[no-untyped-call]
+
     # -- the end
 
     def handle_message(self, msg: Any) -> None:

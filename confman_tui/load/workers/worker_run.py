@@ -15,9 +15,8 @@ from confman_tui.load import context
 from confman_tui.load.gil_tuning import tuned_gil_and_gc
 from confman_tui.load.locust_support import locust_hacks
 from confman_tui.load.metrics.cpu_wait import ThreadMoment, WorkerCpu
-from confman_tui.load.metrics.recorder import Recorder
 from confman_tui.load.metrics.stalls import oldest_s
-from confman_tui.load.run import SHORTEST_SAMPLE_S, Run, user_class
+from confman_tui.load.run import Run, user_class
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.load.targets import TargetBoard
 from confman_tui.load.user_numbers import UserNumbers
@@ -41,7 +40,6 @@ MIN_FLUSH_DELAY_S = 0.003
 """The delay before a lone write is reported. It is short because the program tests availability with extra writes
 whenever no write of the load is reported for a while."""
 STATUS_REPORT_EVERY_S = 0.25
-_WARMUP_TOLERANCE_S = 0.0005
 
 
 class RunHost(Protocol):
@@ -144,30 +142,27 @@ class WorkerRun(Run):
 
     def _run_to_end(self, started: float) -> None:
         plan = self._plan
-        self.began = started
-        recorder = self._recorder = Recorder(started)
+        gevent.sleep(max(0.0, started - now()))
         environment: Any = self._worker.environment
         # the workers' requests are due in turn, not all at the same moment
         turn = self._share.index / (self._share.count * plan.rate) if plan.rate else 0.0
-        self._context.begin(started + turn, None if plan.duration_s is None else plan.warmup_s + plan.duration_s - turn)
-        self._second_began = ThreadMoment.now()
         self._cpu = WorkerCpu(self._share.name)
-        sampling = [self._spawn(self._tick), self._spawn(self._sample_each_second, started)]
+        sampling = self._begin_load(started, turn)
         reporting = [self._spawn(self._report_writes), self._spawn(self._report_status)]
-        left = None if plan.duration_s is None else started + plan.warmup_s + plan.duration_s - now()
-        self._stop_requested.wait(left)
+        self._stop_requested.wait(self._window.seconds_left(now()))
         end = self._drain_and_stop(environment, sampling, self._worker.stop)
         gevent.killall(reporting)
         if self._fatal_error is not None:
             error = self._fatal_error
             self._worker.send(RunBroken(self.number, sanitize_text(f"{type(error).__name__}: {error}")))
             return
-        if recorder.pending_requests or end.at - recorder.second_start >= SHORTEST_SAMPLE_S:
+        if self._needs_last_sample(end):
             self._take_sample(end, last=True)
         self._flush_writes()
         locust_hacks.send_stats(self._worker)
+        load_end = self._recorder.load_end(end.at, self._context)
         self._worker.send(
-            WorkerDrained(self.number, end.at + self._offset_s, self._requests, self.requests_in_locust_stats)
+            WorkerDrained(self.number, end.at + self._offset_s, self._requests, self.requests_in_locust_stats, load_end)
         )
 
     def _take_sample(self, end: ThreadMoment, *, last: bool = False) -> None:
@@ -178,7 +173,7 @@ class WorkerRun(Run):
         self._second_number = (
             self._second_number + 1 if last else max(self._second_number + 1, int(end.at - started + 0.0005))
         )
-        if not self.warmup_over and end.at >= started + self._plan.warmup_s - _WARMUP_TOLERANCE_S:
+        if not self.warmup_over and not self._window.is_warming_up_at(end.at):
             # no request can end between the cut and this line: neither yields to the hub
             self.warmup_over = True
             self._worker.stats.clear_all()

@@ -137,6 +137,8 @@ def _correctness_cases(group: str, result: ScenarioResult | DrillEnded, verdict:
 def _threshold_case(group: str, threshold: ThresholdOutcome, duration_s: float, verdict: Verdict) -> TestCase:
     name = threshold.expression
     seconds = round(duration_s, 3)
+    if threshold.state is ThresholdState.INCONCLUSIVE:  # the verdict's reason has a case of its own
+        return TestCase(group, name, "skipped", threshold_failure_text(threshold), seconds=seconds)
     if threshold.failed and not verdict.exit_code:  # a trial of a capacity search
         return TestCase(group, name, "skipped", threshold_failure_text(threshold), seconds=seconds)
     if threshold.failed:
@@ -145,7 +147,8 @@ def _threshold_case(group: str, threshold: ThresholdOutcome, duration_s: float, 
         )
     if threshold.state is not ThresholdState.PASSED:
         return TestCase(group, name, "skipped", "the run ended before it could be checked", seconds=seconds)
-    return TestCase(group, name, seconds=seconds)
+    warning = threshold_failure_text(threshold) if threshold.is_in_doubt else ""
+    return TestCase(group, name, message=warning, seconds=seconds)
 
 
 def _durability_case(group: str, v: Verification | None, finding: Finding | None, *, has_failed: bool) -> TestCase:

@@ -26,6 +26,7 @@ from confman_tui.results.comparison.experiment_model import Experiment
 from confman_tui.results.comparison.experiment_text import LEGEND, doubt_text, pairs_text, verdict_text
 from confman_tui.results.comparison.model import ComparisonVerdict, RunComparison
 from confman_tui.results.comparison.new_nodes import new_nodes_text
+from confman_tui.results.comparison.withheld import failing_side
 from confman_tui.results.formatting import one_line
 from confman_tui.results.headline_metric import HeadlineMetric, HeadlineTopic
 from confman_tui.results.verdict import State, VerdictReason, label_of, verdict_from_reasons
@@ -49,7 +50,7 @@ def comparison_page(
     warnings = _comparison_warnings(comparisons, problems, reset_key)
     tone = TONES.get(words.overall_verdict(comparisons), "warn")
     notes = _new_nodes_notes(comparisons)
-    if (warnings or notes) and tone != "bad":
+    if (warnings or notes or any(failing_side(load.metrics) == "new" for load in comparisons)) and tone != "bad":
         tone = "warn"
     badge = Badge(_GLYPHS[tone], words.overall_answer(comparisons, problems), tone)
     several = len(comparisons) > 1
@@ -133,7 +134,7 @@ def _metrics_section(comparison: RunComparison, about: Sequence[str] = (), *, wi
     rows = [
         (
             words.metric_title(row.metric),
-            *(words.format_value(value, row.metric.unit) for value in (row.old, row.new)),
+            *words.value_texts(row),
             *(words.change_text(row), words.interval_text(row), str(row.verdict)),
         )
         for row in comparison.metrics
@@ -216,6 +217,8 @@ def _experiment_headline(result: ExperimentResult, *, has_warnings: bool) -> Hea
         tone = "warn"
     badge = Badge(_GLYPHS[tone], verdict_text(decision), tone, doubt_text(decision, result.verdict))
     changes = words.main_change_texts(result.comparisons, partial(is_in_answer, result.experiment))
+    if failures := words.more_failures_text(result.comparisons):
+        changes.insert(0, failures)
     # a side that failed has no speed worth comparing
     return _headline(badge, [*(() if decision.failure else changes), pairs_text(result.experiment)])
 

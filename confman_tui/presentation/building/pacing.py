@@ -8,12 +8,12 @@ from statistics import fmean
 from confman_tui.core.text.numbers import name_list
 from confman_tui.results.latencies import Latencies
 from confman_tui.results.model import ScenarioResult
+from confman_tui.results.statistics.curve import achieved_rate
 from confman_tui.results.statistics.repeats import median_of
 from confman_tui.settings.scenarios import DRILL_LOAD, DRILL_NAME, builtin_names, by_name
 
 THINK_TIME = "think time"
 FIXED_RATE = "the fixed rate"
-_MIN_SHARE_OF_RATE = 0.9
 _MIN_SHARE_OF_TIME_THINKING = 0.5
 _MIN_MEASURED_THINK_S = 0.005
 """A shorter pause between requests may be the generator's own work."""
@@ -37,9 +37,7 @@ def pacer_of(result: ScenarioResult) -> str:
         return ""
     if result.rate is not None:
         lowest_rate = min([result.rate, *(change.rate for change in result.rate_changes)])
-        is_kept = rps >= _MIN_SHARE_OF_RATE * lowest_rate
-        has_backlog = result.outcome.not_started > (1 - _MIN_SHARE_OF_RATE) * result.outcome.requests
-        return FIXED_RATE if is_kept and not has_backlog else ""
+        return FIXED_RATE if achieved_rate(result, lowest_rate) else ""
     if not result.users:
         return ""
     seconds_per_request = result.mean_users / rps

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from statistics import median
 
-from confman_tui.checks.client_stall import ClientStall
+from confman_tui.checks.client_stall import ClientStall, longest_stall
 from confman_tui.checks.downtime import CHECK as DOWNTIME
 from confman_tui.cluster.downtime.measured import NO_DOWNTIME, MeasuredDowntime
 from confman_tui.cluster.downtime.write_window import DowntimeKind
@@ -16,6 +16,7 @@ from confman_tui.history.write_verdict import Verification
 from confman_tui.presentation.building.pacing import pace_text
 from confman_tui.presentation.page import Tile, Tone
 from confman_tui.presentation.tables.result_notes import user_count_text
+from confman_tui.results import lower_bounds
 from confman_tui.results.capacity import Capacity
 from confman_tui.results.disruptions import Outage, cause_in_place_of_advice, downtime_events
 from confman_tui.results.findings import findings_of
@@ -79,9 +80,10 @@ def impact_tiles(results: Sequence[ScenarioResult]) -> list[Tile]:
     """Return write downtime, client stall, failed requests and lost writes over all ``results`` and their repeats."""
     runs = [run for result in results for run in repetitions_of(result)]
     outages = [outage for result in results for outage in result.outages]
+    is_lower_bound = any(map(lower_bounds.of_downtime, results))
     return [
-        _outages_tile(outages) if outages else _no_outage_tile(results),
-        _stall_tile(max(filter(None, (one.stall for one in results)), default=None), outages),
+        _outages_tile(outages, is_lower_bound=is_lower_bound) if outages else _no_outage_tile(results),
+        _stall_tile(longest_stall(result.stall for result in results)),
         _failed_tile(sum(run.failures for run in runs), sum(run.requests for run in runs)),
         lost_tile(merge_verifications(one.verification for one in results), results),
     ]
@@ -94,7 +96,7 @@ def drill_tiles(drill: DrillEnded) -> list[Tile]:
     outages = [outage for load in loads for outage in load.outages]
     return [
         _drill_downtime_tile(drill, outages),
-        _stall_tile(drill.stall, outages),
+        _stall_tile(drill.stall),
         _failed_tile(counts.failures, counts.requests),
         lost_tile(drill.measured.verification, loads),
         *(speed_tiles(loads) if loads else ()),
@@ -107,11 +109,11 @@ def _downtime_tile(number: Number, tone: Tone, detail: str = "", phrase: Phrase 
     return Tile("Write downtime", "write downtime", number, tone, (detail,), phrase)
 
 
-def _outages_tile(outages: Sequence[Outage]) -> Tile:
+def _outages_tile(outages: Sequence[Outage], *, is_lower_bound: bool) -> Tile:
     longest = max(outages, key=lambda outage: outage.seconds)
     events = len(downtime_events(outages))
     unfinished = any(outage.lasting for outage in outages)
-    number = duration(longest.seconds, longest.uncertainty_s, unfinished=unfinished)
+    number = duration(longest.seconds, longest.uncertainty_s, unfinished=is_lower_bound)
     details = [f"longest of {events}"] if events > 1 else []
     if cause := cause_in_place_of_advice(outages):
         details.append(cause)
@@ -126,6 +128,8 @@ def _outages_tile(outages: Sequence[Outage]) -> Tile:
 
 def _no_outage_tile(results: Sequence[ScenarioResult]) -> Tile:
     """Return "none" only if the check passed: a run without writes has no value."""
+    if any(map(lower_bounds.of_downtime, results)):
+        return _downtime_tile(NOT_MEASURED, "warn", "not observed")
     finding = next((one for one in findings_of(*results) if one.check == DOWNTIME), None)
     if finding is None:
         return _downtime_tile(NOT_MEASURED, "plain", "" if _sent_writes(results) else "no writes")
@@ -144,9 +148,9 @@ def _drill_downtime_tile(drill: DrillEnded, outages: Sequence[Outage]) -> Tile:
     failed = any(finding.check == DOWNTIME and finding.status is FindingStatus.FAILED for finding in findings_of(drill))
     tone: Tone = "bad" if failed else "warn"
     shown = _total_of(gaps) if drill.is_rolling_restart else max(gaps, default=NO_DOWNTIME)
+    unfinished = any(map(lower_bounds.of_downtime, runs_in(drill)))
     if any(outage.seconds - outage.uncertainty_s > shown.seconds + shown.margin for outage in outages):
-        return replace(_outages_tile(outages), tone=tone)
-    unfinished = any(outage.lasting for outage in outages)
+        return replace(_outages_tile(outages, is_lower_bound=unfinished), tone=tone)
     if shown.seconds:
         return _rounds_tile(drill, gaps, duration(shown.seconds, shown.margin, unfinished=unfinished), tone)
     if failed or unfinished or not 0 < len(gaps) == len(drill.rounds):
@@ -172,10 +176,10 @@ def _rounds_tile(drill: DrillEnded, gaps: Sequence[MeasuredDowntime], number: Nu
     return _downtime_tile(number, tone, detail, Phrase(Topic.DOWNTIME, *texts))
 
 
-def _stall_tile(stall: ClientStall | None, outages: Sequence[Outage]) -> Tile:
+def _stall_tile(stall: ClientStall | None) -> Tile:
     if stall is None:
         return Tile("Client stall", "client stall", NOT_MEASURED)
-    number = duration(stall.seconds, unfinished=stall.users > 0 and any(outage.lasting for outage in outages))
+    number = duration(stall.seconds, unfinished=stall.is_lower_bound)
     text = f"client stall {format_number(number)}"
     if not stall.users:
         return Tile("Client stall", "client stall", number, "good", (), Phrase(Topic.CLIENT_STALL, text, text))

@@ -37,6 +37,8 @@ _UNCHECKED_WARNINGS = {
     ComparisonVerdict.TOO_FEW: "too few runs to check every metric of {}",
     ComparisonVerdict.NOT_SEPARATED: "the changes in {} are not separated from drift, so only a large one would fail",
     ComparisonVerdict.KEYS_DIFFER: "not checked, because their key counts differ: {}",
+    ComparisonVerdict.FAILURES_DIFFER: "the speed of {} was not checked, because one side had more failed requests",
+    ComparisonVerdict.LOWER_BOUND: "a metric of {} was not checked, because it is only a lower bound",
 }
 
 _PairKey = tuple[str, str, int | None, int]

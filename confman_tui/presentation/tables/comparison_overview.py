@@ -65,7 +65,7 @@ def _row(comparison: RunComparison) -> tuple[str, ...]:
 def _metric_cells(compared: MetricComparison | None) -> tuple[str, str]:
     if compared is None:
         return UNKNOWN_TEXT, ""
-    return _old_and_new_text(compared.old, compared.new, compared.metric.unit), _change_cell(compared)
+    return "→".join(words.value_texts(compared)), _change_cell(compared)
 
 
 def _p99_cells(comparison: RunComparison) -> tuple[str, str]:

@@ -18,12 +18,14 @@ from confman_tui.results.formatting import NodeNamer, node_display_name
 from confman_tui.results.metrics import METRICS
 from confman_tui.results.model import Change, ScenarioResult, Unit
 from confman_tui.results.monitoring_text import monitoring_requests_text
+from confman_tui.results.reasons.statements import NeverSent
 from confman_tui.results.statistics.noise import relative_margin_text
 from confman_tui.results.statistics.repeats import repetitions_of
 from confman_tui.results.statistics.trend import first_seconds_differ
 from confman_tui.results.tree import ran_own_cluster
 from confman_tui.settings.payload_kinds import PAYLOAD_KIND_LABELS, PayloadKind
 from confman_tui.settings.scenarios import DRILL_NAME, ReadRouting
+from confman_tui.wording.finding_text import statement_text
 
 READ_TARGET_LABELS = {
     ReadRouting.ALL: "all nodes",
@@ -80,18 +82,11 @@ def target_rate_note(result: ScenarioResult) -> str:
 
 
 def unsent_requests_note(result: ScenarioResult) -> str:
+    """Stand in for the warning, which runs of 0.9.0 or earlier don't have."""
     outcome = result.outcome
-    if result.rate is None or not outcome.not_started:
+    if result.rate is None or not outcome.not_started or outcome.window_s is not None:
         return ""
-    text = (
-        f"{outcome.not_started:,} of {outcome.requests + outcome.not_started:,} requests were scheduled but never "
-        f"sent, the oldest waited up to {seconds(outcome.schedule_lag_s)}: they are not in the results. Their latency "
-        "would have been worse"
-    )
-    # in an outage all users wait, however many there are; and a generator at its limit has its own advice
-    if _was_disrupted(result) or result.generator_bound is not None:
-        return text
-    return f"{text}; a lower --rate or more --users would keep the schedule"
+    return statement_text(NeverSent(count=outcome.not_started, due=outcome.requests + outcome.not_started))
 
 
 def _was_disrupted(result: ScenarioResult) -> bool:
@@ -200,7 +195,7 @@ def first_seconds_line(result: ScenarioResult) -> str:
         return ""
     line = f"{result.name}: first {first.seconds:.1f} s: {at_first}; then {then}"
     has_other_cause = _was_disrupted(result) or load_changes(result) or result.trend or result.generator_bound
-    if has_other_cause or result.catalogue_name == DRILL_NAME:
+    if has_other_cause or result.outcome.stalled_users or result.catalogue_name == DRILL_NAME:
         return line
     return f"{line}; --warmup {max(1, round(first.seconds))} leaves them out"
 
@@ -239,7 +234,10 @@ def comparison_line(result: ScenarioResult, *, short: bool = False) -> str:
     line += "; ".join(map(change_text, changes))
     if comparison.new_nodes is not None:
         line += f"; {'that' if comparison.new_nodes == 'old' else 'this'} run began on new nodes"
-    if key_counts is not None:
+    if comparison.more_failures is not None:
+        which = "that" if comparison.more_failures == "old" else "this"
+        line += f"; no verdict, because more requests failed in {which} run"
+    elif key_counts is not None:
         line += f"; no verdict, because this run had {result.entries_before:,} keys at start"
     elif all(change.noise is None for change in changes):
         remedy = "`confman-tui ab` can" if ran_own_cluster(result) else "--repeat measures the noise"

@@ -38,7 +38,7 @@ from confman_tui.results.model import ScenarioResult, ThresholdOutcome, Threshol
 from confman_tui.results.shown_names import NO_NAMES, NodeNames, verification_note
 from confman_tui.results.statistics.noise import relative_margin_text, shown_interval
 from confman_tui.results.statistics.repeats import spread_by_metric
-from confman_tui.results.thresholds.text import THRESHOLD_GLYPHS, threshold_state_text
+from confman_tui.results.thresholds.text import threshold_glyph, threshold_state_text
 from confman_tui.settings.scenarios import Routing
 from confman_tui.settings.values import format_size
 from confman_tui.settings.workload import OperationKind
@@ -75,6 +75,7 @@ def run_overview_table(result: ScenarioResult) -> Table:
         ("scenario", users_note(result)),
         ("users", result.users and user_range_text(result)),
         ("seconds", f"{result.duration_s:.1f}"),
+        ("measured window", round(result.duration_s - outcome.measured_s, 1) > 0 and f"{outcome.measured_s:.1f} s"),
         ("reads from", result.reads and READ_TARGET_LABELS[result.reads]),
         ("routing", result.routing is not Routing.HEALTHY and str(result.routing)),
         ("keys at start", count(result.entries_before) if result.entries_before >= 0 else "not known"),
@@ -232,13 +233,19 @@ def requests_per_member_table(per_member: Mapping[str, int]) -> Table:
 
 def thresholds_table(thresholds: Sequence[tuple[str, ThresholdOutcome]]) -> Table:
     """Tabulate (series step label, threshold) pairs, failed thresholds first."""
-    ordered = sorted(thresholds, key=lambda pair: not pair[1].failed)
+    ordered = sorted(thresholds, key=lambda pair: (not pair[1].failed, not pair[1].is_in_doubt))
     rows = [
-        (f"{THRESHOLD_GLYPHS[one.state]} {one.expression} {step}".rstrip(), threshold_state_text(one))
-        for step, one in ordered
+        (f"{threshold_glyph(one)} {one.expression} {step}".rstrip(), threshold_state_text(one)) for step, one in ordered
     ]
-    tones: dict[ThresholdState, Tone] = {ThresholdState.PASSED: "good", ThresholdState.PENDING: "plain"}
-    return Table("Thresholds", (), rows, texts=2, tones=[tones.get(one.state, "bad") for _, one in ordered])
+    return Table("Thresholds", (), rows, texts=2, tones=[_threshold_tone(threshold) for _, threshold in ordered])
+
+
+def _threshold_tone(threshold: ThresholdOutcome) -> Tone:
+    if threshold.failed:
+        return "bad"
+    if threshold.is_in_doubt:
+        return "warn"
+    return "good" if threshold.state is ThresholdState.PASSED else "plain"
 
 
 def verification_table(v: Verification | None, name_of: NodeNames = NO_NAMES, in_warmup: int = 0) -> Table:
@@ -322,10 +329,9 @@ def operations_table(result: ScenarioResult) -> Table:
     outcome = result.outcome
     if not result.workload and (len(outcome.operations) == 1 or outcome.operations.keys() <= _GET_AND_PUT):
         return NO_TABLE
-    seconds = max(outcome.ended - outcome.started, 1e-9)
     rows = [
         (
-            *(kind, count(part.requests), count(part.failures), rate(part.ok / seconds)),
+            *(kind, count(part.requests), count(part.failures), rate(outcome.rps_of(part))),
             *map(milliseconds, (part.p50_us, part.p95_us, part.p99_us, part.max_us)),
         )
         for kind, part in (outcome.named or outcome.operations).items()

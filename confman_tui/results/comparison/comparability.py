@@ -187,6 +187,7 @@ def same_settings(old: Manifest, new: Manifest) -> bool:
         _load_differences(*sides)
         or _difference_texts(_PROPERTIES[DifferenceKind.CLUSTER], *sides)
         or minor_differences(*sides)
+        or old.has_measured_window != new.has_measured_window
     )
 
 
@@ -221,7 +222,8 @@ def _join_values(values: Sequence[str]) -> str:
 
 
 def _mean_duration(runs: Sequence[Manifest]) -> float | None:
-    return _mean([run.duration_s for run in runs if not run.objective and run.kind != "drill"])
+    timed = (run for run in runs if not run.objective and run.kind != "drill")
+    return _mean([run.duration_s and run.duration_s - run.final_wait_s for run in timed])
 
 
 def _mean(values: Sequence[float | None]) -> float | None:

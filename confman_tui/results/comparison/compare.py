@@ -11,6 +11,7 @@ from typing import Protocol
 from confman_tui.core.errors import Bottleneck, SkippedFileError, UsageError
 from confman_tui.core.text.numbers import plural_s
 from confman_tui.load.run_model.failure_causes import CAUSE_TEXT, NOT_THE_CLUSTERS_CAUSES
+from confman_tui.results.comparison import earlier_rule
 from confman_tui.results.comparison.comparability import (
     began_with_same_keys,
     cluster_differences,
@@ -41,6 +42,7 @@ from confman_tui.results.comparison.model import (
     RunComparison,
     Side,
 )
+from confman_tui.results.comparison.withheld import without_unproven_verdicts
 from confman_tui.results.formatting import one_line
 from confman_tui.results.manifest import Manifest
 from confman_tui.results.model import DrillEnded, DrillRound, RunSeries, ScenarioResult
@@ -83,6 +85,14 @@ class _PooledSamples:
     """The number of acknowledged writes that were lost or diverged."""
     notes: list[str] = field(default_factory=list)
 
+    @property
+    def lower_bounds(self) -> set[str]:
+        return {name for sample in self.samples for name in sample.lower_bounds}
+
+    def use_earlier_rule(self) -> None:
+        self.samples = [earlier_rule.by_earlier_rule(sample, self.manifests[0]) for sample in self.samples]
+        self.notes.append(earlier_rule.NOTE)
+
     def add(self, manifest: Manifest, samples: Sequence[Sample]) -> None:
         self.manifests.append(manifest)
         invocation = manifest.group or manifest.id
@@ -97,6 +107,10 @@ def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bo
     _validate_sides(old, new)
     before = _pool_runs(old)
     after = _pool_runs(new)
+    rules_differ = earlier_rule.rules_differ([*before.samples, *after.samples])
+    if rules_differ:
+        before.use_earlier_rule()
+        after.use_earlier_rule()
     old_samples, new_samples = independent_samples(before.samples, after.samples)
     old_side = _summarize_side(before, len(old_samples))
     new_side = _summarize_side(after, len(new_samples))
@@ -118,9 +132,12 @@ def compare_runs(old: Sequence[SavedRun], new: Sequence[SavedRun], *, anyway: bo
             f"the elections are of different faults ({_fault_kinds_text(before)} against "
             f"{_fault_kinds_text(after)}): not compared"
         )
-    omitted = "" if _is_drill(before) or before.manifests[0].objective else _omitted_percentiles_note(metrics)
+    omitted = _omitted_percentiles_note(before, metrics)
     notes.append(omitted)
     compared = compare_samples(metrics, old_samples, new_samples)
+    compared = without_unproven_verdicts(compared, before.lower_bounds, after.lower_bounds)
+    if rules_differ:
+        compared = tuple(earlier_rule.without_gain_by_rule(row, before.manifests, after.manifests) for row in compared)
     if differ_in_key_count(old_side, new_side) and not anyway:
         compared = tuple(map(_without_verdict, compared))
     notes += _too_few_samples_notes(compared, old_side, new_side)
@@ -248,9 +265,8 @@ def _pool_capacity(pooled: _PooledSamples, run: SavedRun) -> None:
         raise UsageError(f"{run.id} has no results: it was aborted")
     results = [point.results[0] for point in series.points]
     values = {"capacity_rps": found.rps or 0}
-    pooled.add(
-        run.manifest, [Sample(values, run.manifest.started, results[0].entries_before, not series.stopped_early)]
-    )
+    sample = Sample(values, run.manifest.started, results[0].entries_before, not series.stopped_early)
+    pooled.add(run.manifest, [replace(sample, lower_bounds=tuple(values)) if found.is_lower_bound else sample])
     if found.is_lower_bound or found.is_unreliable or not found.confirmed:
         pooled.notes.append(f"{run.id}: {found.result_text}")
     pooled.lost += sum(check.lost + check.diverged for result in results if (check := result.verification))
@@ -344,7 +360,9 @@ def _lost_writes_note(before: _PooledSamples, after: _PooledSamples) -> list[str
     return [f"acknowledged writes that were lost, or diverged: {before.lost:,} before, {after.lost:,} now"]
 
 
-def _omitted_percentiles_note(metrics: Sequence[ComparedMetric]) -> str:
+def _omitted_percentiles_note(side: _PooledSamples, metrics: Sequence[ComparedMetric]) -> str:
+    if _is_drill(side) or side.manifests[0].objective:
+        return ""
     shown = {metric.name for metric in metrics}
     kinds = zip(OVERALL_LATENCIES, READ_LATENCIES, WRITE_LATENCIES, strict=True)
     missing = [same[0].label for same in kinds if shown.isdisjoint(metric.name for metric in same)]

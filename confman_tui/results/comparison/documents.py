@@ -8,7 +8,7 @@ from typing import Any
 from confman_tui import __version__
 from confman_tui.results.comparison.model import SMALL_CHANGE, ComparisonVerdict, MetricComparison, RunComparison, Side
 from confman_tui.results.comparison.new_nodes import new_nodes_text
-from confman_tui.results.comparison.text import overall_verdict, summary_line
+from confman_tui.results.comparison.text import more_failures_text, overall_verdict, summary_line
 from confman_tui.results.formatting import iso, rounded
 
 _ESTIMATES = ("old", "new", "shift", "shift_low", "shift_high", "change", "change_low", "change_high")
@@ -39,7 +39,11 @@ def comparison_document(comparison: RunComparison) -> dict[str, Any]:
         "worse": [one.metric.name for one in comparison.metrics_with_verdict(ComparisonVerdict.WORSE)],
         "better": [one.metric.name for one in comparison.metrics_with_verdict(ComparisonVerdict.BETTER)],
         "metrics": [_metric_json(one) for one in comparison.metrics],
-        "notes": [*comparison.failures, *filter(None, [on_new_nodes]), *comparison.notes],
+        "notes": [
+            *comparison.failures,
+            *filter(None, [more_failures_text([comparison]), on_new_nodes]),
+            *comparison.notes,
+        ],
     }
 
 
@@ -62,6 +66,8 @@ def _metric_json(compared: MetricComparison) -> dict[str, Any]:
         "unit": str(compared.metric.unit),
         "method": str(compared.metric.method),
         **{name: rounded(getattr(compared, name)) for name in _ESTIMATES},
+        "old_is_lower_bound": compared.old_is_lower_bound,
+        "new_is_lower_bound": compared.new_is_lower_bound,
         "least_change": compared.metric.min_change,
         "detectable": rounded(compared.detectable),
         "pairs_for_5_percent": compared.pairs_needed if compared.metric.small_change == SMALL_CHANGE else None,

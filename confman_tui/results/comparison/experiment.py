@@ -18,7 +18,7 @@ from confman_tui.results.comparison.experiment_model import SIDES, Experiment, M
 from confman_tui.results.comparison.experiment_text import LEGEND as LEGEND
 from confman_tui.results.comparison.model import SMALL_CHANGE, ComparisonVerdict, MetricComparison, RunComparison
 from confman_tui.results.comparison.paired import compare_experiment
-from confman_tui.results.comparison.text import worse_metrics_text
+from confman_tui.results.comparison.text import more_failures_text, worse_metrics_text
 from confman_tui.results.formatting import rounded, to_json
 from confman_tui.results.manifest import verdict_fields
 from confman_tui.results.reasons.excuses import as_counted_by
@@ -108,7 +108,8 @@ class ExperimentResult:
 
     @property
     def answer(self) -> str:
-        return words.answer_text(self.experiment, self.decision, self.verdict)
+        text = words.answer_text(self.experiment, self.decision, self.verdict)
+        return "; ".join(filter(None, (text, more_failures_text(self.comparisons))))
 
     @property
     def beside(self) -> str:

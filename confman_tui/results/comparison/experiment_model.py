@@ -32,6 +32,8 @@ class Measurement(msgspec.Struct, frozen=True):
     run_id: str
     values: dict[str, float]
     """The known metrics by name; empty if the run was cut short or is invalid, or a node crashed."""
+    lower_bounds: tuple[str, ...] = ()
+    """The names of those whose true value may be higher."""
 
 
 class SideDifferenceKind(StrEnum):

@@ -65,6 +65,10 @@ class Sample:
     completed: bool = True
     invocation: str = ""
     """An ID that the repeats of one ``--repeat``, or the rounds of one drill, share."""
+    lower_bounds: tuple[str, ...] = ()
+    """The names of the metrics whose true value may be higher."""
+    rps_by_earlier_rule: float | None = None
+    """The throughput as 0.9.0 computed it; None unless the run has a measured window."""
 
 
 def latest_run_sample(result: ScenarioResult) -> Sample:
@@ -75,11 +79,17 @@ def latest_run_sample(result: ScenarioResult) -> Sample:
     values = _without_vague_percentiles(compared, outcome.reads_ok + outcome.writes_ok) | _election_medians(elections)
     if not ran_own_cluster(result):
         values["peak_memory_bytes"] = None  # the memory of a user's node also holds all that it did before the run
-    return Sample(values, outcome.started, _none_if_negative(result.entries_before), not outcome.stopped_early)
+    sample = Sample(values, outcome.started, _none_if_negative(result.entries_before), not outcome.stopped_early)
+    if outcome.window_s is not None and result.duration_s:
+        ended_ok = outcome.requests - outcome.failures + outcome.ok_from_warmup
+        sample = replace(sample, rps_by_earlier_rule=ended_ok / result.duration_s)
+    return replace(sample, lower_bounds=table.lower_bounds_in(result))
 
 
 def repetition_samples(result: ScenarioResult) -> tuple[Sample, ...]:
-    """Return a sample per repeat. Earlier repeats have fewer percentiles than the last, because fewer are saved."""
+    """Return a sample per repeat. In runs of 0.9.0 or earlier, only the last has all percentiles."""
+    if result.parts and result.outcome.window_s is not None:
+        return tuple(map(latest_run_sample, result.parts))
     return (*(_repetition_sample(result, run) for run in result.repeats[:-1]), latest_run_sample(result))
 
 
@@ -207,7 +217,7 @@ def _compare_metric(
     return _with_better_or_worse_verdict(compared, shift)
 
 
-def _including_zero(compared: MetricComparison) -> MetricComparison:
+def including_zero(compared: MetricComparison) -> MetricComparison:
     """Extend the confidence interval to include 0, so that it agrees with a verdict of no difference."""
     low, high = compared.shift_low, compared.shift_high
     if low is None or high is None:
@@ -218,10 +228,10 @@ def _including_zero(compared: MetricComparison) -> MetricComparison:
 def _with_better_or_worse_verdict(compared: MetricComparison, shift: Shift) -> MetricComparison:
     together, change = compared.adjusted_p, compared.change
     if shift.p is None or together is None:
-        return _including_zero(compared)
+        return including_zero(compared)
     # a change from zero can't be given as a share, so any change counts
     matters = change is None or abs(change) >= compared.metric.min_change
     matters &= max(compared.old or 0.0, compared.new or 0.0) >= compared.metric.floor
     if not (shift.is_significant and together <= ERROR_RATE and matters):
-        return replace(_including_zero(compared), verdict=ComparisonVerdict.NO_DIFFERENCE)
+        return replace(including_zero(compared), verdict=ComparisonVerdict.NO_DIFFERENCE)
     return replace(compared, verdict=compared.metric.verdict_on(shift.size))

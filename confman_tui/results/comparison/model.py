@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import StrEnum
+from typing import Literal
 
 from confman_tui.core.errors import UsageError
 from confman_tui.results.manifest import Manifest
 
+OldOrNew = Literal["old", "new"]
 SMALL_CHANGE = 0.05
 REPEAT_WITH_SAME_SETTINGS = "run both sides with the same settings, on one machine"
 
@@ -24,6 +26,12 @@ class ComparisonVerdict(StrEnum):
     """The sides did not take turns often enough, so the change may be the machine's."""
     KEYS_DIFFER = "key counts differ"
     """The runs are of suites whose earlier scenarios left different numbers of keys, which may explain the change."""
+    FAILURES_DIFFER = "failures differ"
+    """The side that seems faster had clearly more failed requests."""
+    LOWER_BOUND = "only a lower bound"
+    """The lower of the two values may really be the higher one."""
+    RULES_DIFFER = "measured differently"
+    """The slower side is of a release that also counted start-up or warm-up as latency."""
 
 
 class ComparisonUnit(StrEnum):
@@ -99,6 +107,14 @@ class MetricComparison:
     """In an experiment: the smallest `change` that it would probably have found."""
     pairs_needed: int | None = None
     """In an experiment: how many pairs would probably find `ComparedMetric.small_change`."""
+    old_is_lower_bound: bool = False
+    new_is_lower_bound: bool = False
+
+    @property
+    def better_side(self) -> OldOrNew | None:
+        if self.verdict is ComparisonVerdict.BETTER:
+            return "new"
+        return "old" if self.verdict is ComparisonVerdict.WORSE else None
 
     @property
     def change(self) -> float | None:

@@ -17,6 +17,7 @@ from confman_tui.results.comparison.model import (
     Side,
     SignificanceTest,
 )
+from confman_tui.results.comparison.withheld import without_unproven_verdicts
 from confman_tui.results.statistics.joint_test import ERROR_RATE
 from confman_tui.results.statistics.paired_test import MIN_PAIRS, PairedDifferences, PairedResult, paired_results
 
@@ -59,11 +60,20 @@ def compare_experiment(experiment: Experiment) -> list[RunComparison]:
             load.name,
             _side(experiment, "A", load.name, [a for a, _ in pairs]),
             _side(experiment, "B", load.name, [b for _, b in pairs]),
-            tuple(metric for name, metric in compared if name == load.name),
+            without_unproven_verdicts(
+                [metric for name, metric in compared if name == load.name],
+                _lower_bounds(load.name, [a for a, _ in pairs]),
+                _lower_bounds(load.name, [b for _, b in pairs]),
+            ),
             side_names=SIDES,
         )
         for load in experiment.loads
     ]
+
+
+def _lower_bounds(load: str, samples: Sequence[ExperimentSample]) -> set[str]:
+    measurements = (measurement for sample in samples for measurement in sample.measurements)
+    return {name for measurement in measurements if measurement.load == load for name in measurement.lower_bounds}
 
 
 def _paired_values(load: str, pairs: Sequence[tuple[ExperimentSample, ExperimentSample]]) -> list[_PairedValues]:

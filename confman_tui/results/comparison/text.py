@@ -17,6 +17,7 @@ from confman_tui.results.comparison.model import (
     RunComparison,
     Side,
 )
+from confman_tui.results.comparison.withheld import failing_side
 from confman_tui.results.formatting import one_line
 from confman_tui.results.model import DRIFT_FACTOR
 
@@ -45,6 +46,7 @@ DRIFT_LEGEND = (
 )
 MIXED_ANSWER = "partly worse, partly better"
 _UNDECIDED = (ComparisonVerdict.NOT_SEPARATED, ComparisonVerdict.TOO_FEW, ComparisonVerdict.KEYS_DIFFER)
+_WITHHELD = (ComparisonVerdict.FAILURES_DIFFER, ComparisonVerdict.LOWER_BOUND, ComparisonVerdict.RULES_DIFFER)
 _CHANGED = (ComparisonVerdict.BETTER, ComparisonVerdict.WORSE)
 NOT_COMPARABLE_WARNING = "NOT COMPARABLE, compared anyway"
 
@@ -56,6 +58,13 @@ def metric_title(metric: ComparedMetric) -> str:
 def format_value(value: float | None, unit: ComparisonUnit) -> str:
     """Format a value in its display unit, without naming the unit; ``-`` for None."""
     return three_digits(value and value / DISPLAY_DIVISORS.get(unit, 1))
+
+
+def value_texts(compared: MetricComparison) -> tuple[str, str]:
+    """Format the old and the new value, and mark a lower bound."""
+    old = format_value(compared.old, compared.metric.unit)
+    new = format_value(compared.new, compared.metric.unit)
+    return f"≥ {old}" if compared.old_is_lower_bound else old, f"≥ {new}" if compared.new_is_lower_bound else new
 
 
 def change_text(compared: MetricComparison, *, points_unit: str = " points") -> str:
@@ -89,7 +98,8 @@ def overall_verdict(comparisons: Sequence[RunComparison]) -> str:
     if found.issuperset(_CHANGED):
         return MIXED_ANSWER
     return next(
-        (one for one in (*_CHANGED, *_UNDECIDED, ComparisonVerdict.NO_DIFFERENCE) if one in found), "not compared"
+        (one for one in (*_CHANGED, *_UNDECIDED, *_WITHHELD, ComparisonVerdict.NO_DIFFERENCE) if one in found),
+        "not compared",
     )
 
 
@@ -99,7 +109,23 @@ def overall_answer(comparisons: Sequence[RunComparison], problems: Sequence[str]
     changed = [load.name for load in comparisons if any(metric.verdict in _CHANGED for metric in load.metrics)]
     if changed and len(comparisons) > 1:
         verdict = f"{verdict} in {', '.join(changed)}"
-    return f"overall: {'; '.join([verdict, *_doubt_texts(comparisons, problems)])}"
+    clauses = filter(None, (verdict, more_failures_text(comparisons), *_doubt_texts(comparisons, problems)))
+    return f"overall: {'; '.join(clauses)}"
+
+
+def more_failures_text(comparisons: Sequence[RunComparison]) -> str:
+    """Name the largest clear rise in failed requests or, without any, the largest fall; else return nothing."""
+    found = [
+        (comparison, side, failed)
+        for comparison in comparisons
+        if (side := failing_side(comparison.metrics)) and (failed := comparison.metric("failed"))
+    ]
+    if not found:
+        return ""
+    comparison, side, failed = max(found, key=lambda item: (item[1] == "new", abs(item[2].shift or 0.0)))
+    old, new = value_texts(failed)
+    where = f" in {comparison.name}" if len(comparisons) > 1 else ""
+    return f"failed requests {'rose' if side == 'new' else 'fell'} from {old} to {new} %{where}"
 
 
 def _doubt_texts(comparisons: Sequence[RunComparison], problems: Sequence[str]) -> list[str]:
@@ -118,7 +144,7 @@ def main_change_texts(
     """Return the first changes for the worse and for the better, such as ``throughput -81.0 %``; without any, those of
     the first main metrics. Of several scenarios, the largest changes are named, and among them the worst. Only a metric
     that ``matters`` is named."""
-    rows = [(comparison, row) for comparison in comparisons for row in comparison.metrics if matters(row.metric)]
+    rows = [(comparison, row) for comparison in comparisons for row in _telling_rows(comparison) if matters(row.metric)]
     rows.sort(key=lambda pair: _rank_of(pair[1].metric))
     if rows and len(comparisons) > 1:
         rows.sort(key=lambda pair: (_rank_of(pair[1].metric), -_size_of_change(pair[1])))
@@ -138,6 +164,13 @@ def main_change_texts(
         return [worse[0], f"but {better[0]}"]
     unchanged = [text(comparison, row) for comparison, row in rows if row.change]
     return (worse or better or unchanged)[:_MAX_MAIN_CHANGES]
+
+
+def _telling_rows(comparison: RunComparison) -> list[MetricComparison]:
+    """Return the metrics that a headline may name. Where failures differ, which it says, they need a verdict."""
+    if failing_side(comparison.metrics) is None:
+        return [row for row in comparison.metrics if row.verdict not in _WITHHELD]
+    return [row for row in comparison.metrics if row.verdict in _CHANGED and row.metric.name != "failed"]
 
 
 def _rank_of(metric: ComparedMetric) -> int:
@@ -205,7 +238,7 @@ def summary_line(comparison: RunComparison, *, with_changes: bool = True) -> str
     for verdict in (ComparisonVerdict.WORSE, ComparisonVerdict.BETTER):
         if rows := comparison.metrics_with_verdict(verdict):
             parts.append(f"{verdict}: {listed(sorted(rows, key=lambda row: row.metric.name not in _MAIN_METRICS))}")
-    for verdict in (ComparisonVerdict.NO_DIFFERENCE, *_UNDECIDED):
+    for verdict in (ComparisonVerdict.NO_DIFFERENCE, *_UNDECIDED, *_WITHHELD):
         if count := len(comparison.metrics_with_verdict(verdict)):
             whole = count == len(comparison.metrics)
             parts.append(f"{verdict}{'' if whole else f' in {count} of {len(comparison.metrics)}'}")

@@ -29,6 +29,8 @@ _OF_A_LOST_QUORUM = frozenset(
         Reason.NOT_RESTARTED,
         Reason.NOT_OBSERVED,
         Reason.NOT_STEADY,
+        Reason.NEVER_SENT,
+        Reason.REQUESTS_HUNG,
     }
 )
 """What follows when most nodes are gone. A lost write or a failed threshold is never among these."""

@@ -64,6 +64,12 @@ def _is_unknown_without_progress(parent: object, part: object, finding: Finding)
     return any(found.check == PROGRESS and found.status is FindingStatus.FAILED for found in findings_of(parent))
 
 
+def _is_unknown_beside_a_failed_threshold(parent: object, part: object, finding: Finding) -> bool:
+    if not (isinstance(parent, ScenarioResult) and finding.word == Reason.THRESHOLD_INCONCLUSIVE):
+        return False
+    return any(threshold.state is ThresholdState.FAILED for threshold in parent.thresholds)
+
+
 def _is_answer_without_a_gate(parent: object, part: object, finding: Finding) -> bool:
     return isinstance(parent, _Experiment) and part is None and not parent.fail_on_worse
 
@@ -88,6 +94,7 @@ EXCUSES = (
     ),
     Excuse("a failed restart is why nothing was read back", _is_unknown_after_a_failed_restart, leaves_warning=True),
     Excuse("a store that makes no progress can't be read back", _is_unknown_without_progress, leaves_warning=True),
+    Excuse("a failed threshold decides, also in a trial", _is_unknown_beside_a_failed_threshold, leaves_warning=True),
     Excuse("an experiment's answer fails only with --fail-on", _is_answer_without_a_gate, leaves_warning=True),
 )
 

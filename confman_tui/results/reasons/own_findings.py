@@ -24,10 +24,12 @@ from confman_tui.results.findings import findings_of
 from confman_tui.results.model import RunSeries, ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.reasons.statements import (
     GeneratorWasLimit,
+    NeverSent,
     NoRateSustained,
     NoSuccess,
     NothingMeasured,
     NotSteady,
+    RequestsHung,
     ResultsInvalid,
     RunInterrupted,
     SearchThrottled,
@@ -77,6 +79,7 @@ def run_findings(run: ScenarioResult) -> Iterator[Finding]:
         )
     if outcome.stopped_early and not run.aborted and not troubles and unmeasured < len(repeats):
         yield Finding.of_statement(EXIT_OK, StoppedEarly(seconds=run.duration_s))
+    yield from _uncounted_request_findings(run)
     if run.trend is not None:
         yield Finding.of_statement(EXIT_OK, NotSteady(run.trend))
 
@@ -84,8 +87,25 @@ def run_findings(run: ScenarioResult) -> Iterator[Finding]:
 def _threshold_findings(run: ScenarioResult, *, has_unmeasured_run: bool) -> Iterator[Finding]:
     for threshold in run.thresholds:
         lacks_data = threshold.state is ThresholdState.UNKNOWN
-        if threshold.failed and not (has_unmeasured_run and lacks_data):
-            yield Finding.of_statement(EXIT_THRESHOLD, threshold_statement(threshold))
+        if (threshold.failed or threshold.is_in_doubt) and not (has_unmeasured_run and lacks_data):
+            yield threshold_finding(threshold)
+
+
+def _uncounted_request_findings(run: ScenarioResult) -> Iterator[Finding]:
+    """Warn of the requests that are in no metric. A run of 0.9.0 or earlier keeps its verdict: its last few requests
+    were often not sent, however fast the cluster was."""
+    outcomes = [part.outcome for part in run.parts or [run] if part.outcome.window_s is not None]
+    if never_sent := sum(outcome.not_started for outcome in outcomes):
+        due = sum(outcome.requests + outcome.not_started for outcome in outcomes if outcome.not_started)
+        yield Finding.of_statement(EXIT_OK, NeverSent(count=never_sent, due=due))
+    if hung := sum(outcome.hung_requests for outcome in outcomes):
+        yield Finding.of_statement(EXIT_OK, RequestsHung(count=hung))
+
+
+def threshold_finding(threshold: ThresholdOutcome) -> Finding:
+    """Return the reason for a threshold that failed, or is in doubt."""
+    codes = {ThresholdState.PASSED: EXIT_OK, ThresholdState.INCONCLUSIVE: EXIT_INCONCLUSIVE}
+    return Finding.of_statement(codes.get(threshold.state, EXIT_THRESHOLD), threshold_statement(threshold))
 
 
 def threshold_statement(threshold: ThresholdOutcome) -> Statement:

@@ -21,7 +21,22 @@ class ThresholdNotMet(Statement, frozen=True):
 
     @property
     def word(self) -> Reason:
-        return Reason.THRESHOLD_UNKNOWN if self.threshold.state is ThresholdState.UNKNOWN else Reason.THRESHOLD_FAILED
+        return {
+            ThresholdState.UNKNOWN: Reason.THRESHOLD_UNKNOWN,
+            ThresholdState.INCONCLUSIVE: Reason.THRESHOLD_INCONCLUSIVE,
+            ThresholdState.PASSED: Reason.THRESHOLD_OMITS_TIMEOUTS,
+        }.get(self.threshold.state, Reason.THRESHOLD_FAILED)
+
+
+class NeverSent(Statement, frozen=True):
+    kind = "never_sent"
+    count: int
+    due: int
+
+
+class RequestsHung(Statement, frozen=True):
+    kind = "requests_hung"
+    count: int
 
 
 class NoSuccess(Statement, frozen=True):

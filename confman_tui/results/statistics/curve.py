@@ -1,19 +1,36 @@
-"""Finds the throughput knee and the latency slope of a series: runs in which one setting changes step by step."""
+"""Finds the throughput's shape and knee, and the latency's slope, in a series: runs that differ in one setting."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass
+from enum import Enum, auto
+from itertools import pairwise
 from statistics import StatisticsError, linear_regression
 
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint
-from confman_tui.results.statistics.repeats import median_of
+from confman_tui.results.statistics.repeats import median_of, values_of
 from confman_tui.results.statistics.two_samples import t_quantile
 
 MIN_KNEE_POINTS = 3
 MIN_KNEE_DISTANCE = 0.15
 """A knee's minimum distance from the straight line, as a share of the curve's height; less is noise."""
+_LEVEL_RATIO = 1.1
+"""Throughputs that differ by less than this factor are level."""
+_MIN_SHARE_OF_RATE = 0.97
+_MAX_UNSERVED_SHARE = 0.01
+
+
+class CurveShape(Enum):
+    """What the throughput of a series did, in all repeats."""
+
+    GREW = auto()
+    """At each step."""
+    LEVELLED_OFF = auto()
+    FELL = auto()
+    """From the best step to the last."""
+    UNCLEAR = auto()
 
 
 def knee_of_growth(users: Sequence[float], rates: Sequence[float]) -> int | None:
@@ -87,7 +104,7 @@ def usable_points(series: RunSeries) -> tuple[SeriesPoint, ...]:
 
 
 def _is_usable(result: ScenarioResult) -> bool:
-    return not result.outcome.stopped_early and result.outcome.rps > 0 and result.generator_bound is None
+    return not result.outcome.stopped_early and bool(median_of(result, "rps")) and result.generator_bound is None
 
 
 def knee_of(series: RunSeries) -> SeriesPoint | None:
@@ -100,6 +117,36 @@ def knee_of(series: RunSeries) -> SeriesPoint | None:
     rule = knee_of_growth if series.kind is SeriesKind.USERS else knee_of_decline
     found = rule(values, rates)
     return None if found is None else points[found]
+
+
+def shape_of(points: Sequence[SeriesPoint]) -> CurveShape:
+    """Return the shape of two or more usable steps."""
+    best = _rates_of(max(points, key=median_rps))
+    last = _rates_of(points[-1])
+    if min(best) > _LEVEL_RATIO * max(last):
+        return CurveShape.FELL
+    if all(_grew(before, after) for before, after in pairwise(points)):
+        return CurveShape.GREW
+    at_end = [*best, *_rates_of(points[-2]), *last]
+    is_level = max(at_end) <= _LEVEL_RATIO * min(at_end) and not _grew(*points[-2:])
+    return CurveShape.LEVELLED_OFF if is_level else CurveShape.UNCLEAR
+
+
+def _grew(before: SeriesPoint, after: SeriesPoint) -> bool:
+    """Return whether throughput rose clearly or, in a small step, by at least half as much as the load."""
+    ratio = min(_LEVEL_RATIO, (1 + after.value / before.value) / 2)
+    return min(_rates_of(after)) > ratio * max(_rates_of(before))
+
+
+def _rates_of(point: SeriesPoint) -> list[float]:
+    return values_of(point.results[0], "rps")
+
+
+def achieved_rate(result: ScenarioResult, offered: float) -> bool:
+    """Return whether each repeat's throughput was the offered rate, and none ended with a backlog."""
+    if any(run.outcome.unserved > _MAX_UNSERVED_SHARE * run.outcome.requests for run in result.parts or [result]):
+        return False
+    return min(values_of(result, "rps")) >= _MIN_SHARE_OF_RATE * offered
 
 
 def median_rps(point: SeriesPoint) -> float:

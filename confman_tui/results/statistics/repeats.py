@@ -32,7 +32,7 @@ _READ_CHECK_COUNT_FIELDS = (
     *("reads", "refused", "writes", "registers", "stale", "stale_unready"),
     *("read_your_writes_broken", "monotonic_broken", "wrong"),
 )
-_JOINED_FIELDS = ("elections", "returns", "membership_changes", "outages", "unobserved")
+_JOINED_FIELDS = ("elections", "returns", "membership_changes", "outages", "unobserved", "unobserved_writes_s")
 """The fields in which the parent of repeats has the items of them all."""
 _Value = TypeVar("_Value")
 
@@ -75,6 +75,7 @@ def repeated(parts: Sequence[ScenarioResult]) -> ScenarioResult:
         repeats=tuple(replace(repetition, number=number) for number, repetition in enumerate(repetitions, 1)),
         **{name: _joined(parts, name) for name in _JOINED_FIELDS},
         node_times=_total_node_times(parts),
+        missed_elections=_missed_elections(parts),
         verification=merge_verifications(part.verification for part in parts),
         reads_verdict=merge_reads_verdicts(part.reads_verdict for part in parts),
         watch=reduce(MonitoringLoad.plus, monitoring) if monitoring else None,
@@ -91,6 +92,11 @@ def repeated(parts: Sequence[ScenarioResult]) -> ScenarioResult:
 def _joined(parts: Sequence[ScenarioResult], field_name: str) -> Any:
     """Return one tuple with the items that this field has in all parts."""
     return tuple(item for part in parts for item in getattr(part, field_name))
+
+
+def _missed_elections(parts: Sequence[ScenarioResult]) -> int | None:
+    counts = [part.missed_elections for part in parts]
+    return None if None in counts else sum(filter(None, counts))
 
 
 def _latest(values: Iterable[_Value | None]) -> _Value | None:

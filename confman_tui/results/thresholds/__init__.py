@@ -1,7 +1,8 @@
 """Thresholds: the user's pass/fail criteria on a run's metrics, checked during the run and at its end.
 
 A threshold compares one aggregate of a metric with a limit. `grammar` parses it, `metrics` lists what it can name, and
-`selection` picks those of a run. It is *pending*, *passed*, *failed* or, at the end, *unknown*. There are two kinds:
+`selection` picks those of a run. It is *pending*, *passed*, *failed* or, at the end, *unknown* or *inconclusive*.
+There are two kinds:
 
 - Over the whole run. `live` shows a provisional state every second, and `evaluation` decides from the run's result.
 - Over a sliding window. `live` checks each full window, and decides alone: one failed window fails the threshold.
@@ -9,6 +10,7 @@ A threshold compares one aggregate of a metric with a limit. `grammar` parses it
 Invariants:
 
 - A threshold without a value never passes: it ends as unknown.
+- A lower bound can fail an upper limit. If it does not, the threshold is inconclusive (`bounds`).
 - An upper limit on the length of write downtime passes only if it also holds with the measurement's ± added.
 - A whole run's count that is still below its required minimum is pending, not failed, so it can't abort the run.
 - A threshold that has aborted the run stays failed. Of repeated runs, the worst result counts.

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from functools import lru_cache
 from typing import Protocol
 
@@ -15,9 +16,11 @@ from confman_tui.elections.write_downtime import unproven_downtime
 from confman_tui.history.write_verdict import Verification
 from confman_tui.load.metrics.histogram import decode_buckets
 from confman_tui.load.run_model.sample import merged_latencies
+from confman_tui.results import lower_bounds
 from confman_tui.results.metrics import values_in
 from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
 from confman_tui.results.shown_names import NO_NAMES, NodeNames, verification_note
+from confman_tui.results.thresholds.bounds import as_lower_bound, check_value, threshold_result
 from confman_tui.results.thresholds.grammar import Threshold, ThresholdError, parse_saved
 from confman_tui.results.thresholds.metrics import (
     ALWAYS_KNOWN_COUNTS,
@@ -28,7 +31,13 @@ from confman_tui.results.thresholds.metrics import (
     Selection,
 )
 
-_SEVERITY = {ThresholdState.PASSED: 0, ThresholdState.PENDING: 1, ThresholdState.UNKNOWN: 2, ThresholdState.FAILED: 3}
+_SEVERITY = {
+    ThresholdState.PASSED: 0,
+    ThresholdState.PENDING: 1,
+    ThresholdState.INCONCLUSIVE: 2,
+    ThresholdState.UNKNOWN: 3,
+    ThresholdState.FAILED: 4,
+}
 _REQUEST_NOUNS: dict[Selection, str] = {
     RequestGroup.READS: "read",
     RequestGroup.WRITES: "write",
@@ -36,27 +45,15 @@ _REQUEST_NOUNS: dict[Selection, str] = {
 }
 
 
-def threshold_result(
-    threshold: Threshold, state: ThresholdState, value: float | None = None, why: str = ""
-) -> ThresholdOutcome:
-    return ThresholdOutcome(str(threshold), state, threshold.measured_in, threshold.limit, value, why)
-
-
-def check_value(threshold: Threshold, value: float | None, why: str = "") -> ThresholdOutcome:
-    """Check a value against the threshold. If the value is None, the result is unknown, with the reason ``why``."""
-    if value is None:
-        return threshold_result(threshold, ThresholdState.UNKNOWN, None, why)
-    return threshold_result(
-        threshold, ThresholdState.PASSED if threshold.passes(value) else ThresholdState.FAILED, value
-    )
-
-
 class RequestStatistics(Protocol):
-    """Statistics of the requests that a threshold applies to: the successes and failures within ``seconds``."""
+    """Statistics of the requests that a threshold applies to."""
 
     ok: int
     failed: int
-    seconds: float
+
+    @property
+    def rps(self) -> float | None:
+        """The throughput; None if no time was measured."""
 
     def mean(self) -> float | None:
         """Return the mean latency of successful requests in µs; None if unknown."""
@@ -69,19 +66,22 @@ class _FinishedRunStatistics:
     def __init__(self, result: ScenarioResult, selection: Selection) -> None:
         outcome = result.outcome
         all_ok = outcome.requests - outcome.failures
-        totals: dict[Selection, tuple[int, int, str]] = {
-            RequestGroup.ALL: (all_ok, outcome.failures, outcome.histogram),
-            RequestGroup.READS: (outcome.reads_ok, outcome.reads_failed, outcome.read_histogram),
-            RequestGroup.WRITES: (outcome.writes_ok, outcome.writes_failed, outcome.write_histogram),
-            **{kind: (part.ok, part.failures, part.histogram) for kind, part in outcome.operations.items()},
+        totals: dict[Selection, tuple[int, int, float, str]] = {
+            RequestGroup.ALL: (all_ok, outcome.failures, outcome.rps, outcome.histogram),
+            RequestGroup.READS: (outcome.reads_ok, outcome.reads_failed, outcome.read_rps, outcome.read_histogram),
+            RequestGroup.WRITES: (outcome.writes_ok, outcome.writes_failed, outcome.write_rps, outcome.write_histogram),
         }
-        parts = [totals.get(selection, (0, 0, ""))]
         if isinstance(selection, NamedRequests):
-            parts = [(part.ok, part.failures, part.histogram) for part in selection.matching_rows(outcome.named)]
-        self.ok = sum(ok for ok, _, _ in parts)
-        self.failed = sum(failed for _, failed, _ in parts)
-        self._histograms = tuple(histogram for _, _, histogram in parts)
-        self.seconds = outcome.ended - outcome.started
+            rows = selection.matching_rows(outcome.named)
+        else:
+            rows = [row for kind, row in outcome.operations.items() if kind is selection]
+        parts = [(row.ok, row.failures, outcome.rps_of(row), row.histogram) for row in rows]
+        if selection in totals:
+            parts = [totals[selection]]
+        self.ok = sum(ok for ok, _, _, _ in parts)
+        self.failed = sum(failed for _, failed, _, _ in parts)
+        self.rps = sum(rps for _, _, rps, _ in parts) if outcome.measured_s > 0 else None
+        self._histograms = tuple(histogram for _, _, _, histogram in parts)
         self._max_latency_us = float(outcome.max_us or 0) or math.inf
         self._saved_percentiles: dict[float, int | None] = {}
         if self.ok == all_ok:  # no other request succeeded, so the run's own percentiles apply
@@ -121,18 +121,35 @@ def check_against_result(threshold: Threshold, result: ScenarioResult) -> Thresh
         return check_value(threshold, value, why)
     if family is MetricFamily.RESULT:
         ((row, value),) = values_in(result, lambda row: row.name == threshold.definition.field)
-        return check_value(threshold, value, f"{row.label} was not measured")
+        checked = check_value(threshold, value, f"{row.label} was not measured")
+        return as_lower_bound(threshold, checked, row.why_lower_bound(result))
     if family is MetricFamily.STALE_READS:
         return check_value(threshold, *_stale_reads_value(threshold, result.reads_verdict))
     if family is MetricFamily.CLIENT_STALL:
-        return check_value(
-            threshold, outcome.client_stall_s if outcome.requests else None, "client stall was not measured"
-        )
+        stall_s = outcome.client_stall_s if outcome.requests else None
+        checked = check_value(threshold, stall_s, "client stall was not measured")
+        return as_lower_bound(threshold, checked, lower_bounds.of_client_stall(result))
+    if family is MetricFamily.ELECTIONS:
+        return check_elections(threshold, result.elections, result.missed_elections)
     if family is MetricFamily.WRITE_DOWNTIME:
         return _check_downtime(threshold, result)
     requests = _FinishedRunStatistics(result, threshold.definition.selection)
-    value = threshold_value(threshold, requests, (), result.elections, outcome.not_started, outcome.schedule_lag_s)
+    value = threshold_value(threshold, requests, not_started=outcome.not_started, late_s=outcome.schedule_lag_s)
     return check_value(threshold, value, _missing_value_reason(threshold, requests))
+
+
+def check_elections(threshold: Threshold, elections: Sequence[Election], missed: int | None) -> ThresholdOutcome:
+    """Check the elections that were seen, beside which up to ``missed`` others were not (None: any number)."""
+    value = election_value(threshold, elections)
+    if value is None:
+        by_cause = threshold.aggregation in ELECTION_CAUSES
+        why = "the causes of its elections were not checked" if by_cause else "no election showed this step"
+        return check_value(threshold, None, why)
+    checked = check_value(threshold, value)
+    if missed == 0:
+        return checked
+    highest = math.inf if missed is None or threshold.definition.field else value + missed
+    return as_lower_bound(threshold, checked, lower_bounds.ELECTIONS_MAY_BE_MISSING, highest)
 
 
 def _check_downtime(threshold: Threshold, result: ScenarioResult) -> ThresholdOutcome:
@@ -145,7 +162,15 @@ def _check_downtime(threshold: Threshold, result: ScenarioResult) -> ThresholdOu
             return check_value(threshold, None, "no writes: the run only reads, and --probe is off")
     outages = [outage for outage in result.outages if outage.latest_end > outcome.started]
     checked = check_value(threshold, threshold_value(threshold, None, [outage.seconds for outage in outages]))
-    if checked.failed or threshold.aggregation == "count" or threshold.operator not in ("<", "<="):
+    longest_possible = [math.inf if outage.lasting else outage.seconds for outage in outages]
+    highest = threshold_value(threshold, None, [*longest_possible, *result.unobserved_writes_s]) or 0.0
+    why = lower_bounds.of_downtime(result) or lower_bounds.NOT_ALWAYS_OBSERVED
+    checked = as_lower_bound(threshold, checked, why, highest)
+    if (
+        checked.state is not ThresholdState.PASSED
+        or threshold.aggregation == "count"
+        or threshold.operator not in ("<", "<=")
+    ):
         return checked
     upper_bounds = [outage.seconds + outage.uncertainty_s for outage in outages]
     upper_bounds += [gap.seconds + gap.margin for gap in map(unproven_downtime, result.elections) if gap.seconds]
@@ -157,9 +182,6 @@ def _check_downtime(threshold: Threshold, result: ScenarioResult) -> ThresholdOu
 
 
 def _missing_value_reason(threshold: Threshold, requests: RequestStatistics) -> str:
-    if threshold.definition.family is MetricFamily.ELECTIONS:
-        by_cause = threshold.aggregation in ELECTION_CAUSES
-        return "the causes of its elections were not checked" if by_cause else "no election showed this step"
     what = _REQUEST_NOUNS.get(threshold.definition.selection, f"{threshold.definition.selection} request")
     if threshold.aggregation in ("rate", "rps", "count"):
         return f"there was no {what}"
@@ -200,7 +222,7 @@ def _request_value(threshold: Threshold, requests: RequestStatistics) -> float |
     if threshold.aggregation == "rps":
         # a window without any response still has a throughput: zero
         has_throughput = ok + failed > 0 or threshold.window_s is not None
-        return ok / requests.seconds if has_throughput and requests.seconds > 0 else None
+        return requests.rps if has_throughput else None
     if not ok:
         return None
     return requests.mean() if threshold.as_percentile is None else requests.percentile(threshold.as_percentile)
@@ -266,8 +288,17 @@ def merge_worst_results(
     merged = [result for result in earlier if result.expression not in latest_expressions]
     for result in latest:
         before = earlier_by_expression.get(result.expression)
-        merged.append(result if before is None else _worse_result(before, result))
+        merged.append(result if before is None else _with_doubts_of(_worse_result(before, result), before, result))
     return tuple(merged)
+
+
+def _with_doubts_of(worse: ThresholdOutcome, *repeats: ThresholdOutcome) -> ThresholdOutcome:
+    with_timeouts = max(filter(None, (repeat.with_timeouts for repeat in repeats)), default=None)
+    return replace(
+        worse,
+        is_lower_bound=any(repeat.is_lower_bound for repeat in repeats),
+        with_timeouts=with_timeouts if worse.state is ThresholdState.PASSED else None,
+    )
 
 
 def _worse_result(before: ThresholdOutcome, latest: ThresholdOutcome) -> ThresholdOutcome:

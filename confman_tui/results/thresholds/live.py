@@ -2,23 +2,16 @@
 
 from __future__ import annotations
 
-from bisect import bisect_left
-from collections import deque
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
-from itertools import accumulate
-from operator import mul
 
 from confman_tui.cluster.downtime.write_window import WriteWindow
-from confman_tui.core.percentiles import nearest_rank
 from confman_tui.elections.election import Election
-from confman_tui.load.metrics.histogram import LatencyCounts
-from confman_tui.load.run_model.sample import OperationSample, SecondSample
-from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState
+from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.results.model import ScenarioResult, ThresholdOutcome, ThresholdState, Unit
+from confman_tui.results.thresholds.bounds import check_value, threshold_result
 from confman_tui.results.thresholds.evaluation import (
     check_against_result,
-    check_value,
-    threshold_result,
     threshold_value,
 )
 from confman_tui.results.thresholds.grammar import Threshold
@@ -27,132 +20,14 @@ from confman_tui.results.thresholds.metrics import (
     MetricFamily,
     NamedRequests,
     Selection,
-    operation_kinds_of,
 )
+from confman_tui.results.thresholds.request_window import WINDOW_TOLERANCE_S, RequestWindow
 from confman_tui.results.thresholds.text import format_threshold_value
 
-WINDOW_TOLERANCE_S = 0.5
-"""How far a window's length may deviate, since samples can end late. Windows ignore samples shorter than this."""
-_BUCKET_BITS = 9
-"""Latencies in µs are shifted right by this many bits to get their bucket, so a bucket is 512 µs wide."""
 SETTLING_TIME_S = 2.0
 """Whole-run averages, percentiles and rates are only checked after this time, once all users have connected."""
 _MONOTONIC_AGGREGATIONS = frozenset({"count", "total", "max", *ELECTION_CAUSES})
 """Aggregations that only grow during a run, so a required minimum may still be reached later."""
-
-
-class RequestWindow:
-    """Request statistics of the last ``window_s`` seconds, or of the whole run if None; shared between thresholds."""
-
-    def __init__(self, selection: Selection, window_s: int | None, thresholds: Iterable[Threshold]) -> None:
-        thresholds = tuple(thresholds)
-        self.ok = 0
-        self.failed = 0
-        self.seconds = 0.0
-        self.filled = window_s is None
-        """Whether the samples span the whole window."""
-        self._selection = selection
-        self._window_s = window_s
-        self._wanted_percentiles = sorted(
-            {threshold.as_percentile for threshold in thresholds if threshold.as_percentile is not None}
-        )
-        self._needs_mean = any(threshold.aggregation == "avg" for threshold in thresholds)
-        self._whole_run_latencies = LatencyCounts()
-        self._window_latencies = _SlidingLatencyCounts()
-        self._samples: deque[SecondSample] = deque()
-        self._latency_count = 0
-        """May be less than `ok`: a locustfile may report requests without a latency."""
-        self._latency_sum_us = 0
-        self._percentiles: dict[float, int] = {}
-
-    def add(self, sample: SecondSample) -> bool:
-        """Add the next sample; return False if it is too short to count in a window."""
-        if self._window_s is None:
-            self._accumulate(sample, 1)
-            self.seconds += sample.end - sample.start
-        elif sample.end - sample.start < WINDOW_TOLERANCE_S:
-            return False
-        else:
-            self._accumulate(sample, 1)
-            self._samples.append(sample)
-            window_start = sample.end - self._window_s
-            while self._samples[0].start < window_start - WINDOW_TOLERANCE_S and len(self._samples) > 1:
-                self._accumulate(self._samples.popleft(), -1)
-            self.seconds = sample.end - self._samples[0].start
-            self.filled = self._samples[0].start <= window_start + WINDOW_TOLERANCE_S
-        self._percentiles = self._compute_percentiles()
-        return True
-
-    def _compute_percentiles(self) -> dict[float, int]:
-        if not (self._latency_count and self._wanted_percentiles):
-            return {}
-        counts = self._whole_run_latencies if self._window_s is None else self._window_latencies
-        return dict(zip(self._wanted_percentiles, counts.nearest_ranks(self._wanted_percentiles), strict=False))
-
-    def _accumulate(self, sample: SecondSample, sign: int) -> None:
-        """Add a sample to the statistics if ``sign`` is 1, or remove it if ``sign`` is -1."""
-        if isinstance(self._selection, NamedRequests):
-            part = OperationSample.merged(self._selection.matching_rows(sample.named))
-        else:
-            part = sample.combined(operation_kinds_of(self._selection))
-        latencies = part.latencies
-        self.ok += sign * part.ok
-        self.failed += sign * part.failed
-        if self._needs_mean or self._wanted_percentiles:
-            self._latency_count += sign * sum(latencies.values())
-        if self._needs_mean:
-            self._latency_sum_us += sign * sum(map(mul, latencies.keys(), latencies.values()))
-        if self._wanted_percentiles:
-            if self._window_s is None:
-                self._whole_run_latencies.add(latencies)
-            else:
-                self._window_latencies.add(latencies, sign)
-
-    def mean(self) -> float | None:
-        """Return the mean latency in µs; None without latencies."""
-        return self._latency_sum_us / self._latency_count if self._latency_count else None
-
-    def percentile(self, percent: float) -> float | None:
-        """Return a latency percentile in µs; None without successes, or if no threshold uses this percentile."""
-        return self._percentiles.get(percent)
-
-
-class _SlidingLatencyCounts:
-    """Latency counts that support removal and exact percentiles. Coarse buckets narrow each percentile's search."""
-
-    def __init__(self) -> None:
-        self._counts: dict[int, int] = {}
-        self._buckets: dict[int, int] = {}
-
-    def add(self, latencies: Mapping[int, int], sign: int = 1) -> None:
-        """Add these request counts, keyed by latency in µs, if ``sign`` is 1; remove them if ``sign`` is -1."""
-        # inlined, since this loop delays the load of this process
-        counts = self._counts
-        buckets = self._buckets
-        for latency_us, count in latencies.items():
-            bucket = latency_us >> _BUCKET_BITS
-            buckets[bucket] = buckets.get(bucket, 0) + sign * count
-            if left := counts.get(latency_us, 0) + sign * count:
-                counts[latency_us] = left
-            else:
-                del counts[latency_us]
-
-    def nearest_ranks(self, percents: Sequence[float]) -> list[int]:
-        """Return the latency in µs at each percentile, by the nearest-rank method."""
-        buckets = sorted(self._buckets)
-        cumulative_counts = list(accumulate(map(self._buckets.__getitem__, buckets)))
-        found = []
-        for percent in percents:
-            rank = nearest_rank(percent, cumulative_counts[-1])
-            # Find the bucket that holds this rank, and then walk through it microsecond by microsecond.
-            position = bisect_left(cumulative_counts, rank)
-            latency_us = buckets[position] << _BUCKET_BITS
-            if position > 0:
-                rank -= cumulative_counts[position - 1]
-            while (rank := rank - self._counts.get(latency_us, 0)) > 0:
-                latency_us += 1
-            found.append(latency_us)
-        return found
 
 
 @dataclass(slots=True)
@@ -202,6 +77,16 @@ class _ThresholdTracker:
     aborted: ThresholdOutcome | None = None
     """The result at the moment when the threshold aborted the run."""
     has_failed: bool = False
+    with_timeouts: float | None = None
+    """The highest latency that would have failed if the requests that timed out counted."""
+
+    def check_timeouts(self) -> None:
+        threshold = self.threshold
+        if self.requests is None or threshold.measured_in is not Unit.MICROSECONDS:
+            return
+        latency_us = self.requests.latency_with_timeouts(threshold.as_percentile)
+        if latency_us is not None and latency_us >= threshold.limit and not threshold.passes(latency_us):
+            self.with_timeouts = max(self.with_timeouts or 0.0, latency_us)
 
 
 class LiveThresholds:
@@ -209,7 +94,8 @@ class LiveThresholds:
 
     def __init__(self, thresholds: Sequence[Threshold]) -> None:
         self._seconds = 0.0
-        """Seconds of the run so far, without the warm-up."""
+        """Seconds of the measured window so far."""
+        self._is_last_window_unchecked = False
         self._max_send_delay_s = 0.0
         self._longest_client_stall_s = 0.0
         by_window: dict[tuple[Selection, int | None], list[Threshold]] = {}
@@ -234,16 +120,21 @@ class LiveThresholds:
         durations of write downtime so far in seconds, including an ongoing one."""
         if sample.warmup:
             return ()
-        self._seconds += sample.end - sample.start
+        self._seconds += sample.load_s
         self._max_send_delay_s = max(self._max_send_delay_s, sample.schedule_lag_s)
         self._longest_client_stall_s = max(self._longest_client_stall_s, sample.client_stall_s or 0.0)
-        has_advanced = {key: window.add(sample) for key, window in self._request_windows.items()}
+        for window in self._request_windows.values():
+            window.add(sample)
+        moves_windows = sample.load_s >= WINDOW_TOLERANCE_S
+        is_complete = moves_windows and sample.stopped_at is None  # the last window waits for all of its requests
+        if moves_windows or sample.ok or sample.failures:
+            self._is_last_window_unchecked = not is_complete
         newly_failed = []
         for tracker in self._trackers:
             threshold = tracker.threshold
             if threshold.window_s is None:
                 tracker.latest_result = self._check_whole_run(tracker, sample, outages, elections)
-            elif has_advanced[threshold.definition.selection, threshold.window_s]:
+            elif is_complete:
                 tracker.latest_result = self._check_window(tracker)
             if tracker.latest_result.state is ThresholdState.FAILED and not tracker.has_failed:
                 tracker.has_failed = True
@@ -261,6 +152,12 @@ class LiveThresholds:
         return None
 
     def final_results(self, result: ScenarioResult) -> tuple[ThresholdOutcome, ...]:
+        for tracker in self._trackers:
+            if tracker.threshold.window_s is None:
+                tracker.check_timeouts()
+            elif self._is_last_window_unchecked:
+                self._check_window(tracker)
+        self._is_last_window_unchecked = False
         return tuple(self._final_result(tracker, result) for tracker in self._trackers)
 
     # -- one threshold
@@ -275,7 +172,9 @@ class LiveThresholds:
         else:
             final = self._final_windowed_result(tracker)
         if tracker.aborted is None:
-            return final
+            return (
+                replace(final, with_timeouts=tracker.with_timeouts) if final.state is ThresholdState.PASSED else final
+            )
         if final.state is ThresholdState.FAILED:
             return replace(final, aborted=True)
         # A threshold that ended the run stays failed, whatever the last requests do to its value.
@@ -289,6 +188,7 @@ class LiveThresholds:
             return threshold_result(threshold, ThresholdState.PENDING)
         value = threshold_value(threshold, window)
         tracker.windows.add(threshold, value, self._seconds)
+        tracker.check_timeouts()
         if tracker.windows.failed:
             why = tracker.windows.failure_text
             if value is not None:
@@ -339,13 +239,16 @@ class LiveThresholds:
 def downtime_durations(
     closed: Sequence[WriteWindow], open_window: WriteWindow | None, began: float, ended: float, now: float
 ) -> list[float]:
-    """Return the length in seconds of each write downtime that overlaps the run, which lasted from ``began`` to
+    """Return the length in seconds of each write downtime that overlaps the load, which lasts from ``began`` to
     ``ended``. ``closed`` are the finished downtimes; ``open_window`` is an ongoing downtime, counted until ``now``."""
     lengths = [
         downtime.seconds
         for downtime in closed
-        if downtime.end is not None and downtime.end > began and downtime.start < ended and downtime.seconds is not None
+        if downtime.end is not None
+        and downtime.end > began
+        and downtime.began_under_load(ended)
+        and downtime.seconds is not None
     ]
-    if open_window is not None and open_window.start < ended:
+    if open_window is not None and open_window.began_under_load(ended):
         lengths.append(max(0.0, now - open_window.start - open_window.uncertainty_s))
     return lengths

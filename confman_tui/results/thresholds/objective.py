@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 
-from confman_tui.core.errors import Bottleneck, UsageError
+from confman_tui.core.errors import Bottleneck, Reason, UsageError
 from confman_tui.load.metrics.bottleneck import CPU_LIMIT, HIGH_CPU_WAIT, LOWER_RATE, REMEDIES, GeneratorStrain
 from confman_tui.results.capacity import Trial, TrialOutcome
-from confman_tui.results.model import ScenarioResult, Unit
+from confman_tui.results.model import ScenarioResult, ThresholdState, Unit
 from confman_tui.results.thresholds.evaluation import check_against_result
 from confman_tui.results.thresholds.grammar import Threshold, parse
 from confman_tui.results.thresholds.metrics import MetricFamily, operation_kinds_of
@@ -85,6 +85,8 @@ class CapacityObjective:
             if one.failed
         ]
         if not (failed or behind):
+            if any(threshold.state is ThresholdState.INCONCLUSIVE for threshold in result.thresholds):
+                return Trial(rate, TrialOutcome.VOID, Reason.THRESHOLD_INCONCLUSIVE.value)
             return Trial(rate, TrialOutcome.SUSTAINED)
         if rate * idle_s > _MAX_BUSY_CONNECTIONS_SHARE * result.users and idle_s < self.latency_limit_s:
             return Trial(
@@ -123,7 +125,7 @@ def fell_behind(result: ScenarioResult, step_s: float, idle_s: float) -> bool:
     queued_s = result.duration_s - step_s - idle_s + outcome.not_started / (result.rate or 1)
     # A growing queue delays the median by half its final length; a hiccup at the end does not.
     growing = (outcome.p50_us or 0) / 1e6 - idle_s > slack_s / 2
-    return (queued_s > slack_s and growing) or outcome.not_started > MAX_BACKLOG_SHARE * outcome.requests
+    return (queued_s > slack_s and growing) or outcome.unserved > MAX_BACKLOG_SHARE * outcome.requests
 
 
 def _generator_was_busy(result: ScenarioResult) -> bool:

@@ -11,12 +11,14 @@ THRESHOLD_GLYPHS = {
     ThresholdState.PASSED: "✔",
     ThresholdState.FAILED: "✖",
     ThresholdState.UNKNOWN: "✖",
+    ThresholdState.INCONCLUSIVE: "?",
     ThresholdState.PENDING: "…",
 }
 STATE_LABELS = {
     ThresholdState.PASSED: "passed",
     ThresholdState.FAILED: "failed",
     ThresholdState.UNKNOWN: "unknown",
+    ThresholdState.INCONCLUSIVE: "inconclusive",
     ThresholdState.PENDING: "not yet",
 }
 _MAX_SIGNIFICANT_DIGITS = 9
@@ -55,10 +57,19 @@ def _significant_digits_text(value: float, digits: int) -> str:
     return text.rstrip("0").rstrip(".") if "." in text and before else text
 
 
+def threshold_glyph(threshold: ThresholdOutcome) -> str:
+    return THRESHOLD_GLYPHS[threshold.state] if threshold.with_timeouts is None else "▲"
+
+
 def current_value_text(threshold: ThresholdOutcome) -> str:
     if threshold.value is None:
         return STATE_LABELS[threshold.state]
     text = format_threshold_value(threshold.value, threshold.unit, threshold.limit)
+    if threshold.is_lower_bound:
+        return f"≥ {text}"
+    if threshold.with_timeouts is not None:
+        with_timeouts = format_threshold_value(threshold.with_timeouts, threshold.unit, threshold.limit)
+        return f"{text}, but ≥ {with_timeouts} with the requests that timed out"
     return f"not yet ({text})" if threshold.state is ThresholdState.PENDING else text
 
 
@@ -69,9 +80,13 @@ def threshold_state_text(threshold: ThresholdOutcome) -> str:
 
 def threshold_failure_text(threshold: ThresholdOutcome) -> str:
     name = one_line(threshold.expression)
-    if threshold.state is ThresholdState.UNKNOWN:
-        return f"threshold {name} is unknown: {one_line(threshold.why)}"
+    if threshold.state is ThresholdState.UNKNOWN or (threshold.is_in_doubt and threshold.value is None):
+        return f"threshold {name} is {STATE_LABELS[threshold.state]}: {one_line(threshold.why)}"
     why = f", {one_line(threshold.why)}" if threshold.why else ""
+    if threshold.state is ThresholdState.INCONCLUSIVE:
+        return f"threshold {name} is inconclusive: {current_value_text(threshold)}{why}"
+    if threshold.with_timeouts is not None:
+        return f"threshold {name} passed at {current_value_text(threshold)}"
     ended = ", and ended the run" if threshold.aborted else ""
     return f"threshold {name} failed: {current_value_text(threshold)}{why}{ended}"
 
@@ -82,7 +97,7 @@ def pass_fail_count_text(thresholds: Sequence[ThresholdOutcome]) -> str:
     whole = len(thresholds)
     many = "thresholds" if whole > 1 else "threshold"
     parts = []
-    for state in (ThresholdState.FAILED, ThresholdState.UNKNOWN):
+    for state in (ThresholdState.FAILED, ThresholdState.UNKNOWN, ThresholdState.INCONCLUSIVE):
         number = sum(threshold.state is state for threshold in thresholds)
         if number:
             parts.append(

@@ -142,7 +142,11 @@ def _outage_statement(outage: Outage) -> Statement:
 
 
 def _is_in_run(outage: Outage, run: ScenarioResult) -> bool:
-    return outage.start < run.outcome.ended and run.outcome.first_request_at(run.warmup_s) < outage.latest_end
+    """Return whether the outage is the run's, or only its wait for the last responses."""
+    outcome = run.outcome
+    if outage.start >= outcome.stopped_at:
+        return outage.start < outcome.ended and not outage.outlasts(outcome.ended)
+    return outcome.first_request_at(run.warmup_s) < outage.latest_end
 
 
 def _election_statement(election: Election, new_leader: str) -> Statement:

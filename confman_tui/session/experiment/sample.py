@@ -14,7 +14,7 @@ from confman_tui.history.finding import Finding
 from confman_tui.results.comparison.disturbances import had_unplanned_incident
 from confman_tui.results.comparison.experiment_model import Experiment, Measurement
 from confman_tui.results.comparison.metrics import MetricValues, latest_run_sample
-from confman_tui.results.metrics import BY_NAME
+from confman_tui.results.metrics import BY_NAME, lower_bounds_in
 from confman_tui.results.model import DrillEnded, ScenarioResult
 from confman_tui.results.reasons.own_findings import troubles_of
 from confman_tui.results.statistics.drill_rounds import round_metrics
@@ -92,8 +92,14 @@ class SampleTaker(FreshRun):
 
     def measurements(self, *, is_valid: bool = True) -> tuple[Measurement, ...]:
         """Return each load's run; without values after a crash, or if the caller knows that they are not valid."""
+        lower_bounds = {run.run_id: lower_bounds_in(run) for run in self.session.result.runs}
         return tuple(
-            Measurement(load, run_id, _compared_values(values) if is_valid and not self.crashes else {})
+            Measurement(
+                load,
+                run_id,
+                _compared_values(values) if is_valid and not self.crashes else {},
+                lower_bounds.get(run_id, ()),
+            )
             for load, run_id, values in self._values_by_run()
         )
 

@@ -46,11 +46,12 @@ class ThresholdMonitor:
             self._warmup_ended_at = sample.start
         downtime = self._monitor.downtime
         ended = downtime.ended_since(self._warmup_ended_at)
-        downtimes_s = downtime_durations(ended, downtime.ongoing, self._warmup_ended_at, sample.end, sample.end)
+        load_until = sample.stopped_at or sample.end
+        downtimes_s = downtime_durations(ended, downtime.ongoing, self._warmup_ended_at, load_until, sample.end)
         broken = live.add_sample(sample, downtimes_s, elections)
         if broken or live.current_results != self._last_reported_results:
             self._emit_state(live, broken)
-        if running and (ends := live.take_aborting_result()) is not None:
+        if running and sample.stopped_at is None and (ends := live.take_aborting_result()) is not None:
             self.abort_reason = threshold_failure_text(ends)
             self._emit(PhaseChanged(Phase.STOPPING, self._clock(), self.abort_reason))
             self._engine.stop_run()

@@ -12,7 +12,7 @@ from statistics import median
 
 from confman_tui.clients.errors import RETRYABLE, ThrottledError
 from confman_tui.clients.leader_requests import StoppedError, unless_stopped
-from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_WORKER_FAILED, Bottleneck, ConfmanTuiError
+from confman_tui.core.errors import EXIT_DATA_LOSS, EXIT_WORKER_FAILED, Bottleneck, ConfmanTuiError, Reason
 from confman_tui.results.capacity import MAX_TRIALS, MAX_TRIALS_WITH_ELECTION, RESOLUTION, Capacity, TrialOutcome
 from confman_tui.results.model import RunSeries, ScenarioResult, SeriesKind, SeriesPoint, ThresholdState
 from confman_tui.results.shown_names import NodeNames
@@ -25,7 +25,7 @@ from confman_tui.session.events import Level, SeriesStepEnded
 from confman_tui.session.running.planning import SeriesStep, plan_for, planned_writes
 from confman_tui.session.running.preflight import preflight
 from confman_tui.session.running.runs import run_scenario
-from confman_tui.session.running.seeding import reset_to_seeded, seed_if_needed
+from confman_tui.session.running.seeding import reseed_if_payload_changed, reset_to_seeded, seed_if_needed
 from confman_tui.session.running.series import SeriesSaver, step_file_stem
 from confman_tui.session.saving.run_saver import manifest_fields_of_plan
 from confman_tui.session.session import Session
@@ -89,6 +89,7 @@ class _CapacitySearch:
         trials = [replace(first, users=last.users)] * ceil(2 / MAX_FREE_QUOTA_SHARE)
         await preflight(session, trials, scheduled=False, heaviest=last)
         await seed_if_needed(session)
+        await reseed_if_payload_changed(session, self._scenario.workload)
         if not session.stopping():
             space = await session.cluster.dataset.quota.fetch()
             self._quota_left_to_others_bytes = (1 - MAX_FREE_QUOTA_SHARE) * (space.free_bytes or 0)
@@ -274,7 +275,8 @@ def _round_to_3_digits(rate: float) -> int:
 
 def _reason_to_end_search(result: ScenarioResult, capacity: Capacity) -> str:
     for reason in verdict_of(result).reasons:
-        if reason.code in (EXIT_DATA_LOSS, EXIT_WORKER_FAILED):
+        is_undecided = reason.code and reason.word == Reason.THRESHOLD_INCONCLUSIVE
+        if is_undecided or reason.code in (EXIT_DATA_LOSS, EXIT_WORKER_FAILED):
             return finding_text(reason.finding, NodeNames(result.node_names))
     if sum(one.outcome is TrialOutcome.ELECTION for one in capacity.trials) >= MAX_TRIALS_WITH_ELECTION:
         return f"the search ended after {MAX_TRIALS_WITH_ELECTION} elections"

@@ -24,7 +24,6 @@ from confman_tui.checks.run_history import RunHistory
 from confman_tui.cluster.downtime.part_lists import fitted
 from confman_tui.cluster.restarts.detector import EVIDENCE_WAIT_S
 from confman_tui.cluster.unobserved import Blindness
-from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.faults.report import late_recoveries_finding
 from confman_tui.history.finding import Finding, FindingStatus
 from confman_tui.history.log import OperationLog
@@ -46,6 +45,7 @@ from confman_tui.session.running.read_back.claim_check import ClaimCheck
 from confman_tui.session.running.read_back.sources import RunReadBack
 from confman_tui.session.running.seeded_keys import seeds_to_read_back
 from confman_tui.session.running.write_check import read_counters_back, verify_run
+from confman_tui.session.saving.run_nodes import written_bytes_of
 from confman_tui.session.saving.run_recorder import ScenarioRun
 from confman_tui.session.session import Session
 from confman_tui.session.watch.unlisted_members import UnlistedMembers
@@ -53,8 +53,8 @@ from confman_tui.settings.tiers import PROBE_NAMESPACE
 from confman_tui.storage.files.history_file import save_history, truncation_finding
 from confman_tui.storage.files.output_folder import ResultsError, reporting_errors
 
-_LATE_ACK_S = 0.5
-"""Writes that resume this soon after the load's end did so with its last requests."""
+_TERM_WAIT_S = 2.0
+"""How long to wait, after a time without polls, for the term that tells whether that time hid an election."""
 
 
 async def verify_and_build_result(
@@ -97,7 +97,7 @@ async def verify_and_build_result(
     if not (run.faults.cycles or cluster.incidents.fault_tracker.log.unrecovered()):
         members += gray_failures(run.timeline.watched.health)
     await _wait_for_evidence_of_restart(session)
-    cluster.monitor.conclude_observation()
+    await _conclude_observation(session)
     await run.record_downtime(session.stops.verification)
     of_cluster = filter(None, _cluster_findings(run, started, outcome.ended, session.clock(), members))
     findings += map(as_of_run_end, of_cluster)
@@ -124,6 +124,7 @@ async def verify_and_build_result(
         verification,
         cluster.dataset.registry_files,
         reads_verdict=reads,
+        written_bytes=written_bytes_of(run.plan, outcome, log, verification),
         planned_stop=open_ended and not session.stops.activity.is_set(),
         # quitting the dashboard stops a run as its key does
         interrupted=session.stops.exiting.is_set() and not session.interactive,
@@ -152,6 +153,14 @@ async def _wait_for_evidence_of_restart(session: Session) -> None:
             lambda view: not restarts.is_undecided or not view.responding or session.stops.verification.is_set(),
             EVIDENCE_WAIT_S,
         )
+
+
+async def _conclude_observation(session: Session) -> None:
+    monitor = session.cluster.monitor
+    monitor.conclude_observation()
+    terms = monitor.observation.missed_terms
+    with session.final_checks.bounded_step():
+        await monitor.wait_for(lambda view: not terms.awaits_term or session.stops.verification.is_set(), _TERM_WAIT_S)
 
 
 async def _save_history(session: Session, run: ScenarioRun, history: RunHistory) -> list[Finding]:
@@ -220,12 +229,7 @@ def _cluster_findings(
     run: ScenarioRun, started: float, ended: float, now: float, members: list[Statement]
 ) -> list[Finding | None]:
     """Return the findings that come from monitoring the cluster rather than from the operations."""
-    # If our own faults took every node away, we know what the cluster did meanwhile.
-    gaps = [
-        one
-        for one in run.timeline.unobserved(started, ended)
-        if one.cause is not Blindness.UNREACHABLE or not run.faults.took_all_nodes_by(one.start + MIN_UNOBSERVED_S)
-    ]
+    gaps = run.unobserved_between(started, ended)
     run.timeline.extend_to(now)
     end_state = _end_state_finding(run, ended, members)
     absences = unexplained_absences(run.timeline, started, now, run.faults.periods_affecting)
@@ -247,12 +251,8 @@ def _long_outage_finding(run: ScenarioRun, ended: float, usual_election_s: float
     """Check the downtime that ended during the load, except where a capacity search has overloaded the leader."""
     if run.has_made_no_progress:
         return None
-    outages = [outage for outage in run.outages if not (_outlasts_load(outage, ended) or _is_overload(run, outage))]
+    outages = [outage for outage in run.outages if not (outage.outlasts(ended) or _is_overload(run, outage))]
     return long_outage_finding(run.timeline, outages, run.faults.periods(), usual_election_s)
-
-
-def _outlasts_load(outage: Outage, ended: float) -> bool:
-    return outage.lasting or outage.latest_end > ended + _LATE_ACK_S
 
 
 def _is_overload(run: ScenarioRun, outage: Outage) -> bool:
@@ -262,7 +262,7 @@ def _is_overload(run: ScenarioRun, outage: Outage) -> bool:
 
 def _end_state_finding(run: ScenarioRun, ended: float, members: list[Statement]) -> Finding | None:
     down = run.faults.unexplained_down_nodes()
-    last = next((outage for outage in run.outages if _outlasts_load(outage, ended)), None)
+    last = next((outage for outage in run.outages if outage.outlasts(ended)), None)
     if last is None:
         return end_state_finding(down, 0.0, members, unresponsive=run.faults.unresponsive_nodes)
     unpolled = [one for one in run.timeline.unobserved(last.start, ended) if one.cause is Blindness.NOT_POLLED]

@@ -32,8 +32,8 @@ class RunFailures:
             since = sample.start - sample.longest_failure_s
             self.of_locustfile.append(FailedRequests(since, sample.end, sample.failures, sample.error_texts))
         if not sample.warmup:
-            self.longest_s = max(self.longest_s, sample.longest_failure_s)
-            self._record_failures_of_cluster(sample)
+            self.longest_s = max(self.longest_s, sample.measured.longest_failure_s)
+            self._record_failures_of_cluster(sample.measured)
         self._oldest_in_flight_s = sample.oldest_in_flight_s
 
     def _record_failures_of_cluster(self, sample: SecondSample) -> None:

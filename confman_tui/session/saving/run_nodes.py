@@ -2,17 +2,24 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Collection
 from pathlib import Path
 
 from confman_tui.cluster.node_logs import BoundedLog, NodeLogLine
 from confman_tui.cluster.node_usage import NodeResources, NodeUsage, UsageTotals
+from confman_tui.history.log import OperationLog
+from confman_tui.history.operation import Kind
+from confman_tui.history.write_outcome import WriteOutcome
+from confman_tui.history.write_verdict import Verification
 from confman_tui.load.run_model.outcome import RunOutcome
 from confman_tui.load.run_model.plan import RunPlan
 from confman_tui.results.shown_names import NO_NAMES, NodeNames
 from confman_tui.session.events import NodesSampled
 from confman_tui.settings.workload import OperationKind
 from confman_tui.storage.files.node_log_file import MAX_NODE_LOG_CHARS, save_node_log
+
+_MAX_UNCERTAIN_SHARE_OF_WRITES = 0.1
 
 
 class RunNodes:
@@ -55,9 +62,33 @@ class RunNodes:
             )
 
 
-def written_bytes_of(plan: RunPlan, outcome: RunOutcome) -> int | None:
-    """Return the bytes of the values that the load wrote; None for a locustfile, whose values are not known."""
+def written_bytes_of(
+    plan: RunPlan, outcome: RunOutcome, log: OperationLog, verification: Verification | None
+) -> int | None:
+    """Return the bytes of the values that the load wrote, also by indeterminate writes that were applied. Return None
+    if too many of those remain uncertain, and for a locustfile, whose values are not known."""
     if plan.workload.locustfile:
         return None
-    writes = (OperationKind.PUT, OperationKind.OVERWRITE)
-    return plan.value_bytes * sum(part.ok for kind, part in outcome.operations.items() if kind in writes)
+    kinds = (OperationKind.PUT, OperationKind.OVERWRITE)
+    written = sum(part.ok for kind, part in outcome.operations.items() if kind in kinds)
+    namespaces = {*plan.namespaces, *(plan.key_space.namespaces if plan.key_space else ())}
+    indeterminate = Counter(
+        write.kind
+        for namespace in namespaces
+        for write in log.writes(namespace, WriteOutcome.UNKNOWN)
+        if write.start >= outcome.started
+    )
+    lowest, highest = _applied_puts(indeterminate[Kind.PUT], verification)
+    written += lowest
+    uncertain = highest - lowest + indeterminate[Kind.OVERWRITE]  # the read-back sees only a key's last value
+    return plan.value_bytes * written if uncertain <= _MAX_UNCERTAIN_SHARE_OF_WRITES * written else None
+
+
+def _applied_puts(indeterminate: int, verification: Verification | None) -> tuple[int, int]:
+    """Return the (lowest, highest) number of the load's indeterminate puts that were applied. The read-back counts them
+    together with others, such as the probe's."""
+    if verification is None or not verification.conclusive:
+        return 0, indeterminate
+    not_found = verification.unknown - verification.recovered
+    unchecked = max(0, verification.acknowledged + verification.unknown - verification.checked)
+    return max(0, indeterminate - not_found), min(indeterminate, verification.recovered + unchecked)

@@ -14,9 +14,11 @@ from confman_tui.checks.reads.analysis import ReadsVerdict
 from confman_tui.checks.reads.availability import Basis, NodeAvailability, ReadAvailability
 from confman_tui.cluster.polling_mode import MonitoringLoad
 from confman_tui.cluster.states import ClusterView
+from confman_tui.cluster.unobserved import Blindness, Unobserved
 from confman_tui.core.clock import Clock
 from confman_tui.core.errors import Reason
 from confman_tui.core.event_loop import threadsafe
+from confman_tui.core.silence import MIN_UNOBSERVED_S
 from confman_tui.elections.record.limits import with_run_limit
 from confman_tui.faults.node_recovery import NodeRecovery
 from confman_tui.history.finding import Finding
@@ -59,8 +61,9 @@ from confman_tui.session.saving.quota_guard import QuotaGuard
 from confman_tui.session.saving.run_failures import RunFailures
 from confman_tui.session.saving.run_faults import RunFaults
 from confman_tui.session.saving.run_files import RunFiles
+from confman_tui.session.saving.run_gaps import with_what_gaps_can_hide
 from confman_tui.session.saving.run_load import RunLoad
-from confman_tui.session.saving.run_nodes import RunNodes, written_bytes_of
+from confman_tui.session.saving.run_nodes import RunNodes
 from confman_tui.session.saving.timeline_row import NextTimelineRow
 from confman_tui.settings import Settings
 from confman_tui.settings.faults.kinds import ALL_FAULTS
@@ -190,7 +193,16 @@ class ScenarioRun:
         assert self.outcome is not None
         began = self.outcome.first_request_at(self.plan.warmup_s)
         windows = await self._monitor.final_downtime(began, stop)
-        self.outages = self.timeline.outages_of(windows, began, self.outcome.ended, self.outcome.ended)
+        under_load = [window for window in windows if window.began_under_load(self.outcome.stopped_at)]
+        self.outages = self.timeline.outages_of(under_load, began, self.outcome.ended, self.outcome.ended)
+
+    def unobserved_between(self, start: float, end: float) -> list[Unobserved]:
+        """Leave out the time in which our own faults took every node away: we know what the cluster did then."""
+        return [
+            gap
+            for gap in self.timeline.unobserved(start, end)
+            if gap.cause is not Blindness.UNREACHABLE or not self.faults.took_all_nodes_by(gap.start + MIN_UNOBSERVED_S)
+        ]
 
     def _read_availability_by_node(self, outcome: RunOutcome, *, from_read_check: bool) -> tuple[NodeAvailability, ...]:
         failed = {totals.node: totals.reads_failed for totals in outcome.by_node}
@@ -303,6 +315,7 @@ class ScenarioRun:
         registry: tuple[str, ...],
         *,
         reads_verdict: ReadsVerdict | None = None,
+        written_bytes: int | None = None,
         planned_stop: bool = False,
         interrupted: bool = False,
     ) -> ScenarioResult:
@@ -347,7 +360,7 @@ class ScenarioRun:
             note=run_note(outcome, aborted, trend),
             faults=self.faults.as_results(began),
             fault_schedule=format_schedule(self.faults.schedule),
-            written_bytes=written_bytes_of(self.plan, outcome),
+            written_bytes=written_bytes,
             strict=self.settings.strict,
             is_trial=self.is_trial,
             trend=trend,
@@ -356,6 +369,13 @@ class ScenarioRun:
             caveat=self._quota_stop_reason,
         )
         result = self._with_facts_of_cluster(result, began)
+        result = with_what_gaps_can_hide(
+            result,
+            self.unobserved_between(began, outcome.ended),
+            self.timeline,
+            self._monitor.observation.missed_terms,
+            self._cluster.incidents.current_election(),
+        )
         return replace(result, thresholds=self._thresholds.final_results(result))
 
     def _trend_unless_disturbed(self, outcome: RunOutcome) -> Trend | None:

@@ -8,14 +8,16 @@ from dataclasses import replace
 from typing import Any
 
 from confman_tui.cluster.health.model import Problem
-from confman_tui.core.errors import EXIT_NO_CLUSTER, EXIT_THRESHOLD, Reason, UsageError
+from confman_tui.core.errors import EXIT_NO_CLUSTER, Reason, UsageError
 from confman_tui.history.finding import Finding
 from confman_tui.presentation.building.saved import watch_page
 from confman_tui.presentation.page import ResultPage
 from confman_tui.results.command import WatchResult
+from confman_tui.results.lower_bounds import NOT_ALWAYS_OBSERVED
 from confman_tui.results.model import ThresholdState
-from confman_tui.results.reasons.own_findings import threshold_statement
-from confman_tui.results.thresholds.evaluation import check_value, election_value
+from confman_tui.results.reasons.own_findings import threshold_finding
+from confman_tui.results.thresholds.bounds import threshold_result
+from confman_tui.results.thresholds.evaluation import check_elections
 from confman_tui.results.thresholds.selection import thresholds_for_watch
 from confman_tui.results.timeline.run_timeline import RunTimeline
 from confman_tui.results.verdict import Verdict, reasons_of, verdict_of_reasons
@@ -90,14 +92,19 @@ class WatchSession(Session):
         elif view.leader is None and (thresholds_for_watch(self.settings) or not self.watched.leader_ever_seen):
             yield self._missing_leader_finding()
         elections = self.cluster.incidents.elections
+        seen_at = [election.origin for election in elections if not election.stalled]
+        gaps = self.watched.unobserved.of_cluster()
+        missed = self.cluster.monitor.observation.missed_terms.missed_elections(gaps, seen_at)
         for threshold in thresholds_for_watch(self.settings):
-            value = election_value(threshold, elections)
-            if value is None and not elections:
-                continue  # none of them took too long
-            result = check_value(threshold, value, "no election showed this step")
-            if result.state is not ThresholdState.PASSED:
-                finding = Finding.of_statement(EXIT_THRESHOLD, threshold_statement(result))
-                yield replace(finding, brief=Reason.THRESHOLD_FAILED)  # a watch saves this word without data too
+            result = check_elections(threshold, elections, missed)
+            if result.value is None and not elections:  # none that was seen took too long
+                if missed == 0:
+                    continue
+                result = threshold_result(threshold, ThresholdState.INCONCLUSIVE, why=NOT_ALWAYS_OBSERVED)
+            if result.failed:  # a watch saves this word without data too
+                yield replace(threshold_finding(result), brief=Reason.THRESHOLD_FAILED)
+            elif result.is_in_doubt:
+                yield threshold_finding(result)
 
     def _missing_leader_finding(self) -> Finding:
         monitor = self.cluster.monitor

@@ -20,7 +20,7 @@ from confman_tui.load.run_model.failure_causes import SAVED_CAUSE_TEXT, Cause, S
 from confman_tui.load.run_model.outcome import NodeOutcome, OperationOutcome
 from confman_tui.results.findings import findings_of
 from confman_tui.results.formatting import from_iso, iso, rounded
-from confman_tui.results.metrics import values_in
+from confman_tui.results.metrics import lower_bounds_in, values_in
 from confman_tui.results.model import DrillEnded, NodeMetrics, RunSeries, ScenarioResult
 from confman_tui.results.reasons.own_findings import troubles_of
 from confman_tui.results.shown_names import NodeNames
@@ -58,6 +58,7 @@ def scenario_document(result: ScenarioResult) -> dict[str, Any]:
             {"after_s": rounded(change.after_s, 3), "users": change.users} for change in result.user_changes
         ],
         "duration_s": rounded(result.duration_s, 3),
+        **copied_fields(outcome, "window_s", "final_wait_s", "ok_from_warmup", "hung_requests"),
         "entries_before": result.entries_before if result.entries_before >= 0 else None,
         **copied_fields(outcome, "requests", "failures"),
         "failures_by_cause": {str(cause): outcome.failures_by_cause.get(cause, 0) for cause in Cause},
@@ -105,6 +106,9 @@ def _disruptions_document(result: ScenarioResult) -> dict[str, Any]:
     return {
         "client_stall_s": result.stall and result.stall.seconds,
         "stalled_users": result.stall.users if result.stall else 0,
+        "stall_unfinished": result.outcome.stall_unfinished,
+        **copied_fields(result, "missed_elections", "unobserved_writes_s"),
+        "lower_bounds": list(lower_bounds_in(result)),
         "faults": to_json(result.faults, 3),
         "elections": [election_document(election, names=NodeNames(result.node_names)) for election in result.elections],
         "election_causes": to_json(cause_counts(result.elections)),
@@ -120,8 +124,8 @@ def _request_breakdown_document(result: ScenarioResult) -> dict[str, Any]:
     """Serialize the requests by operation, by a locustfile's request name, by node and by member."""
     outcome = result.outcome
     return {
-        "read_rps": _requests_per_second(outcome.reads_ok, result),
-        "write_rps": _requests_per_second(outcome.writes_ok, result),
+        "read_rps": rounded(outcome.read_rps, 3),
+        "write_rps": rounded(outcome.write_rps, 3),
         "operations": _operations_document(result, outcome.operations.items()),
         "named_requests": [
             {"name": name, **part} for name, part in _operations_document(result, outcome.named.items()).items()
@@ -183,18 +187,13 @@ def verdict_and_findings_document(result: ScenarioResult | DrillEnded | RunSerie
     return {**verdict_document(verdict_of(result)), "findings": findings_document(findings_of(result))}
 
 
-def _requests_per_second(count: int, result: ScenarioResult) -> float | None:
-    seconds = result.outcome.ended - result.outcome.started
-    return rounded(count / seconds, 3) if seconds > 0 else 0.0
-
-
 def _operations_document(
     result: ScenarioResult, outcomes_by_name: Iterable[tuple[str, OperationOutcome]]
 ) -> dict[str, dict[str, Any]]:
     return {
         str(kind): {
             "requests": part.requests,
-            "rps": _requests_per_second(part.ok, result),
+            "rps": rounded(result.outcome.rps_of(part), 3),
             **{name: value for name, value in to_json(part).items() if name not in ("ok", "histogram")},
         }
         for kind, part in outcomes_by_name
@@ -206,7 +205,8 @@ def _node_document(node: NodeOutcome, result: ScenarioResult) -> dict[str, Any]:
     return {
         **copied_fields(node, "requests", "failed", "reads", "writes", "reads_failed", "writes_failed", "p50_us"),
         "p99_us": node.p99_us,
-        "rps": _requests_per_second(node.ok, result),
+        "rps": rounded(result.outcome.rps_of(node), 3),
+        "backlog": node.backlog,
     }
 
 
@@ -368,7 +368,8 @@ def _causes_of_old_error_texts(texts: Iterable[str]) -> dict[str, Cause]:
 
 def _with_caveat_of_old_note(result: ScenarioResult) -> ScenarioResult:
     """Take the note as the caveat if it says more than the findings; releases up to 0.6.0 saved no caveat."""
-    says_more = not result.aborted and result.note != run_note(result.outcome, "", result.trend)
+    note = re.sub(r" as the run's own [\d,]+ keys piled up; [^;]*", "", result.note)
+    says_more = not result.aborted and note != run_note(result.outcome, "", result.trend)
     return replace(result, caveat=result.note) if says_more else result
 
 

@@ -120,7 +120,7 @@ class NodeValues:
             outcome = row.result.outcome
             if served := next((served for served in outcome.by_node if served.node == self._node), None):
                 yield self._cell("whole run", row.name)
-                yield self._cell("req/s", numbers.rate(served.ok / max(outcome.ended - outcome.started, 1e-9)))
+                yield self._cell("req/s", numbers.rate(outcome.rps_of(served)))
                 yield from self._latency_and_failures(served.p50_us, served.p99_us, served.failed)
 
     def _latency_and_failures(self, p50_us: int | None, p99_us: int | None, failed: int) -> Iterator[NamedValue]:

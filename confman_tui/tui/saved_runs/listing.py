@@ -10,6 +10,7 @@ from functools import partial
 
 from rich.cells import cell_len
 
+from confman_tui.checks.client_stall import ClientStall
 from confman_tui.core.errors import Reason
 from confman_tui.core.text import numbers
 from confman_tui.core.text.numbers import counted
@@ -295,7 +296,7 @@ def details_line(row: RunRow) -> str:
     if metrics.longest_without_writes_s is not None:
         pieces.append(f"{metric_text(run, 'downtime')} write downtime")
     if metrics.client_stall_s is not None:
-        pieces.append(f"client stall {metrics.client_stall_s:.2f} s")
+        pieces.append(str(ClientStall(metrics.client_stall_s, 0, "client_stall_s" in metrics.lower_bounds)))
     pieces += _setup_texts(run)
     if run.has_newer_schema:
         pieces.insert(0, "written by a newer version of this program: what is understood is shown")

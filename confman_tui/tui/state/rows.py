@@ -147,7 +147,7 @@ class Row:
             rps = self.result.outcome.rps
         elif (sample := self.last_sample) is not None:
             users = sample.users
-            rps = sample.ok / max(sample.end - sample.start, 1e-3)
+            rps = sample.rps
         else:
             return False
         thinking_users = rps * fmean(self.scenario.wait_s)  # Little's law

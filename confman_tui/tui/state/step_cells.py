@@ -66,7 +66,7 @@ def live_cells(row: Row) -> dict[str, str]:
     sample = row.last_sample
     if sample is None:
         return {}
-    rps = sample.ok / max(sample.end - sample.start, 1e-3)
+    rps = sample.rps
     cells = _metric_cells(rps, sample.p50_us, sample.p99_us, row.failures)
     return cells | {_RESULT.title: "warming up" if sample.warmup else "running"}
 

@@ -8,7 +8,7 @@ from copy import copy
 from typing import NamedTuple
 
 from confman_tui.cluster.health.model import ClusterHealth
-from confman_tui.load.run_model.sample import SecondSample
+from confman_tui.load.run_model.sample import MIN_RATE_SAMPLE_S, SecondSample
 from confman_tui.results.seconds_bucket import SecondsBucket
 
 MAX_RECENT_ASSESSMENTS = 900
@@ -41,7 +41,7 @@ def merge_buckets(buckets: list[SecondsBucket], seconds: float) -> list[SecondsB
 
 def has_a_rate(sample: SecondSample) -> bool:
     """Return whether a sample is long enough to be shown per second; a run's last may last only milliseconds."""
-    return sample.end - sample.start >= 0.5
+    return sample.end - sample.start >= MIN_RATE_SAMPLE_S
 
 
 class SampleStore:

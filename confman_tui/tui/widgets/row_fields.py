@@ -81,7 +81,7 @@ def _running_fields(frame: Frame, row: Row, started: ScenarioStarted) -> dict[st
     if (sample := row.last_sample) is None:
         return fields
     return fields | {
-        "req/s": numbers.rate(sample.ok / max(sample.end - sample.start, 1e-3)),
+        "req/s": numbers.rate(sample.rps),
         "p50": numbers.milliseconds(sample.p50_us),
         "p95": numbers.milliseconds(sample.p95_us),
         "p99": numbers.milliseconds(sample.p99_us),

@@ -10,14 +10,20 @@ from textual.content import Content
 
 from confman_tui.results.model import ThresholdOutcome, ThresholdState
 from confman_tui.results.thresholds.grammar import ThresholdError, parse_saved
-from confman_tui.results.thresholds.text import STATE_LABELS, THRESHOLD_GLYPHS, current_value_text
+from confman_tui.results.thresholds.text import STATE_LABELS, THRESHOLD_GLYPHS, current_value_text, threshold_glyph
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import clean, fit
 from confman_tui.tui.widgets.lines import FrameLines
 
 _GAP = "   "
-_STATES_BY_PRIORITY = (ThresholdState.FAILED, ThresholdState.UNKNOWN, ThresholdState.PENDING, ThresholdState.PASSED)
+_STATES_BY_PRIORITY = (
+    ThresholdState.FAILED,
+    ThresholdState.UNKNOWN,
+    ThresholdState.INCONCLUSIVE,
+    ThresholdState.PENDING,
+    ThresholdState.PASSED,
+)
 
 
 class ThresholdRow(FrameLines):
@@ -44,12 +50,14 @@ def _threshold_text(threshold: ThresholdOutcome) -> str:
         condition = str(replace(parse_saved(threshold.expression), scenario=None, abort=False))
     except ThresholdError:  # from an edited recording
         condition = threshold.expression
-    return f"{THRESHOLD_GLYPHS[threshold.state]} {clean(condition, 200)}: {current_value_text(threshold)}"
+    return f"{threshold_glyph(threshold)} {clean(condition, 200)}: {current_value_text(threshold)}"
 
 
 def _threshold_style(threshold: ThresholdOutcome, theme: ThemeStyles) -> str:
     if threshold.failed:
         return f"bold {theme.alarm}"
+    if threshold.is_in_doubt:
+        return theme.warn
     return theme.good if threshold.state is ThresholdState.PASSED else theme.dim
 
 

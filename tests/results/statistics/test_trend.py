@@ -2,7 +2,6 @@
 
 import random
 from dataclasses import replace
-from types import SimpleNamespace
 
 import pytest
 
@@ -16,9 +15,7 @@ from tests.support.result_samples import as_repeats
 
 
 def second(ok, length=1.0, **changes):
-    return SimpleNamespace(
-        **{"start": 0.0, "end": length, "ok": ok, "users": 10, "rate": None, "warmup": False} | changes
-    )
+    return result_samples.sample(**{"start": 0.0, "end": length, "reads_ok": ok, "writes_ok": 0} | changes)
 
 
 def trend_of(*seconds):
@@ -51,8 +48,25 @@ def test_a_strong_trend_gives_the_first_and_last_rate(rates, ends):
         [*(second(100, warmup=True) for _ in range(10)), *[1000] * 10],
         [second(100 * users, users=users) for users in (1, 2, 3, 4, 5, 6, *[10] * 8)],
         [second(rate, rate=rate) for rate in [100] * 8 + [400] * 8],
+        [0, 0, 0, 20, *[50] * 8],
+        [*[second(30, stalled_count=7)] * 3, *[100] * 8],
+        [second(ok, rate=50) for ok in [150] * 3 + [50] * 8],
+        [*[100] * 6, *[second(0, start=7.0, end=8.0, stopped_at=6.0)] * 3],
     ],
-    ids=["dip", "slow start", "slow end", "few requests", "short", "warm-up", "ramp of users", "rate changed"],
+    ids=[
+        "dip",
+        "slow start",
+        "slow end",
+        "few requests",
+        "short",
+        "warm-up",
+        "ramp of users",
+        "rate changed",
+        "after an outage",
+        "after a stall of some users",
+        "catching up",
+        "wait for the last response",
+    ],
 )
 def test_what_is_no_trend(seconds):
     assert trend_of(*seconds) is None
@@ -73,7 +87,7 @@ def test_the_verdict_warns_also_after_saving_and_after_a_steady_repeat():
 
 
 @pytest.mark.parametrize(
-    ("rates", "keys_before", "added_keys", "blames_keys"),
+    ("rates", "keys_before", "added_keys", "has_piled_up"),
     [
         ([1000, 900, 700, 600, 500], 100, 3700, True),
         ([1000, 900, 700, 600, 500], 100_000, 3700, False),
@@ -81,12 +95,10 @@ def test_the_verdict_warns_also_after_saving_and_after_a_steady_repeat():
         ([500, 600, 700, 900, 1000], 100, 3700, False),
     ],
 )
-def test_a_rate_that_falls_as_the_runs_keys_pile_up_names_a_load_that_overwrites(
-    rates, keys_before, added_keys, blames_keys
-):
+def test_keys_that_piled_up_are_recorded_but_never_blamed(rates, keys_before, added_keys, has_piled_up):
     detector = TrendDetector()
     for rate in rates:
         detector.add(second(rate))
-    text = not_steady_text(detector.trend(keys_before, added_keys))
-    assert ("as the run's own 3,700 keys piled up; --workload ycsb-a overwrites" in text) == blames_keys
-    assert ("keys" in text) == blames_keys
+    trend = detector.trend(keys_before, added_keys)
+    assert trend.piled_up_keys == (added_keys if has_piled_up else 0)
+    assert "keys" not in not_steady_text(trend)

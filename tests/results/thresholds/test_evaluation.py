@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from confman_tui.checks.reads.analysis import ReadsVerdict
+from confman_tui.cluster.node_usage import NodeUsage, UsageTotals
 from confman_tui.cluster.polling_mode import MonitoringIntervals, MonitoringLoad
 from confman_tui.core.percentiles import percentile
 from confman_tui.elections.election import ElectionCause
@@ -15,6 +16,7 @@ from confman_tui.results.disruptions import Outage
 from confman_tui.results.model import DrillEnded, ThresholdState
 from confman_tui.results.reasons.late_phantoms import amended_by_late_writes
 from confman_tui.results.thresholds import evaluation
+from confman_tui.results.thresholds.bounds import as_lower_bound, check_value
 from confman_tui.results.thresholds.evaluation import check_against_result
 from confman_tui.results.thresholds.grammar import parse
 from confman_tui.results.thresholds.text import (
@@ -203,6 +205,8 @@ def test_table_and_json_hold_them_and_old_files_load():
         "value": 110_400.0,
         "why": "",
         "aborted": False,
+        "is_lower_bound": False,
+        "with_timeouts": None,
     }
     assert [one.state for one in result_from(document).thresholds] == [one.state for one in ended]
     del document["thresholds"]
@@ -325,3 +329,51 @@ def test_the_reason_for_missing_data_calls_a_node_by_its_name():
     unread = Verification(5, unread=5, note=f"not read: {result_samples.NODES[0]}")
     run = replace(RESULT, verification=unread, node_names={result_samples.NODES[0]: "node-1"})
     assert judged("lost.count==0", run).why.endswith("not read: node-1")
+
+
+@pytest.mark.parametrize(
+    ("condition", "state"),
+    [
+        ("<2", "broken"),
+        ("<=2", "inconclusive"),
+        ("<5", "inconclusive"),
+        ("==1", "broken"),
+        ("==2", "inconclusive"),
+        ("==5", "inconclusive"),
+        ("!=1", "held"),
+        ("!=5", "inconclusive"),
+        (">=2", "held"),
+        (">5", "inconclusive"),
+    ],
+)
+def test_at_least_two_decides_only_what_every_higher_value_would(condition, state):
+    threshold = parse(f"elections.count{condition}")
+    assert as_lower_bound(threshold, check_value(threshold, 2), "not observed").state == state
+
+
+@pytest.mark.parametrize(
+    ("read_at", "state"),
+    [
+        (range(11), "held"),
+        ((0, 1, 3.5, 4, 6, 8, 11), "held"),
+        ((0, 1, 8, 9, 10), "inconclusive"),
+        (range(9), "inconclusive"),
+    ],
+    ids=["every second", "busy machine", "reader stood still", "reader died"],
+)
+def test_peak_memory_passes_only_if_it_was_read_throughout(read_at, state):
+    totals = UsageTotals()
+    for at in read_at:
+        totals.add(at, [NodeUsage("a", 50 * 2**20, None)])
+    result = replace(RESULT, node_resources=totals.between(0, 10))
+    assert check_against_result(parse("memory.max<60mb"), result).state == state
+    assert check_against_result(parse("memory.max<40mb"), result).state == "broken"
+
+
+def test_a_failure_in_one_repeat_keeps_its_exit_code_beside_an_inconclusive_one():
+    threshold = parse("stall.max<3s")
+    failed = replace(RESULT, thresholds=(check_value(threshold, 4),))
+    in_doubt = replace(RESULT, thresholds=(as_lower_bound(threshold, check_value(threshold, 2), "cut off"),))
+    passed = replace(RESULT, thresholds=(check_value(threshold, 1),))
+    assert verdict_of(as_repeats(in_doubt, passed)).exit_code == 11
+    assert verdict_of(as_repeats(in_doubt, failed)).exit_code == 9

@@ -46,7 +46,8 @@ _KEYS = {
         "peak_memory_bytes disk_per_written_byte state exit_code reasons strict "
         "strict_reads remarks troubles outages findings routing membership_changes stalled_users client_stall_s"
         " unobserved node_names longest_failure_s node_times parts caveat error_causes reproduce node_data left_out_s"
-        " server_replies client_errors user_changes"
+        " server_replies client_errors user_changes window_s final_wait_s ok_from_warmup hung_requests"
+        " stall_unfinished missed_elections unobserved_writes_s lower_bounds"
     ),
     "failures_by_cause": "refused reset timeout no_leader not_replicated redirected_again redirected_away wrong_answer "
     "too_large out_of_files this_machine error_status other throttled denied plugin_error",
@@ -65,7 +66,7 @@ _KEYS = {
     ),
     "verification.broken": "key breach holds write",
     "verification.without": "node why",
-    "by_node": "node requests failed reads writes reads_failed writes_failed rps p50_us p99_us",
+    "by_node": "node requests failed reads writes reads_failed writes_failed rps p50_us p99_us backlog",
     "rate_changes": "after_s rate",
     "uncorrected": "p50_us p90_us p95_us p99_us p999_us p9999_us max_us",
     "opening": "seconds left_out matters requests failures rps p50_us p99_us max_us rest_rps rest_p50_us rest_p99_us",
@@ -75,7 +76,7 @@ _KEYS = {
     ),
     "repeated": "rps p50_us p95_us p99_us max_us",
     "repeated.rps": "runs median min max mean stdev mad ci95_low ci95_high",
-    "comparison": "kept_at runs_before runs_after entries_before changes comparable new_nodes",
+    "comparison": "kept_at runs_before runs_after entries_before changes comparable new_nodes more_failures",
     "comparison.changes": "measure before after change noise within_noise",
     "generator_bound": "seconds reason advice since bottleneck",
     "outages": (
@@ -104,7 +105,7 @@ _KEYS = {
     "effect_s confirmed_by recovered_s returned_early_s",
     "reasons": "exit_code word text",
     "troubles": "code text word bottleneck",
-    "thresholds": "expression state unit limit value why aborted",
+    "thresholds": "expression state unit limit value why aborted is_lower_bound with_timeouts",
     "cluster": "nodes leader term",
     "histograms": "all reads writes uncorrected",
 }

@@ -110,7 +110,7 @@ class _Run:
         self._on_sample = on_sample
         self._history = history
         self._context = RunContext(plan, board, history)
-        self._recorder = Recorder(self.began, simulated_now)
+        self._recorder = Recorder(self.began, simulated_now, plan.warmup_s)
         self._totals = RunTotals(self.began, plan.warmup_s)
         self._seconds = None if plan.duration_s is None else plan.warmup_s + plan.duration_s
         self._random = random.Random(0)
@@ -143,22 +143,30 @@ class _Run:
 
     async def execute(self):
         context = self._context
-        context.begin(self.began, self._seconds)
+        context.begin(self._plan.window_from(self.began))
         async with asyncio.TaskGroup() as group:
             self._group = group
             self._tasks = [group.create_task(self._sample_each_second()), group.create_task(self._tick())]
             self._start_users(self._plan.users)
             await sleep_or_until_set(self._seconds, self._stop_requested)
-            context.stopping = True
             stopped_at = simulated_now()
-            if context.schedule is not None:
-                context.schedule.stop(stopped_at)
+            await self._end_window(stopped_at)
             while context.in_flight and simulated_now() < stopped_at + self._stop_within_s:  # noqa: ASYNC110
                 await asyncio.sleep(0.002)
             await cancel_and_wait(self._tasks)
         if self._recorder.pending_requests or simulated_now() - self._recorder.second_start >= 0.001:
             self._take_sample()
-        return self._totals.outcome(simulated_now(), stopped_early=self._stop_requested.is_set())
+        load_end = self._recorder.load_end(simulated_now(), context)
+        return self._totals.outcome(simulated_now(), load_end, stopped_early=self._stop_requested.is_set())
+
+    async def _end_window(self, at):
+        context = self._context
+        if context.schedule is not None:
+            context.schedule.end_at(at)
+        self._recorder.end_window(at, context)
+        if context.schedule is not None and context.schedule.not_started(at):
+            await asyncio.sleep(TICK_S)
+        context.stopping = True
 
     async def _sample_each_second(self):
         number = 0
@@ -177,6 +185,7 @@ class _Run:
             await asyncio.sleep(TICK_S)
             at = simulated_now()
             self._recorder.mark_reads(at)
+            self._recorder.read_backlog(at, self._context)
             self._history.settle()
             if oldest_s(self._context.in_flight, at) > self._totals.stall_threshold_s:
                 self._context.report_trouble(at, "a request is stalled")
@@ -193,7 +202,7 @@ class _Run:
                     think_s = self._random.uniform(*self._plan.wait_s)
                     await asyncio.sleep(think_s if failure is None else max(think_s, BACK_OFF_S))
         finally:
-            context.stalls.end_wait(user.number, simulated_now())
+            context.stalls.on_user_stopped(user.number, simulated_now())
             context.user_numbers.release(user.number)
             user.close()
 
@@ -236,7 +245,8 @@ class _Run:
                 self._history.ended(prepared.as_operation(ended, user.node, failure, due, user.number))
             if context.value_check is not None:
                 context.value_check.on_response(prepared, user.body, failure, user.node, started, ended)
-            self._recorder.on_request(LOCUST_ROWS[kind][0], (ended - started) * 1000, failure, late_us, node)
+            took_ms = (ended - started) * 1000
+            self._recorder.on_request(LOCUST_ROWS[kind][0], took_ms, failure, late_us, node, began=due or started)
         return failure
 
 

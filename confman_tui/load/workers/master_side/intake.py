@@ -108,6 +108,8 @@ class Intake:
             case "client_ready":
                 # during a run, it has asked to join again or stopped before the others
                 return master.run is not None and (not worker.in_run or worker.id in master.runner.clients)
+            case "spawning_complete":
+                worker.has_users = True
             case "client_stopped":
                 if worker.in_run and master.runner.state in (STATE_RUNNING, STATE_SPAWNING):
                     raise Implausible("the end of its users in the middle of a run")

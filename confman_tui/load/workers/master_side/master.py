@@ -144,6 +144,7 @@ class Master:
         for worker in workers:
             worker.in_run = True
             worker.prepared = False
+            worker.has_users = False
             worker.late = False
             worker.drained = None
             worker.last_message_at = now()

@@ -3,8 +3,10 @@ counts are merged before anything is computed, so samples and outcome mean the s
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable
 from dataclasses import replace
+from operator import attrgetter
 from typing import Any
 
 import gevent
@@ -13,6 +15,7 @@ from confman_tui.core.clock import now
 from confman_tui.history.operation import OperationSink
 from confman_tui.load.base_run import TICK_S, BaseRun, ticks, wait_until
 from confman_tui.load.gil_tuning import tuned_gil_and_gc
+from confman_tui.load.metrics.load_end import LoadEnd
 from confman_tui.load.metrics.totals import RunTotals
 from confman_tui.load.operations.reads_and_writes import new_key_token
 from confman_tui.load.run import STOP_GRACE_S, EngineDefect, longest_request_s, spawn_rate, user_class
@@ -45,6 +48,8 @@ from confman_tui.load.workers.protocol.messages import (
 from confman_tui.load.workers.protocol.plausibility import WorkerReportChecker
 
 PREPARE_TIMEOUT_S = 10.0
+_BEGIN_LEAD_S = 0.05
+"""A run begins this long after the workers were told, so that the message's way is no request's latency."""
 FINAL_REPORT_TIMEOUT_S = 2.0
 STOP_USERS_TIMEOUT_S = 5.0
 _MAX_RECORDED_PROBLEMS = 50
@@ -213,12 +218,14 @@ class DistributedRun(BaseRun):
                 worker, PrepareRun.of(master.run_number, part, share, self._board.current, observed, local=local)
             )
             first_user += users
-        wait_until(
-            PREPARE_TIMEOUT_S, lambda: self._fatal_error is not None or all(worker.prepared for worker in self._workers)
-        )
+        self._wait_for_workers("take the plan", attrgetter("prepared"))
+
+    def _wait_for_workers(self, step: str, has_done: Callable[[WorkerRecord], bool]) -> None:
+        """Drop the workers that don't finish this step of the preparation in time."""
+        wait_until(PREPARE_TIMEOUT_S, lambda: self._fatal_error is not None or all(map(has_done, self._workers)))
         for worker in list(self._workers):
-            if not worker.prepared:
-                master.drop_worker(worker, f"{worker.name} did not take the plan within {PREPARE_TIMEOUT_S:g} s")
+            if not has_done(worker):
+                self._master.drop_worker(worker, f"{worker.name} did not {step} within {PREPARE_TIMEOUT_S:g} s")
         self._raise_fatal_error()
         if not self._workers:
             raise WorkerError("no worker is left to generate load: " + "; ".join(self._problems[:3]))
@@ -236,22 +243,30 @@ class DistributedRun(BaseRun):
     def _rate_for_users(self, rate: float, users: int) -> float:
         return rate * users / max(self._plan.users, 1)
 
-    def _run_to_end(self, environment: Any, runner: Any) -> RunOutcome:
-        plan, master = self._plan, self._master
-        self._prepare_workers()
-        started = now()
+    def _begin_load(self, runner: Any) -> SampleEmitter:
+        """Have the workers create their users, and then let all begin at the same moment."""
+        plan = self._plan
+        self._spawn(runner.start, plan.users, spawn_rate(plan.users))
+        self._wait_for_workers("start its users", attrgetter("has_users"))
+        # the targets may have changed while the workers got ready
+        self.set_targets(self._board.current)
+        started = now() + _BEGIN_LEAD_S
         emitter = self._emitter = SampleEmitter(started, plan.warmup_s, self._publish_sample, self._fail)
         for worker in self._workers:
             emitter.join(worker.name)
-            master.send(worker, BeginRun(started))
+            self._master.send(worker, BeginRun(started))
+        gevent.sleep(max(0.0, started - now()))
         self.began = started
-        # the targets may have changed while the workers got ready
-        self.set_targets(self._board.current)
+        return emitter
+
+    def _run_to_end(self, environment: Any, runner: Any) -> RunOutcome:
+        plan, master = self._plan, self._master
+        self._prepare_workers()
+        emitter = self._begin_load(runner)
+        window = plan.window_from(emitter.started)
         ticking = self._spawn(self._emit_samples_periodically, emitter)
-        self._spawn(runner.start, plan.users, spawn_rate(plan.users))
-        left = None if plan.duration_s is None else started + plan.warmup_s + plan.duration_s - now()
         if self._workers:
-            self._stop_requested.wait(left)
+            self._stop_requested.wait(window.seconds_left(now()))
         self._stopping = True
         # with a duration the workers end by themselves, all at the same moment
         if self._stop_requested.is_set():
@@ -267,12 +282,15 @@ class DistributedRun(BaseRun):
         gevent.sleep(0)
         gevent.kill(ticking)
         self._raise_fatal_error()
-        ends = [worker.drained.ended for worker in self._workers if worker.drained is not None]
+        drained = [worker.drained for worker in self._workers if worker.drained is not None]
         emitter.emit_remaining()
-        ended = max([*ends, emitter.ended]) if ends else now()
+        ended = max(emitter.ended, *(report.ended for report in drained)) if drained else now()
+        locust_total = environment.stats.total
+        locust_total.start_time = time.time() - (now() - min(window.start, ended))  # its rates count from there
         if not self._problems:
             self._check_totals(emitter.totals, environment)
-        outcome = emitter.totals.outcome(ended, stopped_early=self._stopped_early)
+        load_end = LoadEnd.merged([report.load_end for report in drained])
+        outcome = emitter.totals.outcome(ended, load_end, stopped_early=self._stopped_early)
         return replace(outcome, invalid=self._summarize_problems())
 
     def _check_totals(self, totals: RunTotals, environment: Any) -> None:

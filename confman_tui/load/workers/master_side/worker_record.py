@@ -28,6 +28,8 @@ class WorkerRecord:
     in_run: bool = False
     prepared: bool = False
     """Whether the worker has confirmed that it is ready to begin the current run."""
+    has_users: bool = False
+    """Whether the worker has created the first users of the current run."""
     late: bool = False
     """Whether the worker was reported as silent for too long during the current run."""
     drained: WorkerDrained | None = None

@@ -24,6 +24,7 @@ from confman_tui import __version__
 from confman_tui.clients.tls import DEFAULT_TLS_OPTIONS
 from confman_tui.core.secret import NO_SECRET, decode_secret, encode_secret, hide, hide_in_own_text
 from confman_tui.history.operation import Operation, OperationSink
+from confman_tui.load.metrics.load_end import NOTHING_UNFINISHED, LoadEnd
 from confman_tui.load.metrics.second_counts import (
     MAX_TEXT_LENGTH,
     Number,
@@ -38,7 +39,7 @@ from confman_tui.load.targets import Targets
 from confman_tui.load.workers.plan import WorkerShare
 from confman_tui.settings.values import MAX_RATE, MAX_USERS
 
-PROTOCOL = 17
+PROTOCOL = 18
 """The protocol version; increase it whenever the form of a message changes."""
 
 MAX_WRITES_PER_REPORT = 2_000
@@ -149,6 +150,7 @@ class WorkerDrained(msgspec.Struct, frozen=True, tag=True):
     requests: Annotated[int, Meta(ge=0, le=10**12)]
     reported: Annotated[int, Meta(ge=0, le=10**12)]
     """The number of requests that the worker has included in its Locust statistics reports."""
+    load_end: LoadEnd = NOTHING_UNFINISHED
 
 
 class RunBroken(msgspec.Struct, frozen=True, tag=True):

@@ -66,11 +66,25 @@ class WorkerReportChecker:
         self, message: SecondCounted, run_started_at: float, received_at: float, nodes: Collection[str]
     ) -> None:
         """Check a worker's request counts for one second of the run: their order, times, nodes and sums."""
-        counts = message.counts
         if not self._last_second_number < message.number <= received_at - run_started_at + _MAX_SECONDS_AHEAD:
             raise Implausible("a second out of turn")
+        self._check_counts(message.counts, run_started_at, received_at, nodes)
+        if (of_warmup := message.counts.of_warmup) is not None:
+            if of_warmup.of_warmup is not None:
+                raise Implausible("a warm-up of the warm-up")
+            self._check_counts(of_warmup, run_started_at, received_at, nodes)
+        self._last_second_number = message.number
+        self.requests += message.counts.requests
+
+    def _check_counts(
+        self, counts: SecondCounts, run_started_at: float, received_at: float, nodes: Collection[str]
+    ) -> None:
         if not run_started_at - MAX_CLOCK_ERROR_S <= counts.start <= counts.end <= received_at + MAX_CLOCK_ERROR_S:
             raise Implausible("a second of another time")
+        if counts.stopped_at is not None and not (
+            run_started_at - MAX_CLOCK_ERROR_S <= counts.stopped_at <= received_at + MAX_CLOCK_ERROR_S
+        ):
+            raise Implausible("a stop of another time")
         if not counts.by_node.keys() | counts.waiting_by_node.keys() <= {"", *nodes}:
             raise Implausible("requests to a node that is not the run's")
         if not counts.worker_cpu.keys() | counts.worker_wait.keys() <= {self._share.name}:
@@ -85,8 +99,6 @@ class WorkerReportChecker:
         _check_counts_add_up(counts)
         _check_slices(counts)
         _check_replies(counts, nodes)
-        self._last_second_number = message.number
-        self.requests += counts.requests
 
     def check_writes(
         self, message: WritesReported, run_started_at: float, received_at: float, nodes: Collection[str]
@@ -132,7 +144,8 @@ class WorkerReportChecker:
 
 
 def _check_counts_add_up(counts: SecondCounts) -> None:
-    requests, failed = counts.requests, sum(counts.failures.values())
+    requests = sum(request_counts(counts.by_node).values())
+    failed = sum(counts.failures.values())
     if requests > MAX_REQUESTS_PER_SECOND:
         raise Implausible("more requests than a process can send")
     by_kind, sums = Counter[OperationKind](), Counter[OperationKind]()
@@ -140,6 +153,8 @@ def _check_counts_add_up(counts: SecondCounts) -> None:
         by_kind.update({kind: part.failed for kind, part in sent.items()})
         if any(part.untimed for part in sent.values()):
             raise Implausible("requests without a latency")
+        if any(part.ok_after_window > part.ok or sum(part.timeouts.values()) > part.failed for part in sent.values()):
+            raise Implausible("requests that do not add up")
     for (kind, _cause, _text), count in counts.failures.items():
         sums[kind] += count
     ok = requests - failed

@@ -1,0 +1,53 @@
+"""What a process knows of its load only once that has ended. Workers send it, so each field has bounds."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Annotated
+
+from msgspec import Meta, Struct
+
+from confman_tui.core.silence import STALL_THRESHOLD_S
+from confman_tui.load.metrics.second_counts import Seconds
+from confman_tui.settings.values import MAX_USERS
+
+_UNUSUAL_WAIT_FACTOR = 1.5
+
+
+class LoadEnd(Struct, frozen=True):
+    first_user_after_s: Seconds | None = None
+    """How long after the run's start a locustfile's load began. None: it never did, or the users waited for the run."""
+    never_sent: Annotated[int, Meta(ge=0, le=10**12)] = 0
+    backlog_was_growing: bool = False
+    all_were_failing: bool = False
+    """Whether requests had kept failing, and none had succeeded, for longer than the shortest downtime."""
+    failed_wait_s: Seconds = 0.0
+    """The longest wait of a user, up to its last failure, that no success has ended."""
+    cut_off_s: Annotated[tuple[Seconds, ...], Meta(max_length=MAX_USERS)] = ()
+    """The ages of a locustfile's requests whose users Locust stopped; they are in no count."""
+
+    @classmethod
+    def merged(cls, parts: Sequence[LoadEnd]) -> LoadEnd:
+        starts = [part.first_user_after_s for part in parts if part.first_user_after_s is not None]
+        return cls(
+            first_user_after_s=min(starts, default=None),
+            never_sent=sum(part.never_sent for part in parts),
+            backlog_was_growing=any(part.backlog_was_growing for part in parts),
+            all_were_failing=any(part.all_were_failing for part in parts),
+            failed_wait_s=max((part.failed_wait_s for part in parts), default=0.0),
+            cut_off_s=tuple(age_s for part in parts for age_s in part.cut_off_s),
+        )
+
+    def hung_requests(self, p99_us: int | None) -> int:
+        """Count the cut-off requests that were not ordinary ones in a run with this p99."""
+        return sum(_is_unusual(age_s, p99_us) for age_s in self.cut_off_s)
+
+    def has_unfinished_stall(self, p99_us: int | None) -> bool:
+        return self.all_were_failing or _is_unusual(max((self.failed_wait_s, *self.cut_off_s)), p99_us)
+
+
+NOTHING_UNFINISHED = LoadEnd()
+
+
+def _is_unusual(waited_s: float, p99_us: int | None) -> bool:
+    return waited_s >= max(STALL_THRESHOLD_S, _UNUSUAL_WAIT_FACTOR * (p99_us or 0) / 1e6)

@@ -1,0 +1,101 @@
+"""Adds up the requests of many seconds, by node and operation."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Collection, Mapping
+
+from confman_tui.core.percentiles import MedianAndTail, PercentileFields
+from confman_tui.load.metrics.histogram import LatencyCounts, encode
+from confman_tui.load.metrics.second_counts import NO_NODE, OperationCounts
+from confman_tui.load.run_model.outcome import NodeOutcome, OperationOutcome
+from confman_tui.settings.workload import READ_KINDS, WRITE_KINDS, OperationKind
+
+_Key = tuple[str, OperationKind]
+_CountsByNode = Mapping[str, Mapping[OperationKind, OperationCounts]]
+_ALL_KINDS = tuple(OperationKind)
+
+
+class RequestSums:
+    """The sums by node (or member) and operation. Latencies are merged on demand."""
+
+    def __init__(self) -> None:
+        self.latencies = defaultdict[_Key, LatencyCounts](LatencyCounts)
+        self.ok = Counter[_Key]()
+        self.failed = Counter[_Key]()
+        self.ok_after_window = Counter[_Key]()
+        self.ok_from_warmup = Counter[_Key]()
+        """The warm-up's requests that succeeded in the measured window; they are not in `ok`."""
+        self._backlog = Counter[_Key]()
+
+    def add(self, by_node: _CountsByNode) -> None:
+        for node, sent in by_node.items():
+            for kind, counts in sent.items():
+                self.latencies[node, kind].add(counts.latencies)
+                self.ok[node, kind] += counts.ok
+                self.failed[node, kind] += counts.failed
+                self.ok_after_window[node, kind] += counts.ok_after_window
+
+    def add_from_warmup(self, by_node: _CountsByNode) -> None:
+        for node, sent in by_node.items():
+            for kind, counts in sent.items():
+                self.ok_from_warmup[node, kind] += counts.ok - counts.ok_after_window
+
+    def leave_out_backlog(self) -> None:
+        """Let only as many successes count for throughput as ended in the window. These include the warm-up's, which a
+        server that queues has served first."""
+        self._backlog = self.ok_after_window - self.ok_from_warmup
+
+    def merged(self, other: RequestSums) -> RequestSums:
+        whole = RequestSums()
+        for key in self.latencies | other.latencies:
+            whole.latencies[key] = LatencyCounts.merged(
+                *(part.latencies[key] for part in (self, other) if key in part.latencies)
+            )
+        whole.ok = self.ok + other.ok
+        whole.failed = self.failed + other.failed
+        whole.ok_after_window = self.ok_after_window + other.ok_after_window
+        whole.ok_from_warmup = self.ok_from_warmup + other.ok_from_warmup
+        return whole
+
+    def _keys_of(self, kinds: Collection[OperationKind], node: str | None) -> list[_Key]:
+        return [(sent_to, kind) for sent_to, kind in self.latencies if kind in kinds and node in (None, sent_to)]
+
+    def counts_of(self, kinds: Collection[OperationKind], node: str | None = None) -> tuple[int, int]:
+        """Return the numbers of successful and of failed requests of these kinds, to one node or to all."""
+        keys = self._keys_of(kinds, node)
+        return sum(self.ok[key] for key in keys), sum(self.failed[key] for key in keys)
+
+    def latencies_of(self, kinds: Collection[OperationKind] = _ALL_KINDS, node: str | None = None) -> LatencyCounts:
+        return LatencyCounts.merged(*(self.latencies[key] for key in self._keys_of(kinds, node)))
+
+    def _backlog_of(self, kinds: Collection[OperationKind], node: str | None) -> int:
+        return sum(self._backlog[key] for key in self._keys_of(kinds, node))
+
+    def by_operation(self) -> dict[OperationKind, OperationOutcome]:
+        sent = {kind for _, kind in self.latencies}
+        return {kind: self.operation_outcome(kind) for kind in OperationKind if kind in sent}
+
+    def operation_outcome(self, kind: OperationKind, node: str | None = None) -> OperationOutcome:
+        counts = self.latencies_of((kind,), node)
+        ok, failed = self.counts_of((kind,), node)
+        percentiles = percentile_fields(OperationOutcome, counts)
+        return OperationOutcome(ok, failed, encode(counts.histogram()), self._backlog_of((kind,), node), **percentiles)
+
+    @property
+    def requests(self) -> int:
+        return self.ok.total() + self.failed.total()
+
+    def outcomes(self) -> tuple[NodeOutcome, ...]:
+        return tuple(self._outcome_of_node(node) for node in sorted({node for node, _ in self.latencies} - {NO_NODE}))
+
+    def _outcome_of_node(self, node: str) -> NodeOutcome:
+        reads_ok, reads_failed = self.counts_of(READ_KINDS, node)
+        writes_ok, writes_failed = self.counts_of(WRITE_KINDS, node)
+        backlog = self._backlog_of(_ALL_KINDS, node)
+        percentiles = percentile_fields(NodeOutcome, self.latencies_of(node=node))
+        return NodeOutcome(node, reads_ok, writes_ok, reads_failed, writes_failed, backlog, **percentiles)
+
+
+def percentile_fields(kind: type[MedianAndTail], counts: LatencyCounts) -> PercentileFields:
+    return kind.percentiles_from(counts.nearest_ranks) if counts.total else kind.no_percentiles()

@@ -1,0 +1,36 @@
+"""Checks a threshold against a value that is exact, a lower bound or unknown."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from math import inf
+
+from confman_tui.results.model import ThresholdOutcome, ThresholdState
+from confman_tui.results.thresholds.grammar import Threshold
+
+
+def threshold_result(
+    threshold: Threshold, state: ThresholdState, value: float | None = None, why: str = ""
+) -> ThresholdOutcome:
+    return ThresholdOutcome(str(threshold), state, threshold.measured_in, threshold.limit, value, why)
+
+
+def check_value(threshold: Threshold, value: float | None, why: str = "") -> ThresholdOutcome:
+    """Check a value against the threshold. If the value is None, the result is unknown, with the reason ``why``."""
+    if value is None:
+        return threshold_result(threshold, ThresholdState.UNKNOWN, None, why)
+    return threshold_result(
+        threshold, ThresholdState.PASSED if threshold.passes(value) else ThresholdState.FAILED, value
+    )
+
+
+def as_lower_bound(threshold: Threshold, checked: ThresholdOutcome, why: str, highest: float = inf) -> ThresholdOutcome:
+    """Allow for a true value of up to ``highest``, unless ``why`` is empty. The result stands if all values in that
+    range give the same. For example, at least 4 s fails ``<3s``, passes ``>3s``, and leaves ``<5s`` inconclusive."""
+    lowest = checked.value
+    if not why or lowest is None or highest <= lowest:
+        return checked
+    nearest_to_limit = min(max(threshold.limit, lowest), highest)
+    if threshold.passes(lowest) == threshold.passes(nearest_to_limit) == threshold.passes(highest):
+        return replace(checked, is_lower_bound=True)
+    return replace(checked, state=ThresholdState.INCONCLUSIVE, why=why, is_lower_bound=True)

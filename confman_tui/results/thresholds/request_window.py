@@ -1,0 +1,181 @@
+"""The statistics of a run's latest requests, or of all so far, on which thresholds are checked during the run."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections import Counter, deque
+from collections.abc import Iterable, Mapping, Sequence
+from itertools import accumulate
+from operator import mul
+from typing import NamedTuple
+
+from confman_tui.core.percentiles import nearest_rank
+from confman_tui.load.metrics.histogram import LatencyCounts
+from confman_tui.load.run_model.sample import OperationSample, SecondSample
+from confman_tui.results.thresholds.grammar import Threshold
+from confman_tui.results.thresholds.metrics import (
+    NamedRequests,
+    Selection,
+    operation_kinds_of,
+)
+
+WINDOW_TOLERANCE_S = 0.5
+"""How far a window's length may deviate, since samples can end late. A shorter sample does not move a window."""
+_BUCKET_BITS = 9
+"""Latencies in µs are shifted right by this many bits to get their bucket, so a bucket is 512 µs wide."""
+
+
+class _Second(NamedTuple):
+    """The selected requests of one sample."""
+
+    start: float
+    own: OperationSample
+    """Without the requests of the warm-up."""
+    served: int
+    """All successes that ended while the load went on."""
+
+
+class RequestWindow:
+    """Request statistics of the last ``window_s`` seconds, or of the whole run if None; shared between thresholds.
+
+    A window has the requests that ended in it. Those that end after the load join the last window's latencies and
+    failures, and leave its throughput as it is."""
+
+    def __init__(self, selection: Selection, window_s: int | None, thresholds: Iterable[Threshold]) -> None:
+        thresholds = tuple(thresholds)
+        self.ok = 0
+        self.failed = 0
+        self.seconds = 0.0
+        self.filled = window_s is None
+        """Whether the samples span the whole window."""
+        self._selection = selection
+        self._window_s = window_s
+        self._wanted_percentiles = sorted(
+            {threshold.as_percentile for threshold in thresholds if threshold.as_percentile is not None}
+        )
+        self._needs_mean = any(threshold.aggregation == "avg" for threshold in thresholds)
+        self._whole_run_latencies = LatencyCounts()
+        self._window_latencies = _SlidingLatencyCounts()
+        self._seconds_in_window: deque[_Second] = deque()
+        self._served = 0
+        self._timeouts = Counter[int]()
+        self._latency_count = 0
+        """May be less than `ok`: a locustfile may report requests without a latency."""
+        self._latency_sum_us = 0
+        self._percentiles: dict[float, int] = {}
+
+    @property
+    def rps(self) -> float | None:
+        return self._served / self.seconds if self.seconds > 0 else None
+
+    def add(self, sample: SecondSample) -> None:
+        ended = self._selected(sample)
+        own = ended if sample.without_warmup is None else self._selected(sample.without_warmup)
+        second = _Second(sample.start, own, ended.ok - ended.ok_after_window)
+        self._accumulate(second, 1)
+        self.seconds += sample.load_s
+        if self._window_s is not None:
+            self._seconds_in_window.append(second)
+            if sample.load_s >= WINDOW_TOLERANCE_S:
+                self._slide_to(sample.start + sample.load_s, self._window_s)
+        self._percentiles = self._compute_percentiles()
+
+    def _selected(self, sample: SecondSample) -> OperationSample:
+        if isinstance(self._selection, NamedRequests):
+            return OperationSample.merged(self._selection.matching_rows(sample.named))
+        return sample.combined(operation_kinds_of(self._selection))
+
+    def _slide_to(self, end: float, window_s: int) -> None:
+        seconds = self._seconds_in_window
+        while seconds[0].start < end - window_s - WINDOW_TOLERANCE_S and len(seconds) > 1:
+            self._accumulate(seconds.popleft(), -1)
+        self.seconds = end - seconds[0].start
+        self.filled = self.seconds >= window_s - WINDOW_TOLERANCE_S
+
+    def _compute_percentiles(self) -> dict[float, int]:
+        if not (self._latency_count and self._wanted_percentiles):
+            return {}
+        counts = self._whole_run_latencies if self._window_s is None else self._window_latencies
+        return dict(zip(self._wanted_percentiles, counts.nearest_ranks(self._wanted_percentiles), strict=False))
+
+    def _accumulate(self, second: _Second, sign: int) -> None:
+        """Add a second to the statistics if ``sign`` is 1, or remove it if ``sign`` is -1."""
+        part = second.own
+        latencies = part.latencies
+        self._served += sign * second.served
+        self._timeouts += Counter({waited_us: sign * count for waited_us, count in part.timeouts.items()})
+        self.ok += sign * part.ok
+        self.failed += sign * part.failed
+        if self._needs_mean or self._wanted_percentiles:
+            self._latency_count += sign * sum(latencies.values())
+        if self._needs_mean:
+            self._latency_sum_us += sign * sum(map(mul, latencies.keys(), latencies.values()))
+        if self._wanted_percentiles:
+            if self._window_s is None:
+                self._whole_run_latencies.add(latencies)
+            else:
+                self._window_latencies.add(latencies, sign)
+
+    def mean(self) -> float | None:
+        """Return the mean latency in µs; None without latencies."""
+        return self._latency_sum_us / self._latency_count if self._latency_count else None
+
+    def percentile(self, percent: float) -> float | None:
+        """Return a latency percentile in µs; None without successes, or if no threshold uses this percentile."""
+        return self._percentiles.get(percent)
+
+    def latency_with_timeouts(self, percent: float | None) -> float | None:
+        """Return a percentile in µs, or with None the mean, as if the requests that timed out had succeeded at that
+        moment. Return None if none timed out."""
+        timeouts = self._timeouts
+        if not timeouts:
+            return None
+        if percent is None:
+            waited_us = sum(latency_us * count for latency_us, count in timeouts.items())
+            return (self._latency_sum_us + waited_us) / (self._latency_count + timeouts.total())
+        if self._window_s is None:
+            counts = LatencyCounts.merged(self._whole_run_latencies)
+            counts.add(timeouts)
+            return counts.nearest_ranks([percent])[0]
+        self._window_latencies.add(timeouts)
+        (latency_us,) = self._window_latencies.nearest_ranks([percent])
+        self._window_latencies.add(timeouts, -1)
+        return latency_us
+
+
+class _SlidingLatencyCounts:
+    """Latency counts that support removal and exact percentiles. Coarse buckets narrow each percentile's search."""
+
+    def __init__(self) -> None:
+        self._counts: dict[int, int] = {}
+        self._buckets: dict[int, int] = {}
+
+    def add(self, latencies: Mapping[int, int], sign: int = 1) -> None:
+        """Add these request counts, keyed by latency in µs, if ``sign`` is 1; remove them if ``sign`` is -1."""
+        # inlined, since this loop delays the load of this process
+        counts = self._counts
+        buckets = self._buckets
+        for latency_us, count in latencies.items():
+            bucket = latency_us >> _BUCKET_BITS
+            buckets[bucket] = buckets.get(bucket, 0) + sign * count
+            if left := counts.get(latency_us, 0) + sign * count:
+                counts[latency_us] = left
+            else:
+                del counts[latency_us]
+
+    def nearest_ranks(self, percents: Sequence[float]) -> list[int]:
+        """Return the latency in µs at each percentile, by the nearest-rank method."""
+        buckets = sorted(self._buckets)
+        cumulative_counts = list(accumulate(map(self._buckets.__getitem__, buckets)))
+        found = []
+        for percent in percents:
+            rank = nearest_rank(percent, cumulative_counts[-1])
+            # Find the bucket that holds this rank, and then walk through it microsecond by microsecond.
+            position = bisect_left(cumulative_counts, rank)
+            latency_us = buckets[position] << _BUCKET_BITS
+            if position > 0:
+                rank -= cumulative_counts[position - 1]
+            while (rank := rank - self._counts.get(latency_us, 0)) > 0:
+                latency_us += 1
+            found.append(latency_us)
+        return found

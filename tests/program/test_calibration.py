@@ -1,0 +1,77 @@
+"""The real engine, its workers and a locustfile agree with the log of a server whose speed is set by a rule."""
+
+import csv
+import json
+
+import pytest
+
+from tests.support import program
+from tests.support.lying_servers import LyingCluster
+from tests.support.timed_cluster import TimedCluster, all_hang, constant, figures_in, one_hangs, queue
+
+pytestmark = [pytest.mark.heavy, pytest.mark.alone]
+LOCUSTFILE = """
+import json, os, time
+from locust import FastHttpUser, events, task
+
+events.test_start.add_listener(lambda **_: time.sleep({start_up_s}))
+
+class Writer(FastHttpUser):
+    @task
+    def write(self):
+        namespace = json.loads(os.environ["BENCH_NAMESPACES"])[0]
+        self.client.put(f"/api/v1/namespaces/{{namespace}}/config/one", json=dict(value="x"))
+"""
+
+
+def run_on(takes, line, folder):
+    timed = TimedCluster(takes)
+    with LyingCluster(None, timed) as cluster:
+        flags = ["--headless", "--json", "--no-cleanup", "--nodes", cluster.nodes]
+        done = program.run([*flags, *line.split()], folder)
+    assert done.returncode == 0, done.stderr
+    (reported,) = json.loads(done.stdout)["scenarios"]
+    return reported, timed.log
+
+
+def assert_agrees(reported, log, *, warmup_s=0, duration_s=4, falls_behind=False):
+    expected = figures_in(log, warmup_s=warmup_s, duration_s=duration_s, timeout_s=10, falls_behind=falls_behind)
+    for name in ("requests", "failures", "rps"):
+        assert reported[name] == pytest.approx(expected[name], rel=0.03), name
+    assert reported["p50_us"] == pytest.approx(expected["p50_us"], rel=0.03, abs=20_000)
+    assert reported["max_us"] == pytest.approx(expected["max_us"], abs=500_000)
+
+
+@pytest.mark.parametrize("workers", ["", "--workers 2"])
+def test_an_open_loop_on_a_queue_has_the_rate_that_the_server_served(tmp_path, workers):
+    line = f"--scenario read-10u --rate 70 --warmup 1 --duration 4 --request-timeout 10s {workers}"
+    reported, log = run_on(queue(50), line, tmp_path)
+    assert_agrees(reported, log, warmup_s=1, falls_behind=True)
+    assert (reported["requests"], reported["not_started"], reported["window_s"]) == (280, 0, pytest.approx(4))
+    *_, of_locust = csv.DictReader(next(tmp_path.glob("results/*_stats.csv")).read_text().splitlines())
+    assert float(of_locust["Requests/s"]) == pytest.approx(50, rel=0.03)
+
+
+@pytest.mark.parametrize("workers", ["", "--workers 1"])
+def test_a_last_request_that_hangs_counts_for_latency_only(tmp_path, workers):
+    line = f"--scenario read-10u --duration 4 --request-timeout 10s {workers}"
+    reported, log = run_on(one_hangs(3, 3, otherwise=0.05), line, tmp_path)
+    assert_agrees(reported, log)
+    assert reported["duration_s"] > 5.9
+
+
+def test_a_locustfile_is_measured_from_its_first_user_to_its_stop(tmp_path):
+    (tmp_path / "writer.py").write_text(LOCUSTFILE.format(start_up_s=1))
+    line = "-f writer.py --reads leader --duration 5 -- --stop-timeout 10"
+    reported, log = run_on(one_hangs(3, 3, otherwise=0.05), line, tmp_path)
+    assert_agrees(reported, log, duration_s=log[-1].arrived_s)
+    assert (reported["hung_requests"], reported["lower_bounds"]) == (0, [])
+
+
+@pytest.mark.parametrize(("takes", "hung"), [(all_hang(1, 60, otherwise=0.05), 10), (constant(1.7), 0)])
+def test_a_locustfile_warns_only_of_requests_that_hung_unusually_long(tmp_path, takes, hung):
+    (tmp_path / "writer.py").write_text(LOCUSTFILE.format(start_up_s=0))
+    reported, _ = run_on(takes, "-f writer.py --reads leader --duration 3 --workers 2", tmp_path)
+    assert reported["hung_requests"] == hung
+    assert ("requests hung" in [reason["word"] for reason in reported["reasons"]]) == bool(hung)
+    assert reported["lower_bounds"] == (["client_stall_s"] if hung else [])
