@@ -201,6 +201,7 @@ class Run(BaseRun):
         self._window = self._plan.window_from(started)
         self._recorder = Recorder(started, warmup_s=self._plan.warmup_s)
         self._context.begin(self._window, first_due_after_s)
+        self._user_count = self._runner.user_count
         self.began = started
         self._second_began = ThreadMoment.now()
         return [self._spawn(self._tick), self._spawn(self._sample_each_second, started)]

@@ -220,7 +220,6 @@ def test_a_warm_up_keeps_the_schedule_and_is_left_out(engine, server):
     samples: list[SecondSample] = []
     outcome = run(engine, plan(users=4, seconds=1, warmup_s=1, rate=100.0, target=Target.ANY), samples=samples)
     assert [sample.warmup for sample in samples[:2]] == [True, False]
-    # on the grid: what was not sent in the first second was sent in the next
     assert 0 < samples[0].ok <= 2 + 100 * (samples[0].end - samples[0].start)
-    assert outcome.requests == sum(sample.ok for sample in samples[1:])
-    assert samples[0].ok + outcome.requests + outcome.not_started == 200
+    assert sum(sample.ok for sample in samples) == server.control()["put"]
+    assert outcome.requests + outcome.not_started == 100

@@ -26,7 +26,7 @@ def test_the_warm_up_of_a_scenario_adds_one_key_for_each_user_of_all_workers(tmp
     writes, reads = measured(tmp_path, "--scenario", "write-stress-10u", "--scenario", "read-1u", "--workers", "2")
     assert writes["entries_before"] == 110
     assert writes["opening"]["requests"] > 10
-    # requests that were in flight when the warm-up ended are measured, and have added no key
+    # a request that was built in the warm-up and sent after it is measured, and has added no key
     assert 110 + writes["requests"] - 20 <= reads["entries_before"] <= 110 + writes["requests"]
     assert (writes["verification"]["lost"], reads["failures"]) == (0, 0)
 

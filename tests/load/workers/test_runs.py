@@ -147,9 +147,10 @@ def test_workers_stay_for_the_next_run_and_the_warm_up_is_left_out(workers, serv
         samples=samples,
     )
     assert [sample.warmup for sample in samples] == [True, False]
-    assert 0 < outcome.requests == samples[1].ok
+    assert 0 < samples[1].measured.ok <= outcome.requests == outcome.writes_ok
+    assert outcome.requests + outcome.opening.ok + outcome.ok_from_warmup == server.control()["put"]
     assert server.control()["put"] == samples[0].ok + samples[1].ok
-    assert int(rows(tmp_path / "warm_stats.csv")[-1]["Request Count"]) == outcome.requests
+    assert int(rows(tmp_path / "warm_stats.csv")[-1]["Request Count"]) == samples[1].ok
     assert {process.pid for process in workers.workers()} == before
 
 

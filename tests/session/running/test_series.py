@@ -201,10 +201,14 @@ async def test_a_search_backs_off_when_it_causes_an_election():
 
 
 @pytest.mark.heavy
-async def test_searches_are_compared_by_their_capacity(cluster, capsys):
-    for label, max_rate in (("old", 40), ("new", 20)):
+async def test_searches_are_compared_by_their_capacity_unless_the_lower_one_is_only_a_bound(capsys):
+    for label, limit, max_rate in (("old", 100, 40), ("capped", 100, 20), ("new", 15, 40)):
         line = f"capacity {PUTS} --step 1 --max-rate {max_rate} --repeat 2 --threshold write.p(99)<1s --label {label}"
-        assert (await run_command(f"{line} --json", cluster)).document["capacity_rps"] == max_rate
+        async with Limited(limit) as cluster:
+            ended = await run_command(f"{line} --json", cluster)
+        assert ended.document["capacity_rps"] == pytest.approx(min(limit, max_rate), abs=1)
+    assert cli.main(["compare", "old..capped", "--fail-on", "worse"]) == errors.EXIT_OK
+    assert "only a lower bound" in capsys.readouterr().err
     assert cli.main(["compare", "old..new", "--fail-on", "worse"]) == errors.EXIT_REGRESSION
     assert "capacity" in capsys.readouterr().err
 
