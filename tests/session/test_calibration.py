@@ -87,12 +87,23 @@ async def test_a_random_load_on_a_random_server_has_the_figures_of_the_servers_l
         (lambda: constant(1.5), "--rate 50 --duration 5", 50),
         (lambda: every(2, 1.5, otherwise=0.005), "--rate 50 --duration 5", 50),
         (lambda: queue(50), "--rate 100 --duration 5 --request-timeout 10s", 50),
+        (lambda: queue(48), "--rate 50 --duration 5", 48),
         (lambda: queue(50), "--rate 100 --duration 3 --warmup 2 --request-timeout 10s", 50),
         (lambda: queue(50), "--rate 100 --duration 3 --warmup 2 --users 10", 50),
         (lambda: all_hang(0.5, 3, otherwise=0.005), "--rate 50 --duration 5 --warmup 3", 50),
         (lambda: all_hang(0.5, 3, otherwise=0.015), "--rate 50 --duration 5 --warmup 3 --users 1", 50),
     ],
-    ids=["last hangs", "slow", "half slow", "queue", "warm queue", "few users", "warm-up hung", "warm-up unsent"],
+    ids=[
+        "last hangs",
+        "slow",
+        "half slow",
+        "queue",
+        "slight overload",
+        "warm queue",
+        "few users",
+        "warm-up hung",
+        "warm-up unsent",
+    ],
 )
 async def test_the_edges_of_the_window_change_no_throughput_and_make_no_trend(server, load, true_rps):
     ended, _ = await run_on(server(), f"--scenario read-10u {load}")

@@ -21,7 +21,10 @@ from statistics import median
 _MAX_READINGS = 2000
 _MIN_GROWTH_REQUESTS = 3
 """Fewer are just the last requests of the run."""
-_MIN_SHARE_OF_EVEN_GROWTH = 0.5
+_MIN_GROWTH_IN_LAST_HALF = 0.3
+_MIN_GROWTH_IN_LAST_QUARTER = 0.05
+"""Shares of all growth; an even one has 0.5 and 0.25. The first keeps scatter out. The second only tells a backlog that
+has levelled off or shrinks, and is low because a slight overload adds just a request or two in that time."""
 _MIN_TIMEOUTS_IN_A_ROW = 3
 
 
@@ -56,8 +59,10 @@ class BacklogMeter:
 
 
 def _kept_growing(readings: Sequence[float], last: float) -> bool:
-    """Return whether the window's last half and its last quarter each had a fair part of all growth."""
-    needed = _MIN_SHARE_OF_EVEN_GROWTH * (last - min(readings))
+    growth = last - min(readings)
     at_half = median(readings)
     at_three_quarters = median(readings[len(readings) // 2 :])
-    return last - at_half > needed / 2 and last - at_three_quarters > needed / 4
+    return (
+        last - at_half > _MIN_GROWTH_IN_LAST_HALF * growth
+        and last - at_three_quarters > _MIN_GROWTH_IN_LAST_QUARTER * growth
+    )
