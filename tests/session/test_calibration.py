@@ -127,6 +127,12 @@ async def test_the_last_window_has_the_latency_of_the_last_responses_but_not_the
     assert [rate.state for rate in rates] == ["held", "held"]
 
 
+async def test_a_last_window_that_fails_with_abort_ends_the_repeats():
+    line = "--scenario read-10u --rate 10 --duration 2 --repeat 2 --threshold 'read.max[1s]<1s abort'"
+    ended, log = await run_on(every(20, 1.5, otherwise=0.05), line)
+    assert (ended.result.aborted, len(log)) == (True, 20)
+
+
 async def test_requests_of_the_warm_up_that_end_late_fail_no_limit():
     def takes(at_s, number):
         return {9: 1.5, 10: -1.5}.get(number, 0.05)

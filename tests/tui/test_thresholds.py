@@ -92,6 +92,8 @@ async def test_many_on_a_narrow_screen_show_the_broken_ones_and_count_the_others
         others = [replace(FAST, expression=f"write.p({percent})<50ms") for percent in range(90, 99)]
         await running(board, *others, LOST, SLOW)
         assert row(board) == "✖ write.p(99)<50ms: 61.2 ms   and 1 … not yet, 9 ✔ passed"
+        await running(board, *others, replace(FAST, with_timeouts=2e6), SLOW)
+        assert row(board) == "✖ write.p(99)<50ms: 61.2 ms   and 1 ▲ passed, 9 ✔ passed"
         long = replace(SLOW, expression="write-stress-10u: elections.first_write.p(99.99)<1234ms abort")
         await running(board, long)
         assert row(board) == "✖ elections.first_write.p(99.99)<1234ms: 61.2 ms"

@@ -243,6 +243,10 @@ class Meter:
         """End the current one-second interval, whose event-loop lag was ``lag_s``. Return its counts, and Locust's
         statistics in the format of a worker's report."""
         second, stats = self.recorder.close_second(at, self, users=users, hub_lag_s=lag_s), self.unreported_stats
+        if self._first_user_at is None:
+            second.start_up_share = 0.0 if second.requests else 1.0
+        elif second.start < self._first_user_at <= at:
+            second.start_up_share = (self._first_user_at - second.start) / (at - second.start)
         # a load shape may start more users than the counts allow
         second.users, second.in_flight = min(users, MAX_USERS), min(second.in_flight, MAX_USERS)
         second.stalled, second.still_stalled = second.stalled[:MAX_USERS], min(second.still_stalled, MAX_USERS)

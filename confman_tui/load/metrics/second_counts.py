@@ -153,6 +153,8 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
     """Likewise, the failures without an error response."""
     waiting_by_node: Annotated[dict[Text, Seconds], Meta(max_length=MAX_NODES)] = {}
     """The age of each node's oldest open request, from `MIN_WAITING_S` on."""
+    start_up_share: Annotated[float, Meta(ge=0, le=1)] = 0.0
+    """The share of this second that lies before a locustfile's first user."""
     stopped_at: Timestamp | None = None
     """The end of the measured window; None while the load goes on."""
     of_warmup: SecondCounts | None = None
@@ -187,6 +189,7 @@ class SecondCounts(Struct, forbid_unknown_fields=True):
             whole.stalled += part.stalled
             whole.worker_cpu.update(part.worker_cpu)
             whole.worker_wait.update(part.worker_wait)
+        whole.start_up_share = min(part.start_up_share for part in parts)
         if not any(part.users and part.stopped_at is None for part in parts):
             whole.stopped_at = max(filter(None, (part.stopped_at for part in parts)), default=None)
         if of_warmup := [part.of_warmup for part in parts if part.of_warmup is not None]:

@@ -72,6 +72,7 @@ def sample_of(second: SecondCounts, *, is_warmup: bool) -> SecondSample:
         server_replies=second.server_replies,
         client_errors=second.client_errors,
         by_node=_node_samples(second, percentiles),
+        start_up_share=second.start_up_share,
         stopped_at=second.stopped_at,
         stalled_count=len(set(second.stalled)),
     )

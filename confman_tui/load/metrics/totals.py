@@ -80,6 +80,8 @@ class RunTotals:
         is_opening = self._window_after_opening.is_warming_up_at(second.start)
         if is_opening:
             self._opening_counted_until = second.end
+        if self.requests:  # a process without users, such as Locust's master, never sees the load begin
+            second.start_up_share = 0.0
         self.requests += second.requests
         self._stopped_at = max(filter(None, (self._stopped_at, second.stopped_at)), default=None)
         self._open_loop = self._open_loop or second.rate > 0 or bool(second.uncorrected)

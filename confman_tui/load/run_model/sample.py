@@ -156,6 +156,8 @@ class SecondSample(ShownPercentiles):
     engine_wait: float | None = None
     """The share of time in which the engine's thread was ready to run but had no core; None outside Linux, or if saved
     by 0.8.0 or earlier."""
+    start_up_share: float = 0.0
+    """The share of this second that lies before a locustfile's first user."""
     stopped_at: float | None = None
     """The end of the measured window; None while the load goes on, or if saved by 0.9.0 or earlier."""
     without_warmup: SecondSample | None = field(default=None, compare=False, repr=False)
@@ -167,9 +169,17 @@ class SecondSample(ShownPercentiles):
         return self.without_warmup or self
 
     @property
+    def is_before_load(self) -> bool:
+        return self.start_up_share >= 1.0
+
+    @property
+    def load_start(self) -> float:
+        return self.start + self.start_up_share * (self.end - self.start)
+
+    @property
     def load_s(self) -> float:
-        """The sample's length without the wait for the last responses."""
-        return max(0.0, min(self.end, self.stopped_at or self.end) - self.start)
+        """The sample's length without any start-up, and without the wait for the last responses."""
+        return max(0.0, min(self.end, self.stopped_at or self.end) - self.load_start)
 
     @property
     def rps(self) -> float:

@@ -118,7 +118,7 @@ class LiveThresholds:
     ) -> tuple[ThresholdOutcome, ...]:
         """Add a sample and return the thresholds that newly fail; warm-up samples are ignored. ``outages`` are the
         durations of write downtime so far in seconds, including an ongoing one."""
-        if sample.warmup:
+        if sample.warmup or sample.is_before_load:
             return ()
         self._seconds += sample.load_s
         self._max_send_delay_s = max(self._max_send_delay_s, sample.schedule_lag_s)
@@ -156,7 +156,9 @@ class LiveThresholds:
             if tracker.threshold.window_s is None:
                 tracker.check_timeouts()
             elif self._is_last_window_unchecked:
-                self._check_window(tracker)
+                tracker.latest_result = self._check_window(tracker)
+        if self._is_last_window_unchecked:
+            self.take_aborting_result()  # which ends the run's repeats and its series too
         self._is_last_window_unchecked = False
         return tuple(self._final_result(tracker, result) for tracker in self._trackers)
 

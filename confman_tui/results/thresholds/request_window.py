@@ -71,13 +71,13 @@ class RequestWindow:
     def add(self, sample: SecondSample) -> None:
         ended = self._selected(sample)
         own = ended if sample.without_warmup is None else self._selected(sample.without_warmup)
-        second = _Second(sample.start, own, ended.ok - ended.ok_after_window)
+        second = _Second(sample.load_start, own, ended.ok - ended.ok_after_window)
         self._accumulate(second, 1)
         self.seconds += sample.load_s
         if self._window_s is not None:
             self._seconds_in_window.append(second)
             if sample.load_s >= WINDOW_TOLERANCE_S:
-                self._slide_to(sample.start + sample.load_s, self._window_s)
+                self._slide_to(sample.load_start + sample.load_s, self._window_s)
         self._percentiles = self._compute_percentiles()
 
     def _selected(self, sample: SecondSample) -> OperationSample:

@@ -51,7 +51,7 @@ class ThresholdMonitor:
         broken = live.add_sample(sample, downtimes_s, elections)
         if broken or live.current_results != self._last_reported_results:
             self._emit_state(live, broken)
-        if running and sample.stopped_at is None and (ends := live.take_aborting_result()) is not None:
+        if running and (ends := live.take_aborting_result()) is not None:
             self.abort_reason = threshold_failure_text(ends)
             self._emit(PhaseChanged(Phase.STOPPING, self._clock(), self.abort_reason))
             self._engine.stop_run()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -10,7 +11,7 @@ from textual.content import Content
 
 from confman_tui.results.model import ThresholdOutcome, ThresholdState
 from confman_tui.results.thresholds.grammar import ThresholdError, parse_saved
-from confman_tui.results.thresholds.text import STATE_LABELS, THRESHOLD_GLYPHS, current_value_text, threshold_glyph
+from confman_tui.results.thresholds.text import STATE_LABELS, current_value_text, threshold_glyph
 from confman_tui.tui.colours import ThemeStyles
 from confman_tui.tui.state.frame import Frame
 from confman_tui.tui.text import clean, fit
@@ -64,12 +65,11 @@ def _threshold_style(threshold: ThresholdOutcome, theme: ThemeStyles) -> str:
 def _styled_texts_that_fit(
     thresholds: Sequence[ThresholdOutcome], width: int, theme: ThemeStyles
 ) -> list[tuple[str, str]]:
-    ordered = sorted(thresholds, key=lambda one: _STATES_BY_PRIORITY.index(one.state))
+    ordered = sorted(thresholds, key=lambda one: (_STATES_BY_PRIORITY.index(one.state), not one.is_in_doubt))
     for shown in range(len(ordered), 0, -1):
         pieces = [(_threshold_text(threshold), _threshold_style(threshold, theme)) for threshold in ordered[:shown]]
-        rest = ordered[shown:]
-        counts = {state: sum(one.state is state for one in rest) for state in _STATES_BY_PRIORITY}
-        more = [f"{count} {THRESHOLD_GLYPHS[state]} {STATE_LABELS[state]}" for state, count in counts.items() if count]
+        counts = Counter(f"{threshold_glyph(hidden)} {STATE_LABELS[hidden.state]}" for hidden in ordered[shown:])
+        more = [f"{count} {label}" for label, count in counts.items()]
         if more:
             pieces.append((f"and {', '.join(more)}", theme.dim))
         if cell_len(_GAP.join(text for text, _ in pieces)) <= width:
