@@ -95,7 +95,10 @@ class Reporter:
         recorder = self._meter.recorder
         end = max(self._stopped_at, self._meter.last_request_at, recorder.second_start)
         if end > recorder.second_start or recorder.pending_requests:
-            self._report(end, max(self._second_number + 1, ceil(end - self._started - LAST_SECOND_EXTENSION_S)))
+            # The load's last second keeps its number, however late its responses come.
+            placed_at = self._stopped_at if recorder.second_start < self._stopped_at else end
+            number = ceil(placed_at - self._started - LAST_SECOND_EXTENSION_S)
+            self._report(end, max(self._second_number + 1, number))
         self._report_errors()
         self._report_ignored_reset()
 

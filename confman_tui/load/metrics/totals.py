@@ -84,6 +84,8 @@ class RunTotals:
             second.start_up_share = 0.0
         self.requests += second.requests
         self._stopped_at = max(filter(None, (self._stopped_at, second.stopped_at)), default=None)
+        if not second.users:  # nobody has reported this second
+            second.stopped_at = self._stopped_at
         self._open_loop = self._open_loop or second.rate > 0 or bool(second.uncorrected)
         whole = _with_safe_replies(second.with_warmup())
         sample = sample_of(whole, is_warmup=is_warmup)
