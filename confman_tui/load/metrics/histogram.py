@@ -5,6 +5,7 @@ from __future__ import annotations
 import warnings
 from collections import Counter
 from collections.abc import Iterable, Mapping
+from itertools import compress
 
 from confman_tui.core.percentiles import histogram_percentiles
 
@@ -121,7 +122,9 @@ def decode(text: str) -> HdrHistogram:
 
 def decode_buckets(text: str) -> dict[int, int]:
     """Return an encoded histogram's counts by each bucket's upper bound in µs, in ascending order."""
+    histogram = decode(text)
+    counts = histogram.counts[:]
+    filled = compress(range(len(counts)), counts)  # the library's iterator takes a step for each empty bucket too
     return {
-        int(step.value_iterated_to): int(step.count_added_in_this_iter_step)
-        for step in decode(text).get_recorded_iterator()
+        histogram.get_highest_equivalent_value(histogram.get_value_from_index(index)): counts[index] for index in filled
     }
