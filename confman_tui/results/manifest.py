@@ -181,7 +181,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     machine: Machine = Machine()
     cluster: ClusterInfo = ClusterInfo()
     git_commit: str = ""
-    """Commit of the folder in which the program was started; empty if that is not in a repository."""
+    """The working directory's commit when the run began, if it is in a repository. The nodes may run other code."""
     git_branch: str = ""
     parent: str = ""
     """ID of the series, sweep, experiment or hunt that the run is part of."""

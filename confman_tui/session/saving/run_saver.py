@@ -244,7 +244,7 @@ class RunSaver:
         self, kind: RunKind, name: str, settings: Settings, fields: dict[str, Any], report_error: Callable[[str], None]
     ) -> RunFolder | None:
         session = self._session
-        here = self._environment or collect_environment()
+        here = self._environment.with_current_commit() if self._environment else collect_environment()
         manifest = manifest_for(kind, name, session.clock(), settings, session.cluster, here, **fields)
         try:
             return RunFolder(settings.output_dir, manifest)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -20,7 +20,7 @@ _COMMIT_ID_PATTERN = r"[0-9a-f]{40}|[0-9a-f]{64}"
 
 @dataclass(frozen=True, slots=True)
 class RunEnvironment:
-    """The manifest details that are the same for all runs of one process."""
+    """The details of a manifest that don't depend on the run. Only the commit and branch can change."""
 
     versions: dict[str, str]
     machine: Machine
@@ -29,6 +29,10 @@ class RunEnvironment:
     pid: int
     started: float | None
     """When this process was started, in epoch seconds; None if the operating system does not report it."""
+
+    def with_current_commit(self) -> RunEnvironment:
+        commit, branch = commit_of(Path())
+        return replace(self, git_commit=commit, git_branch=branch)
 
 
 def collect_environment() -> RunEnvironment:
